@@ -55,7 +55,8 @@ def ranges(
         count = -(-count // even) * even  # all nodes of a zone then have as many
     columns, first = [], 0
     for region, (sizes, copies) in enumerate(zip(zones, replicas, strict=True)):
-        columns.append(first + _in_region(np.array(sizes), copies, count, spread, region)[_mixed(count, region)])
+        zone = _zones(np.array(sizes), copies, count, spread, allocated=math.isinf(tokens))
+        columns.append(first + _in_region(np.array(sizes), zone, region)[_mixed(count, region)])
         first += sum(sizes)
     members = np.hstack(columns)
     if leads:
@@ -73,12 +74,11 @@ def _mixed(count: int, region: int) -> Ints:
     return np.arange(count) * step % count
 
 
-def _in_region(sizes: Ints, copies: int, count: int, spread: Spread, region: int) -> Ints:
+def _in_region(sizes: Ints, zone: Ints, region: int) -> Ints:
     """Place the replicas of each range on the nodes of one region, ``int64[ranges, copies]``.
 
     The nodes of a zone take turns, in another order each round, so that all hold as many replicas.
     """
-    zone = _zones(sizes, copies, count, spread)
     members, starts = np.empty_like(zone), np.cumsum(sizes) - sizes
     for i, size in enumerate(np.maximum(sizes, 1)):
         rows, places = np.nonzero(zone == i)
@@ -95,12 +95,13 @@ def _in_region(sizes: Ints, copies: int, count: int, spread: Spread, region: int
     return members
 
 
-def _zones(sizes: Ints, copies: int, count: int, spread: Spread) -> Ints:
+def _zones(sizes: Ints, copies: int, count: int, spread: Spread, *, allocated: bool) -> Ints:
     """Choose the zone of each replica, ``int64[ranges, copies]``.
 
     Cassandra walks along the ring: a node of a new rack is taken, one of a rack that has a replica already only as long
-    as there are more replicas than racks (NetworkTopologyStrategy). Its tokens are chosen so that all nodes have as
-    many replicas, as far as that goes: the chance of each rack is corrected until they do.
+    as there are more replicas than racks (NetworkTopologyStrategy). Allocated tokens alternate between the racks
+    almost regularly, and random tokens do not. The probability of each rack is corrected until all nodes hold about
+    the same number of replicas.
     """
     due, chance, each = copies * sizes / sizes.sum(), np.ones(len(sizes)), np.arange(count) + 0.5
     out = np.empty((count, copies), np.int64)
@@ -114,7 +115,8 @@ def _zones(sizes: Ints, copies: int, count: int, spread: Spread) -> Ints:
                 room = room * (taken == least)
             elif spread == "racks":
                 allowed = (room > 0) & ((taken == 0) | (again > 0)[:, None])
-                room = chance * np.maximum(due - taken, IRREGULAR * due) * allowed
+                weight = np.maximum(due - taken, IRREGULAR * due) if allocated or copies <= len(sizes) else room
+                room = chance * weight * allowed
             upto = np.cumsum(room, axis=1)
             drawn = each * STEPS[copy % len(STEPS)] % 1.0 if copy else each / count
             zone = (upto <= (drawn * upto[:, -1])[:, None]).sum(axis=1)
@@ -163,7 +165,7 @@ def groups(zones: tuple[tuple[int, ...], ...], replicas: tuple[int, ...], apart:
         zone = order[: count * copies].reshape(count, copies)
         if first == 0 and copies:
             led, rows = [0] * len(sizes), []
-            for row in zone.tolist():  # the leaders, too, lie in different zones
+            for row in zone.tolist():  # the leaders are also in different zones
                 rows.append(min(range(copies), key=lambda place: (led[row[place]], place)))
                 led[row[rows[-1]]] += 1
             turned = (np.arange(copies) + np.array(rows)[:, None]) % copies
@@ -203,7 +205,7 @@ def unequal_groups(shards: Shards, partitions: int) -> Shards:
 
 
 def _in_turn(sizes: Sequence[int]) -> Ints:
-    """Return the zones of nodes so that neighbours lie in different ones: 0, 1, 2, 0, 1, 2, …"""
+    """Return the zones of nodes so that neighbours are in different zones: 0, 1, 2, 0, 1, 2, …"""
     at: Floats = np.concatenate([(np.arange(size) + 0.5) / size for size in sizes])
     zone = np.repeat(np.arange(len(sizes)), sizes)
     return zone[np.lexsort((zone, at))]
