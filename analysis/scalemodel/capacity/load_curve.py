@@ -122,9 +122,9 @@ class LoadCurve(Shown):
         right = np.minimum(right, len(columns) - 1.001)
         i, j = down.astype(np.int64), right.astype(np.int64)
         down, right, at = down - i, right - j, i * len(columns) + j
-        upper = fine[at] + (fine[at + 1] - fine[at]) * right
-        at = at + len(columns)
-        lower = fine[at] + (fine[at + 1] - fine[at]) * right
+        upper, lower = (row.take(at) for row in (fine, fine[len(columns) :]))
+        upper = upper + (fine[1:].take(at) - upper) * right
+        lower = lower + (fine[len(columns) + 1 :].take(at) - lower) * right
         tail = np.exp(upper + (lower - upper) * down)
         return np.where((utilisation >= _FULLEST) | (times <= 0), 1.0, tail)
 

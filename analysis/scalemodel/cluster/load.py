@@ -238,7 +238,6 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
     placements, speed = int(np.clip(MOST_CELLS // nodes, 40, PLACEMENTS)), 1 / cluster.nodes.capacity
     asked = _split(cluster, keys)
     where = np.where(asked.shard < 0, _drawn(cluster.shards, placements)[:, : len(asked.shard)], asked.shard)
-    holders = cluster.shards.members[where]
     loads, of_hot_keys = node_loads(cluster, usual, asked, where)
     unserved = usual.unserved @ cluster.shards.share
     if worst_of is not None:
@@ -250,7 +249,8 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
     most = np.maximum(utilisation.max(axis=1), of_shards.max(axis=1))
     left = nodes - (worst_of is not None) - int(cluster.down.sum())
     reads, writes = map(cluster.on_nodes, np.array(usual[:2]) * asked.all[:, None, None])
-    hottest = (of_hot_keys[:, :1] * speed[holders[:, :1]]).max(axis=2).mean() if of_hot_keys.size else 0.0
+    of_hottest = cluster.shards.members[where[:, :1]]
+    hottest = (of_hot_keys[:, :1] * speed[of_hottest]).max(axis=2).mean() if of_hot_keys.size else 0.0
     hottest = max([hottest, *((np.array(limit) @ asked.hot).max(initial=0.0) for limit in cluster.limits)])
     return Profile(
         cluster,
@@ -273,13 +273,23 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
 
 def node_loads(cluster: Cluster, done: Work, asked: Requests, where: Ints) -> tuple[Floats, Floats]:
     """Return the load of each node, ``[placements, nodes]``, and of each hot key, ``[placements, keys, replicas]``."""
-    holders = cluster.shards.members[where]
+    holders = cluster.shards.members.take(where, axis=0)  # several times as fast as indexing
     loads = _of_others(cluster, done, asked, len(where))
-    reads, writes = (side[:1] if (side == side[0]).all() else side[where] for side in done[:2])  # often alike
+    reads, writes = (side[:1] if _rows_equal(side) else side.take(where, axis=0) for side in done[:2])
     of_hot_keys = np.broadcast_to(reads * asked.hot[0][:, None] + writes * asked.hot[1][:, None], holders.shape)
     cells = holders + len(cluster.nodes) * np.arange(len(where))[:, None, None]
     loads += np.bincount(cells.ravel(), of_hot_keys.ravel(), loads.size).reshape(loads.shape)
     return loads, of_hot_keys
+
+
+def _rows_equal(table: Floats) -> bool:
+    cells, width = table.ravel(), table.shape[1]
+    return bool((cells[width:] == cells[:-width]).all())
+
+
+def _positions(found: Bools) -> tuple[Ints, ...]:
+    """Return the same as `numpy.nonzero`, which is slow for several dimensions."""
+    return np.unravel_index(np.flatnonzero(found), found.shape)
 
 
 def band_of(most: Floats) -> Band:
@@ -312,7 +322,9 @@ def _of_others(cluster: Cluster, done: Work, asked: Requests, placements: int) -
     if cluster.places.shape[1] == 1:  # the nodes of a shard hold the same keys
         normal = normal[:, cluster.places[:, 0] // cluster.there.shape[1]]
     owned = owned * (base.sum() / np.maximum(owned @ base, 1e-300))[:, None]
-    return base * owned + np.sqrt(spread) * normal
+    owned *= base
+    owned += np.sqrt(spread) * normal
+    return owned
 
 
 class HandedOver(NamedTuple):
@@ -385,13 +397,13 @@ class OneMore(NamedTuple):
             at = members[shard, gone] + nodes * np.arange(len(busiest))[:, None]
             score += np.bincount(at.ravel(), (weight * more).ravel(), score.size).reshape(score.shape)
         score = score[which]
-        holders = members[self.where]
-        row, key, place = np.nonzero(holders == first[:, None, None])
+        holders = members.take(self.where, axis=0)
+        row, key, place = _positions(holders == first[:, None, None])
         shard = self.where[row, key]
         for gone in range(members.shape[1]):
             more = self.asked.hot[0, key] * self.handed.reads[gone, shard, place]
             more += self.asked.hot[1, key] * self.handed.writes[gone, shard, place]
-            np.add.at(score, (row, members[shard, gone]), more)
+            np.add.at(score.ravel(), nodes * row + members[shard, gone], more)
         if never.max() > 0 and holders.shape[1]:  # requests are lost: most of them with the hottest key
             np.put_along_axis(score, holders[:, 0], np.inf, axis=1)
         score[:, never < never.max() * (1 - 1e-3) - 1e-12] = -np.inf
@@ -402,20 +414,23 @@ class OneMore(NamedTuple):
         members, nodes = self.cluster.shards.members, len(self.cluster.nodes)
         lost_nodes, which = np.unique(lost, return_inverse=True)
         shard, gone, weight = self._of(lost_nodes)
-        more = (
-            self.asked.others[0] * self.handed.reads[gone, shard]
-            + self.asked.others[1] * self.handed.writes[gone, shard]
-        )
-        at = members[shard] + nodes * np.arange(len(lost_nodes))[:, None, None]
+        reads, writes = self._handed(gone, shard)
+        more = self.asked.others[0] * reads + self.asked.others[1] * writes
+        at = members.take(shard, axis=0) + nodes * np.arange(len(lost_nodes))[:, None, None]
         handed = np.bincount(at.ravel(), (weight[..., None] * more).ravel(), len(lost_nodes) * nodes)
-        loads = loads + handed.reshape(len(lost_nodes), nodes)[which]
-        row, key, gone = np.nonzero(members[self.where] == lost[:, None, None])
+        loads = np.add(loads, handed.reshape(len(lost_nodes), nodes)[which], order="C")
+        row, key, gone = _positions(members.take(self.where, axis=0) == lost[:, None, None])
         shard = self.where[row, key]
-        more = self.asked.hot[0, key, None] * self.handed.reads[gone, shard]
-        more += self.asked.hot[1, key, None] * self.handed.writes[gone, shard]
-        np.add.at(loads, (row[:, None], members[shard]), more)
+        reads, writes = self._handed(gone, shard)
+        more = self.asked.hot[0, key, None] * reads + self.asked.hot[1, key, None] * writes
+        np.add.at(loads.ravel(), (nodes * row[:, None] + members.take(shard, axis=0)).ravel(), more.ravel())
         loads[np.arange(len(loads)), lost] = 0.0
         return np.where(self.handed.refused[lost][:, None], 0.0, loads)
+
+    def _handed(self, gone: Ints, shard: Ints) -> list[Floats]:
+        """Return the extra reads and writes of the members of some shards, each of which has lost one member."""
+        shards, replicas = self.cluster.shards.members.shape
+        return [side.reshape(-1, replicas).take(gone * shards + shard, axis=0) for side in self.handed[:2]]
 
     def _of(self, nodes: Ints) -> tuple[Ints, Ints, Floats]:
         """Return the shards of some nodes, their places in them, and the shares of keys; 0 where a node has fewer."""
