@@ -117,6 +117,8 @@ class Rendezvous(Placement):
 
     def _replicas(self, hashes: Any, n: int, domains: Ints) -> Positions:
         if self.variant == "fmix64":
+            if domains.max() < kernels.MAX_DOMAIN_BITS and (self._weights == self._weights[0]).all():
+                return kernels.replicas_equal(hashes, self._node_hashes, domains, n)
             return kernels.replicas(hashes, self._node_hashes, self._weights, domains, n)
         nodes = self._by_name[self._prefixes.ranks]  # in the order of the states
         data, offsets = hashes

@@ -14,6 +14,7 @@ from scalemodel._kernels.hashing import fmix64
 
 BLOCK = 256  # keys per tile: their best scores stay in the first-level cache while all nodes pass by
 SLACK = 1.0 + 1e-12  # wider than the rounding of the bound below
+MAX_DOMAIN_BITS = 64
 HALF = np.uint64(11)
 
 
@@ -102,4 +103,29 @@ def replicas(hashes, node_hashes, weights, domains, n):
             if stop == held:
                 held = min(held + 1, n)
         found[i] = nodes[:n]
+    return found
+
+
+@kernel
+def replicas_equal(hashes, node_hashes, domains, n):
+    """Return the same as `replicas` for equal weights and at most 64 domains, in one vectorised pass per replica."""
+    found = np.empty((len(hashes), n), np.int32)
+    best, taken = np.empty(BLOCK, np.uint64), np.empty(BLOCK, np.uint64)  # `taken` has a bit for each domain
+    winner = np.empty(BLOCK, np.int64)
+    for start in range(0, len(hashes), BLOCK):
+        size = min(BLOCK, len(hashes) - start)
+        keys = hashes[start : start + size]
+        taken[:] = 0
+        for replica in range(n):
+            best[:] = 0
+            for node in range(len(node_hashes) - 1, -1, -1):  # backwards, so that the first node wins a tie
+                salt, domain = node_hashes[node], np.uint64(1) << np.uint64(domains[node])
+                for j in range(size):
+                    score = fmix64(keys[j] ^ salt)
+                    better = (score >= best[j]) & ((taken[j] & domain) == 0)
+                    best[j] = score if better else best[j]
+                    winner[j] = node if better else winner[j]
+            for j in range(size):
+                found[start + j, replica] = winner[j]
+                taken[j] |= np.uint64(1) << np.uint64(domains[winner[j]])
     return found
