@@ -32,6 +32,8 @@ SLOW_AND_INSENSITIVE = (
     # The same computation is reached in two ways.
     "tests/measured/test_runs.py::test_splitting_a_run_over_files",
     "tests/questions/test_four_ways.py",
+    # Two answers must differ, and do so by far more than rounding.
+    "tests/stores/test_no_key_is_ignored.py",
     # Random inputs are checked against bounds or intervals that are far wider than rounding.
     "tests/capacity/test_scalability.py::test_intervals_hold_the_truth",
     "tests/latency/test_algebra.py::test_a_fit_finds_the_law",

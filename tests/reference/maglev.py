@@ -199,13 +199,11 @@ def karger_table(nodes: int, size: int, views: int, generator: np.random.Generat
     View after view, every node hashes to one entry and keeps it if it is free; what remains goes to the next entry.
     """
     table = np.full(size, -1)
-    for _ in range(views):
-        wanted = generator.integers(0, size, nodes)
-        order = generator.permutation(nodes)
-        _, first = np.unique(wanted[order], return_index=True)
-        winners = order[first]
-        winners = winners[table[wanted[winners]] < 0]
-        table[wanted[winners]] = winners
+    wanted = generator.integers(0, size, (views, nodes))
+    order = generator.permuted(np.tile(np.arange(nodes), (views, 1)), axis=1)
+    first = np.full(size, wanted.size)
+    np.minimum.at(first, wanted.ravel(), np.arange(wanted.size))
+    table[first < wanted.size] = order.ravel()[first[first < wanted.size]]
     held = np.flatnonzero(table >= 0)
     owners = table[held[np.searchsorted(held, np.arange(size)) % len(held)]]
     return np.bincount(owners, minlength=nodes)

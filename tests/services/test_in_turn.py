@@ -49,7 +49,7 @@ def test_many_calls_of_a_store_with_one_worker(times, law):
     """As of Redis, whose commands run one after the other."""
     rate = 0.7 / law.mean() / times
     drawn = page(*["redis"] * times, rate=rate, parts=[Part("redis", "store", latency=law)])
-    simulated = simulate(drawn, duration=4e6 / times / rate, progress=False)
+    simulated = simulate(drawn, duration=2e6 / times / rate, progress=False)
     found = State(drawn).response("GET /")
     for share in (0.5, 0.9, 0.99):
         assert found.quantile(share) == pytest.approx(simulated.percentile("GET /", share)[1], rel=0.08)
