@@ -25,7 +25,7 @@ OBJECTS, ALPHA = 40_000, 0.9
 VALUE = 500
 RUNS = 3
 REQUESTS, BATCH, TICK = 50_000, 200, 0.2
-"""To each server; so many at a time, every so many seconds."""
+"""Requests per server, requests per batch, and seconds between batches."""
 WARMUP = 0.6
 
 READ_OR_STORE = """
@@ -65,7 +65,7 @@ def run(servers: Servers, journal: Journal) -> None:
 
 
 class RedisCache:
-    """A Redis with room for about so many objects."""
+    """A Redis server with room for about the given number of objects."""
 
     def __init__(
         self, servers: Servers, policy: str, room: int = 10_000, objects: int = OBJECTS, value: int = VALUE

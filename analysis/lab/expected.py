@@ -55,7 +55,7 @@ class Expected:
         return {name: lost for name, lost in self._losses().items() if name in (self.only or (name,))}
 
     def _losses(self) -> dict[str, Bools]:
-        """Return the leader, another member, each zone of several nodes, and just so many that no majority is left.
+        """Return the leader, another member, each zone of several nodes, and the fewest nodes that leave no majority.
 
         Of zones with as many leaders and as many others, the first stands for all.
         """

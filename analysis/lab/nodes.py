@@ -1,4 +1,4 @@
-"""Nodes with so many workers each, behind HAProxy's queues, and clients that ask them."""
+"""Nodes with a fixed number of workers behind HAProxy's queues, and their clients."""
 
 import asyncio
 import re
@@ -116,7 +116,7 @@ class Client:
         self.idle: list[Connection] = []
 
     async def call(self, node: str, seconds: float, timeout: float | None = None) -> bool:
-        """Let a node work for so many seconds, and tell whether it answered; whoever waits too long hangs up."""
+        """Send a request with a given service time, and return whether the node responded before the timeout."""
         if self.idle:
             connection = self.idle.pop()
         else:
@@ -176,6 +176,6 @@ def at_random(rate: float, seconds: float, rng: np.random.Generator) -> Floats:
 
 
 def drawn(law: Latency, count: int, rng: np.random.Generator) -> Floats:
-    """Draw so many times, one from each of as many equal parts of a law: short runs then have its tail, too."""
+    """Draw a stratified sample of service times, so that short runs also cover the tail of the distribution."""
     times: Floats = law.quantile((rng.permutation(count) + rng.random(count)) / count)
     return times

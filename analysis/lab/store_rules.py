@@ -29,7 +29,7 @@ TIMES = 9
 """Requests of which the median counts."""
 
 LATER, MORE = 1.3, 5.0
-"""A takeover is over after so many times as long as the rules say, and some seconds."""
+"""A failover may take this multiple of the time that the store's rules predict, plus a few seconds."""
 
 BEFORE = 1.0
 """Seconds that clients count before the loss, and go on after it if nothing of theirs is lost."""
@@ -306,7 +306,7 @@ async def again(cluster: Members, key: str, value: str | None = None) -> Reply:
 
 
 async def serve(cluster: Members, count: int) -> tuple[tuple[float, float], float]:
-    """Write and read so many keys; return the shares that are served, and that of the busiest node in the work."""
+    """Write and read keys. Return the shares that are served, and the busiest node's share of the work."""
     before = await cluster.operations()
     served = []
     for value in ("0", None):
@@ -318,7 +318,7 @@ async def serve(cluster: Members, count: int) -> tuple[tuple[float, float], floa
                 raise wrong[0]
             done += sum(isinstance(each, Reply) for each in replies)
             if not done:
-                break  # none of so many
+                break  # every attempt so far has failed
         served.append(done / count)
     await asyncio.sleep(4 * TRIP)  # what is under way to other members
     work = await cluster.operations() - before

@@ -45,7 +45,7 @@ gammaln = _few_or_many(partial(_each, lambda x: math.lgamma(x) if x > 0 else mat
 
 
 def binomial(counts: ArrayLike, trials: int, chance: float) -> Any:
-    """Return the probability of each count of successes in so many trials.
+    """Return the probability of each count of successes in a number of trials.
 
     Examples
     --------

@@ -250,16 +250,16 @@ def format_frequency(per_year: float) -> str:
     Examples
     --------
     >>> format_frequency(0.05), format_frequency(6.5e-9), format_frequency(1e-15), format_frequency(2)
-    ('once in 20 years', 'once in 150M years', 'hardly ever', '2 times per year')
+    ('once every 20 years', 'once every 150M years', 'almost never', '2 times per year')
     """
     if 0.95 <= per_year < 1.05:
         return "once per year"
     if per_year > 1:
         return f"{per_year:.2g} times per year"
     if per_year < 1e-9:
-        return "hardly ever"
+        return "almost never"
     time = float(f"{1 / per_year:.2g}")
-    return f"once in {f'{time:,.12g}' if time < 1e6 else format_count(time)} years"
+    return f"once every {f'{time:,.12g}' if time < 1e6 else format_count(time)} years"
 
 
 def format_share(share: float, digits: int = 2) -> str:

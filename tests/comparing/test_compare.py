@@ -146,7 +146,9 @@ def test_default_round_trips_and_the_split_of_replicas():
     plan = Plan.of(**tables).with_values({"cluster.regions": TWO, "placement.replicas": 3, "consistency": "QUORUM"})
     assert plan.design.trip("us-west-2") == pytest.approx(0.0725)
     assert "cluster.round_trips" in [default.key for default in plan.assumed]
-    assert re.search(r"2 \+ 1 .*survives .*us-west-2, but not of us-east-1", " ".join(plan.notes))
+    assert re.search(
+        r"2 \+ 1 .*reach a quorum .*us-west-2\. The quorum is lost if us-east-1 fails", " ".join(plan.notes)
+    )
     own = plan.with_values({"cluster.round_trips": [{"between": TWO[::-1], "seconds": 0.06}]})
     assert own.design.trip("us-west-2") == pytest.approx(0.06)
 

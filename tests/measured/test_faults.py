@@ -102,7 +102,7 @@ def test_evenly_paced_requests_tell_a_capacity_above_their_rate(tmp_path):
     assert found.capacity.estimate.low > 9.99
     assert "at least" in found.capacity.note
     assert found.planned_capacity.value["p5"] == pytest.approx(found.capacity.estimate.value, rel=1e-3)
-    assert "estimated: the test reached 10 without saturating the node" in found.to_toml()
+    assert "estimated: the node handled 10 operations/s without saturating" in found.to_toml()
 
 
 def test_the_short_history_of_locust_has_latencies_since_the_start(tmp_path):

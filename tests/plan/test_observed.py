@@ -67,7 +67,7 @@ def seen(cluster, **more):
 def test_a_cluster_that_keeps_to_its_plan():
     answer = seen(Cluster())
     assert answer.holds
-    assert answer.verdict == "Load and targets are as planned."
+    assert answer.verdict == "All measured values are within the planned limits."
     assert answer.title == "Orders: matches its plan over the last 24 h"
     assert set(answer.to_frame()["name"]) >= {"mean load", "peak load", "read_p99", "availability", "utilisation"}
 
@@ -267,7 +267,7 @@ def test_labels_are_found_in_their_common_spellings(failed, read):
     assert found["availability"].kept is False
     assert found["read fraction"].low == pytest.approx(0.9)
     assert found["read_p99"].kept is True
-    assert "Mean latency: 20 ms from sum and count, " in str(answer)
+    assert "The mean latency is 20 ms." in str(answer)
 
 
 def test_an_empty_answer_is_unknown_and_says_what_there_is():

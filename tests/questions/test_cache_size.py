@@ -66,7 +66,7 @@ def test_an_object_has_the_size_that_is_given():
 def test_some_stores_need_no_cache(plan, why):
     answer = read_plan(PLANS / f"{plan}.toml").cache_size()
     assert not answer.applies
-    assert why in answer.decision
+    assert why in answer.decision.lower()
 
 
 def test_a_price_that_is_missing_is_asked_for():

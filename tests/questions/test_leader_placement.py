@@ -69,4 +69,4 @@ def test_a_leader_in_a_region_that_is_too_small_is_no_alternative():
     answer = plan(cluster=cluster, workload=work).leader_placement()
     assert (answer.best.region, answer.change) == ("us", {})
     assert answer.reasons[-1].endswith("most requests fail.")
-    assert "a leader orders the writes" in plan().quorum_systems().decision
+    assert "A leader orders the writes" in plan().quorum_systems().decision

@@ -67,7 +67,7 @@ def test_a_ring_that_exists_is_judged_by_its_tokens(tmp_path):
 def test_there_is_nothing_to_balance_where_every_node_holds_all_keys():
     answer = read_plan(PLANS / "etcd.toml").load_balance()
     assert not answer.applies
-    assert "every node holds all keys" in answer.decision
+    assert "Every node holds all keys" in answer.decision
 
 
 @pytest.mark.parametrize(("nodes", "rows"), [(1, ["busiest"]), (2, ["busiest", "second busiest"])])

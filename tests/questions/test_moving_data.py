@@ -78,7 +78,7 @@ def test_times_are_those_of_a_terabyte_where_the_data_are_not_known():
 def test_other_stores_are_told_why_nothing_moves(plan, why):
     answer = read_plan(PLANS / f"{plan}.toml").moving_data()
     assert not answer.applies
-    assert why in answer.decision
+    assert why in answer.decision.lower()
 
 
 @pytest.mark.parametrize(("nodes", "zones", "replicas"), [(3, 1, 3), (3, 3, 3), (5, 3, 3), (2, 1, 2), (1, 1, 1)])

@@ -113,7 +113,7 @@ def test_the_share_of_nodes_that_an_outage_destroys_is_said(monkeypatch):
     """In the answer it follows the model; the help has the same number."""
     spread = cluster().with_values({"cluster.zones": 2})
     assert f"the data on {format_share(OUTAGE_SHARE)} of the nodes" in explained(QUESTIONS["data-loss"])[1].meaning
-    assert "an outage that wipes 5% of the nodes once in 10 years" in spread.data_loss().reasons[-1]
+    assert "an outage that wipes 5% of the nodes once every 10 years" in spread.data_loss().reasons[-1]
     monkeypatch.setattr("scalemodel.plan.questions.data_loss.OUTAGE_SHARE", 0.2)
     assert "wipes 20% of the nodes 5 times per year" in spread.data_loss(outages=5).reasons[-1]
 

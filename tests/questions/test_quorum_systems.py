@@ -52,7 +52,7 @@ def test_a_missed_target_is_fixed_first():
 @pytest.mark.parametrize(("store", "why"), [("etcd", "a leader orders"), ("redis", "a primary orders")])
 def test_stores_with_a_leader_have_no_choice(store, why):
     answer = Plan.of(system=store, workload={"rate": 10}, cluster={"nodes": 6, "capacity": 1000}).quorum_systems()
-    assert why in answer.decision
+    assert why in answer.decision.lower()
 
 
 def test_older_nodes_do_something():

@@ -40,7 +40,7 @@ def agrees(plan):
         assert best["cost"] == pytest.approx(answer.cheapest.best.model.cost)
         meeting = [name for name in costs.index if evaluate(answer.designs[name], answer.workload, plan.promises).holds]
         assert costs[meeting].min() <= 1.01 * best["cost"] / 0.99
-    cheaper = [reason for reason in answer.reasons if reason.startswith("The cheapest design is ")]
+    cheaper = [reason for reason in answer.reasons if reason.startswith("The cheapest design has ")]
     assert bool(cheaper) == ("cheapest" in answer.designs)
 
 

@@ -80,7 +80,7 @@ def test_more_downtime_with_more_replicas_is_explained():
         answer = Plan.of(system=system, **tables).replicas_and_zones()
         downtime = answer.to_frame().set_index(["replicas", "zones"])["downtime_minutes"]
         assert (downtime[5, 3] > downtime[3, 3]) == is_worse
-        assert ("Downtime is higher with 5 replicas in 3 zones" in answer.reasons[-1]) == is_worse
+        assert ("With 5 replicas in 3 zones, the worst-placed keys" in answer.reasons[-1]) == is_worse
 
 
 def test_the_most_frequent_cause_comes_first():
@@ -91,7 +91,7 @@ def test_the_most_frequent_cause_comes_first():
 
 
 def test_a_provider_chooses_for_its_customers():
-    assert "the provider chooses" in Plan.of(system="dynamodb", workload={"rate": 100}).replicas_and_zones().decision
+    assert "The provider chooses" in Plan.of(system="dynamodb", workload={"rate": 100}).replicas_and_zones().decision
 
 
 def test_regions_of_different_sizes_are_named_as_they_are():

@@ -44,7 +44,7 @@ def test_each_component_is_fixed_with_what_helps_it():
 
 def test_the_fewest_nodes_are_told_with_the_partitions_they_take():
     told = str(tracking().explore())
-    assert "events 10. Other changes: 86 partitions of events (now 48)." in " ".join(told.split())
+    assert "events 10. Other changes: 86 partitions for events (now 48)." in " ".join(told.split())
 
 
 def test_more_replicas_are_combined_with_sizes():
@@ -113,7 +113,7 @@ def test_autoscaling_may_go_further():
     )
     found = plan.evaluate()
     assert found.change == {"services.mailer.scale.max_replicas": 18, "queues.stream.shards": 72}
-    assert "up to 18 nodes of mailer by autoscaling (now 10)" in found.advice
+    assert "an autoscaling limit of 18 nodes for mailer (now 10)" in found.advice
     assert plan.with_values(found.change).evaluate().holds
 
 

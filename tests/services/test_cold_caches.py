@@ -5,7 +5,7 @@ import pytest
 from scalemodel.plan import Plan
 from scalemodel.services import cross_check, situation_of
 
-RISK = "Risk on Black Friday with cold caches: products is overloaded at 417% of its capacity."
+RISK = 'Risk on Black Friday with cold caches: store "products" is overloaded at 417% of its capacity.'
 
 
 @pytest.fixture(scope="module")
@@ -56,7 +56,8 @@ def test_a_zone_takes_its_part_of_a_cache_with_it(pages):
     """Of 7,200 requests/s, 1 - 92% x 2/3 miss what is left of it: 2,784 for 4 nodes that can do 2,400."""
     answer = pages.with_values({"workload.peak": 2.4, "targets.tolerate": "zone"}).evaluate()
     assert answer.verdict.endswith(
-        "Risk: a failure of one zone also empties 33% of pages. Until the cache is warm again, products is overloaded "
+        "Risk: a failure of one zone also empties 33% of pages. Until the cache is warm again, "
+        'store "products" is overloaded '
         "(116% of its capacity)."
     )
     assert "empties" not in pages.with_values({"workload.peak": 2.0, "targets.tolerate": "zone"}).evaluate().verdict
@@ -75,7 +76,8 @@ def test_a_lost_part_of_a_cache_is_told_where_an_empty_one_is_no_risk():
         stores={"db": {"nodes": 4, "zones": 2, "workers": 3, "latency": "5 ms"}},
     )
     assert plan.evaluate().verdict.endswith(
-        "Risk: a failure of one zone also empties 50% of cache. Until the cache is warm again, db uses 87.5% of its "
+        "Risk: a failure of one zone also empties 50% of cache. Until the cache is warm again, "
+        'store "db" uses 87.5% of its '
         "capacity (limit: 80%)."
     )
 
@@ -99,7 +101,7 @@ def test_a_simulation_begins_with_what_is_overloaded(pages):
     black_friday = situation_of(pages.system, "Black Friday", cold=True)
     found = cross_check(pages.system, black_friday, duration=10, progress=False)
     assert found.title == (
-        "Pages on Black Friday with a cold cache: products is overloaded at 417% of its capacity. Model and "
+        'Pages on Black Friday with a cold cache: store "products" is overloaded at 417% of its capacity. Model and '
         "simulation agree within 5%."
     )
     assert ["served", "0%", "0%"] in [line.split() for line in str(found).splitlines()]

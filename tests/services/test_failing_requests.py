@@ -35,7 +35,7 @@ def test_a_provider_that_is_down_too_often_is_named(name, tables):
     assert failure(answer) == ("GET /", "availability", "today", pytest.approx(0.999))
     assert causes(answer) == {name: pytest.approx(0.001)}
     assert "another provider" in answer.advice
-    assert answer.broken == ["availability of GET / ≥ 99.99%: 99.9%"]
+    assert answer.broken == ["availability of GET / ≥ 99.99%. Result: 99.9%"]
     assert plan("99.8 %", **tables).evaluate().holds
     with pytest.raises(ValueError, match="no number of nodes meets all targets"):
         plan(**tables).optimize()
@@ -140,7 +140,7 @@ def test_full_threads_take_more_nodes_also_where_another_target_is_out_of_reach(
     answer = plan.evaluate()
     threads = [check.value for check in answer.missed if check.target.subject == "web" and check.situation.load == 2]
     assert threads == [pytest.approx(1.66, rel=0.005)]
-    assert "6 nodes of web (now 3)" in answer.advice
+    assert "6 nodes for web (now 3)" in answer.advice
     assert "does not help POST /pay" in answer.advice
     fixed = plan.with_values({"services.web.nodes": 6}).evaluate()
     assert all("POST /pay" in missed for missed in fixed.broken)

@@ -118,7 +118,7 @@ def test_a_table_of_a_provider_grows_and_costs_with_the_load():
 def test_no_number_of_partitions_helps_a_hot_key():
     """The first of 100,000 keys gets a quarter of all requests; a partition does 3,000 read units, 6,000 such reads."""
     found = table(30_000, objects=100_000, alpha=1.3).evaluate()
-    assert "products is overloaded" in found.finding
+    assert 'store "products" is overloaded' in found.finding
     assert found.change == {"stores.products.cache.objects": 10, "stores.products.cache.policy": "lfu"}
 
 

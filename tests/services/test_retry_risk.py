@@ -33,7 +33,7 @@ def test_more_nodes_prevent_it_where_a_target_needs_the_attempts():
     """1% of the calls take more than 100 ms: two attempts fail for 0.01% of the requests, and three for 0.0001%."""
     values = {"requests.GET /.availability": "99.995 %", "risks.down": {"node": 0.0, "zone": 0.0}}
     plan = shop(latency={"p50": "4 ms", "p99": "100 ms"}).with_values(values)
-    assert plan.evaluate().verdict.endswith(f"{RISK}use 13 nodes of db (now 10).")
+    assert plan.evaluate().verdict.endswith(f"{RISK}use 13 nodes for db (now 10).")
     assert "Risk" not in plan.with_values({"services.db.nodes": 13}).evaluate().verdict
 
 

@@ -47,7 +47,7 @@ def test_not_more_than_there_may_be():
 def test_headroom_is_that_of_the_load_at_which_most_consumers_are_needed():
     """Autoscaling keeps them 80% busy at lower loads; 16 of them do 256/s at that, and the sale brings 240/s."""
     sale = emails({"max_replicas": 16}, peak=2.0, survive="zone").with_values({"events.sale": 4.0})
-    assert sale.evaluate().finding == ("All targets met. Headroom: 7% (limit: capacity of mailer on sale).")
+    assert sale.evaluate().finding == ("All targets met. Headroom: 7% (limit: utilisation of mailer on sale).")
 
 
 def test_the_load_at_which_all_consumers_are_busy():

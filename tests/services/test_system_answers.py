@@ -1,5 +1,6 @@
 """A plan of a whole system: its verdict, the tested change, and what other programs read of it."""
 
+import html
 import json
 import re
 import tomllib
@@ -192,7 +193,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
         (["ask", "tail-latency"], "payment"),
         (["ask", "headroom"], "reviews saturates first, at 1.7"),  # 3 x 536 of 600/640 of the requests
         (["ask", "recovery"], "emails drains in 2 min"),  # 60 s x 0.667 / 0.333
-        (["explore"], "Shop: 36 nodes meet all targets (now 42)"),
+        (["explore"], "Shop: 36 nodes (now 42) are enough to meet all targets"),
         (["optimize"], "Shop: meets its targets"),
     ],
 )
@@ -214,7 +215,7 @@ def test_a_report_shows_the_system(tmp_path):
     page = tmp_path / "shop.html"
     assert CliRunner().invoke(main, ["report", str(SHOP), "-o", str(page)]).exit_code == 0
     text = page.read_text()
-    assert "reviews is overloaded" in text
+    assert 'service "reviews" is overloaded' in html.unescape(text)
     assert "data:image/svg+xml;base64" in text
     assert "shop.toml, last changed on" in text
 
@@ -267,11 +268,12 @@ def test_the_slowest_requests_are_those_of_the_hardest_load_that_is_served():
         == "POST /order is the slowest endpoint, with a p99 of 720 ms at peak. Most of that time is spent in payment"
     )
     assert found.reasons[-1] == (
-        "More than 1% of GET /product requests fail with one zone down: reviews is overloaded at 112% of its capacity."
+        "More than 1% of GET /product requests fail with one zone down: "
+        'service "reviews" is overloaded at 112% of its capacity.'
     )
     never = read_plan(SHOP).with_values({"services.web.nodes": 1, "requests.GET /product.rate": 1_160}).tail_latency()
     assert never.decision == "More than 1% of GET /product requests fail at the mean load"
-    assert never.reasons[-1] == "web is overloaded at 150% of its capacity."
+    assert never.reasons[-1] == 'Service "web" is overloaded at 150% of its capacity.'
 
 
 def test_a_response_is_a_latency():
@@ -393,7 +395,7 @@ def test_a_system_that_costs_too_much():
     assert plan.with_values(answer.change).evaluate().holds
     cheap = plan.with_values({"targets.cost": 5_000})
     assert (cheap.evaluate().change, cheap.evaluate().search.over_budget.model.cost) == ({}, 9_000)
-    assert cheap.explore().title.endswith("3 nodes meet all targets except the cost (now 6)")
+    assert cheap.explore().title.endswith("3 nodes (now 6) are enough to meet all targets except the cost")
     assert cheap.optimize().notes[0].startswith("Cheapest design that meets all targets except the cost: 3 nodes")
 
 
@@ -406,7 +408,7 @@ def test_the_cheapest_design_may_have_more_nodes():
     )
     dear, many = plan.optimize(), plan.optimize("nodes")
     assert dear.notes[0] == "Cheapest design that meets all targets: 29 nodes (now 24), 73,000/year."
-    assert many.notes[0] == "Fewest nodes that meet all targets: 27 nodes (now 24), 76,500/year."
+    assert many.notes[0] == "Smallest design that meets all targets: 27 nodes (now 24), 76,500/year."
     designs = plan.explore().to_frame().set_index("design")
     assert designs.loc[["cheapest", "fewest nodes"], "cost"].tolist() == [73_000, 76_500]
     with pytest.raises(ValueError, match=r"the objective must be 'cost' or 'nodes' \(got 'size'\)"):
@@ -455,7 +457,7 @@ def test_all_is_fixed_at_once_where_one_store_needs_faster_nodes():
     answer = plan.evaluate()
     assert failure(answer) == overloaded("seats", "today", 1.25)
     assert answer.change == {}
-    for part in ("6 nodes of seats", "5 nodes of shop", "catalog: use nodes with 1.6 times the capacity"):
+    for part in ("6 nodes for seats", "5 nodes for shop", "catalog: use nodes with 1.6 times the capacity"):
         assert part in answer.advice
     fixed = {"stores.seats.nodes": 6, "services.shop.nodes": 5, "stores.catalog.capacity": 1_600}
     assert plan.with_values(fixed).evaluate().holds

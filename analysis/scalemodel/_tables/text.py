@@ -25,7 +25,7 @@ LONGEST_LINE = 2**24
 
 _MARKS = ((codecs.BOM_UTF8, "utf-8"), (codecs.BOM_UTF16_LE, "utf-16-le"), (codecs.BOM_UTF16_BE, "utf-16-be"))
 _WORKBOOK = "is a workbook, not a text file: save the sheet as CSV"
-_FOREIGN = re.compile(rb"[\x80-\xff]{4}")  # in no language of Windows-1252 are so many letters with accents in a row
+_FOREIGN = re.compile(rb"[\x80-\xff]{4}")  # Windows-1252 text never has four accented letters in a row
 _UNKNOWN = re.compile(rb"[\x81\x8d\x8f\x90\x9d]")  # no letters of Windows-1252
 
 
@@ -134,7 +134,7 @@ class Text(io.RawIOBase):
         return "cp1252"
 
     def _place(self, back: int) -> str:
-        """Name the line that is so many bytes back."""
+        """Name the line at a given number of bytes before the current position."""
         if self._path is None:
             return f"byte {self.offset - back}"
         line, left = 1, self.offset - back
@@ -173,7 +173,7 @@ class Text(io.RawIOBase):
             yield _split(rest)
 
     def few_lines(self, most: int = FEW) -> list[str] | None:
-        """Return all lines without their ends, unless there are more than so many bytes: a list needs no arrow."""
+        """Return all lines without line endings, unless the text exceeds a size limit. This avoids importing Arrow."""
         data = b""
         while len(data) <= most and (more := self.read(PIECE)):
             data += more

@@ -180,7 +180,7 @@ class LRC(Code):
         counts = np.zeros(most + 1, object)  # integers of any size
         ways = np.array([math.comb(self.g, j) for j in range(most + 1)], object)
         hits = np.array([0, *(math.comb(size, j) for j in range(1, size + 1))], object)  # of one local group
-        for groups in range(self.l + 1):  # so many are hit, and rebuild one shard each
+        for groups in range(self.l + 1):  # affected groups, which rebuild one shard each
             decoded = self.g + groups + 1
             counts[:decoded] += math.comb(self.l, groups) * ways[:decoded]
             ways = np.convolve(ways, hits)[: most + 1]

@@ -116,7 +116,7 @@ def cluster_loss(
 
     >>> found = cluster_loss(Replicas(3), 36, 576, afr=0.02, repair=6 * 3600, burst=Burst(0.1, 0.1), mistakes=0.02)
     >>> found.to_frame()["something_is_lost"].tolist()
-    ['once in 150M years', 'once in 35 years', 'once in 50 years']
+    ['once every 150M years', 'once every 35 years', 'once every 50 years']
 
     References
     ----------

@@ -237,7 +237,7 @@ def scale_on_lag(
     consumers = Replicas(number, number)
     rules = replace(DOWN, window=scaler.window)
     settings = Autoscaler(1.0, scaler.max_replicas, scaler.min_replicas, down=rules, sync=scaler.polling_interval)
-    control = Controller(settings, [(0.0, number)])  # it has wanted so many until now
+    control = Controller(settings, [(0.0, number)])  # the desired count has been constant until now
     now, lag, look = 0.0, 0.0, scaler.polling_interval
     rows = [(now, lag, number, number)]
     while now < end:

@@ -20,8 +20,8 @@ from ..latency.table import build
 from . import hyperexponential_servers, regular_service
 from .erlang import erlang_c
 
-_STATES = 56  # with so many at most, as many exponentials stand for a service time as can be had
-_MOST = 32  # more servers are computed as so many
+_STATES = 56  # maximum number of states; limits the exponential phases of a service time
+_MOST = 32  # larger server counts are computed as this count
 _fit_phases = lru_cache(maxsize=64)(hyperexponential_servers.fit_phases)
 
 

@@ -31,9 +31,9 @@ from .output import echo, save
 def bench(
     url: str, path: Path | None, seconds: str, connections: int | None, saturate: bool, picture: Path | None
 ) -> None:
-    """Benchmark a Redis or PostgreSQL server to get plan values.
+    """Measure the capacity of a Redis or PostgreSQL server.
 
-    Prints cluster.cpu and [latency]. URL is redis://HOST:PORT (also for Valkey) or
+    Prints values for cluster.cpu and [latency] to paste into a plan. URL is redis://HOST:PORT (also for Valkey) or
     postgresql://USER@HOST:PORT/DATABASE. Set a password in REDISCLI_AUTH or PGPASSWORD.
 
     The load is moderate by default. The benchmark writes only to its own keys or table, and removes them on exit

@@ -14,8 +14,8 @@ if TYPE_CHECKING:
     from ..plan.values.catalogue import MachineType, Pricing
 
 LEGEND = (
-    "RAM is usable memory. Disk is local storage; - means network volumes.\n"
-    "IOPS is for reads. Gbit/s is baseline bandwidth. ? means unknown."
+    'RAM is usable memory. Disk is local storage, or "-" if there is none.\n'
+    'IOPS is for reads. Gbit/s is baseline bandwidth. Unknown values show as "?".'
 )
 
 

@@ -10,7 +10,7 @@ _OPTIONS: dict[str, dict[str, Any]] = {
     "cpu": {"metavar": "COLUMN|PROMQL", "help": "CPU usage of a node, to fit cluster.cpu."},
     "read_rate": {"metavar": "COLUMN|PROMQL", "help": "Reads per second of the same node."},
     "write_rate": {"metavar": "COLUMN|PROMQL", "help": "Writes per second of the same node."},
-    "cpu_unit": {"metavar": "UNIT", "help": "Unit of --cpu: cores, millicores, percent or share."},
+    "cpu_unit": {"metavar": "UNIT", "help": "Unit of --cpu: cores, millicores, percent (0 to 100) or share (0 to 1)."},
     "vcpu": {"type": float, "help": "vCPUs of the node; required if --cpu-unit is percent or share."},
     "prometheus": {"metavar": "URL", "help": "Query this Prometheus server instead of reading files."},
     "last": {"metavar": "TIME", "help": "How far back to query (default: 7 d)."},

@@ -29,7 +29,7 @@ def explore(path: Path, as_json: bool) -> None:
     """Compare designs, each at its minimum node count.
 
     [explore] defines the search space. By default, the replica count and cache size of a cluster are varied.
-    For a whole system, the targets are dropped one at a time to show what each costs.
+    For a whole system, the output also shows how many nodes are needed if one target at a time is dropped.
     """
     from ..plan import read_plan
 
@@ -46,7 +46,8 @@ def optimize(path: Path, objective: str, confidence: str | None, machines: bool,
     """Find the cheapest design that meets all targets.
 
     [explore] defines the search space. By default, the search varies node counts. For a cluster, it also tries a
-    cache and more replicas. With uncertain inputs, --confidence sets the probability of meeting all targets.
+    cache and more replicas. If inputs are uncertain (given as p5, p50 and p95), --confidence sets the required
+    probability of meeting all targets.
     """
     from ..plan import read_plan
     from ..plan.file.amounts import argument

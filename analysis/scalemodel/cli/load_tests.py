@@ -16,7 +16,7 @@ from .output import echo
 @click.option("--reads", metavar="REGEX", help="Pattern for the labels of read requests (default: verbs such as GET).")
 @click.option("--nodes", default=1, show_default=True, help="Nodes in the tested cluster.")
 @click.option("--operations", default=1.0, show_default=True, help="Node operations per request.")
-@click.option("--keys", metavar="TRACE", help="Trace of the requested keys: one key per line, or a table.")
+@click.option("--keys", metavar="TRACE", help="Trace of the requested keys: one key per line, or a CSV file.")
 @click.option("--format", "kind", default="auto", show_default=True, help="File format, such as jmeter.")
 @click.option("--unit", help="Latency unit, if the file does not specify one: ms, s, us or ns.")
 @click.option("--dates", help='Order of dates such as 03/05/2026: "day first" or "month first".')
@@ -50,14 +50,14 @@ def fit(
 
     Past traffic from Grafana, Prometheus, CloudWatch, Datadog or a spreadsheet becomes the plan's history.
 
-    cluster.cpu is estimated from a node's CPU usage and its read and write rates, in a table or in Prometheus.
+    cluster.cpu is estimated from a node's CPU usage and its read and write rates, in a CSV file or in Prometheus.
 
     A plan for a whole system is derived from OpenTelemetry (OTLP JSON), Jaeger or Zipkin traces.
 
     A cluster's load, latency and node capacity are estimated from load tests and logs. Supported formats: ab,
     cassandra-stress,
     Gatling, hey, JMeter, k6, Locust, memtier_benchmark, pgbench, redis-benchmark, vegeta, wrk and YCSB; histograms from
-    HdrHistogram, OpenTelemetry and Prometheus; access logs; and tables.
+    HdrHistogram, OpenTelemetry and Prometheus; access logs; and CSV files.
     """
     from ..measured.file_sets import read_files
     from ..measured.files import File

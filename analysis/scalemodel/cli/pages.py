@@ -53,7 +53,7 @@ def notebook(path: Path, folder: Path | None, refresh: bool) -> None:
     if refresh or folder is None:
         need(*(["nbclient", "ipykernel"] if refresh else ["jupyterlab"]))
     copies = write_copies(path, folder or path.with_name(f"{path.stem}_notebooks"))
-    echo(f"{len(copies)} notebook{'s' * (len(copies) > 1)} in {copies[0].parent}")
+    echo(f"{len(copies)} notebook{'s are' if len(copies) > 1 else ' is'} ready in {copies[0].parent}")
     if refresh:
         sys.exit(int(run_all(copies) > 0))
     if folder is None:

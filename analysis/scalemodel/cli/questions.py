@@ -80,7 +80,7 @@ def ask(question: str, path: Path, options: tuple[str, ...], picture: Path | Non
       data-loss           what is the main risk of data loss, and what helps?
       headroom            how much more load can the cluster take?
       recovery            does the cluster recover by itself after an outage?
-      load-tests          which load test to run, and what does it predict?
+      load-tests          how should you load test a node?
       forecast            when does capacity run out, and what should you order?
     """  # noqa: D301  (\b keeps click from wrapping the list)
     from ..plan import read_plan

@@ -27,7 +27,9 @@ from .output import echo, json_of, show
 )
 @click.option("--lasting", default="1 min", show_default=True, help="Duration of the outage.")
 @click.option(
-    "--duration", help='Simulated time, such as "10 min" (default: ten million calls, or 10 min after an outage).'
+    "--duration",
+    help='Simulated time, such as "10 min" (default: long enough for ten million calls; '
+    "with --outage, until 10 min after the outage).",
 )
 @click.option("--seeds", type=WHOLE, default=1, show_default=True, help="Number of independent runs.")
 @as_json_flag

@@ -84,7 +84,8 @@ def check(
     """Check plans in CI, and fail if a target is missed.
 
     Exits with status 1 if a plan fails. Pass a folder to check all plans in it. With --base, a weakened or removed
-    target is also a failure. With uncertain inputs, all targets must be met in 95% of the simulated scenarios.
+    target is also a failure. If inputs are uncertain (given as p5, p50 and p95), all targets must be met in 95% of the
+    simulated scenarios.
     """
     from ..plan.review import formats, review
 

@@ -20,9 +20,9 @@ from .output import echo, save
     "path",
     required=True,
     metavar="FILE",
-    help="Request trace: one key per line, a table, or the output of uniq -c. Use - for standard input.",
+    help="Request trace: one key per line, a CSV file, or the output of uniq -c. Use - for standard input.",
 )
-@click.option("--column", help="Name or number of the key column, in a table or in space-separated lines.")
+@click.option("--column", help="Name or number of the key column, in a CSV file or in space-separated lines.")
 @click.option("--format", "kind", default="auto", show_default=True, help="File format, such as txt.")
 @click.option("--scheme", default="ring", show_default=True, help="Placement scheme, such as ring, jump or rendezvous.")
 @click.option("--vnodes", type=WHOLE, help="Virtual nodes (tokens) per node.")
@@ -66,7 +66,7 @@ def balance(
 @command()
 @click.argument("trace", metavar="TRACE")
 @click.option("--format", "kind", default="auto", show_default=True, help="File format, such as oracleGeneral.")
-@click.option("--column", "--key", help="Name or number of the key column, in a table or in space-separated lines.")
+@click.option("--column", "--key", help="Name or number of the key column, in a CSV file or in space-separated lines.")
 @click.option("--dates", help='Order of dates such as 03/05/2026: "day first" or "month first".')
 @click.option("--decimal", help="Decimal separator in numbers such as 1,234: '.' or ','.")
 @click.option(
@@ -89,7 +89,10 @@ def balance(
     "--plot", "picture", type=click.Path(dir_okay=False, path_type=Path), help="Also save a chart of the curve."
 )
 @click.option(
-    "--stream", is_flag=True, help="Read the trace in one pass, to save memory. Supports only exact LRU by objects."
+    "--stream",
+    is_flag=True,
+    help="Read the trace in one pass, to save memory. Requires --policy lru and --method exact, and cannot be used "
+    "with --bytes.",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 def mrc(

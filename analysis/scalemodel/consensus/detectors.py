@@ -221,7 +221,7 @@ class PhiAccrual(FixedTimeout):
 
     def _reached(self) -> float:
         """Return the silence in seconds at which the threshold is reached."""
-        gap = self.interval / (1 - self.loss)  # so many intervals until one arrives: a geometric number
+        gap = self.interval / (1 - self.loss)  # the number of intervals until one arrives is geometric
         if self.law == "exponential":
             return self.threshold * math.log(10) * gap
         spread = max(math.sqrt(2 * self.network.var() + self.loss * gap**2), self.least_deviation)

@@ -147,7 +147,7 @@ def tune_election(
             lost = election_downtime(group, trials, seed)
             watch = FixedTimeout(float(heartbeat), float(low), delay or election.network, loss)
             needless = followers * watch.mistakes_per_year  # a bound: most followers draw longer timeouts
-            if election.check_quorum:  # so many others must have heard nothing, either
+            if election.check_quorum:  # enough other members must also have timed out
                 silent = min(1.0, watch.mistake_rate * heartbeat)
                 others = election.quorum - 1
                 needless *= min(1.0, math.comb(max(followers - 1, 0), others) * silent**others)

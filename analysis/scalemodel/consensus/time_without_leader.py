@@ -192,7 +192,7 @@ def split_vote_probability(voters: int, members: int, delay: float) -> float:
     members = _check.whole(members, "members", 1, 10**4)
     voters = _check.whole(voters, "voters", members // 2 + 1, members)
     delay = _check.share(delay, "the delay as a share of the range")
-    rivals = voters - members // 2  # so many beside the first leave it short of a majority
+    rivals = voters - members // 2  # rivals that deny the first candidate a majority
     return math.fsum(math.comb(voters, k) * delay**k * (1 - delay) ** (voters - k) for k in range(rivals, voters + 1))
 
 

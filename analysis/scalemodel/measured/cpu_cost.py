@@ -11,10 +11,9 @@ from .load import Estimate
 KB = 1000
 """Bytes per kB in `per_kb`."""
 
-REPLACES_CAPACITY = (
-    "In the plan, remove cluster.capacity and cluster.operations_per_vcpu, which override cluster.cpu. Set "
-    "cluster.machine or cluster.vcpu (not needed for Redis)."
-)
+REPLACES_CAPACITY = "In the plan, remove cluster.capacity and cluster.operations_per_vcpu, which override cluster.cpu."
+
+NEEDS_CORES = "Set cluster.machine or cluster.vcpu, unless the store uses only one core."
 
 MIN_SPREAD = 1.02
 """Ratio of the ends of an interval. A narrower interval is written as one number."""

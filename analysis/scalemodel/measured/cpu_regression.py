@@ -9,7 +9,7 @@ from .. import _check
 from .._arrays import Floats
 from .._lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_time
-from .cpu_cost import REPLACES_CAPACITY, CpuCost, comment
+from .cpu_cost import NEEDS_CORES, REPLACES_CAPACITY, CpuCost, comment
 from .load import Estimate
 
 MIN_SAMPLES = 12
@@ -93,6 +93,7 @@ class CpuFit(Shown):
             "included only in p95: leave room for it in targets.utilisation.",
             "per_kb is 0 because the costs include the current object size.",
             REPLACES_CAPACITY,
+            NEEDS_CORES,
         ]
         return f"{comment(*notes)}\n\n{self.cpu.to_toml()}\n"
 

@@ -478,7 +478,7 @@ HEADS = {
     "peak_to_mean_high": "p95",
     "min_to_mean": "min / mean",
     "cv": "CV",
-    "cv_noise_floor": "CV of a random hash",
+    "cv_noise_floor": "CV with ideal hashing",
 }
 """Display labels for the columns of a report."""
 
@@ -497,7 +497,7 @@ class BalanceReport(Shown):
         return (
             f"{self.placement.description}: {self.trace.n:,} keys, {self.trace.counts.sum():,.0f} requests. The "
             f"hottest key receives {format_share(float(self.trace.pmf(0)))} of requests. Values are medians over "
-            f"{len(self.rows[0].peak_to_mean)} random seeds; p5 and p95 are percentiles of max / mean."
+            f"{len(self.rows[0].peak_to_mean)} random placements. The columns p5 and p95 give the range of max / mean."
         )
 
     @cached_property

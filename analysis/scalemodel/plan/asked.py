@@ -161,9 +161,9 @@ class Asked(Description):
         Parameters
         ----------
         mistakes : float
-            Deletions or corruptions by people, software or attackers, per year (0.05 is once in 20 years).
+            Deletions or corruptions by people, software or attackers, per year (0.05 is once every 20 years).
         outages : float
-            Outages per year, such as power cuts, that destroy the data on 5% of the nodes (0.1 is once in 10 years).
+            Outages per year, such as power cuts, that destroy the data on 5% of the nodes (0.1 is once every 10 years).
         restore_fails : float
             Fraction of backup restores that fail.
         """

@@ -439,7 +439,7 @@ def _fewest_failures(expression: Expression) -> float:
     costs = [_fewest_failures(part) for part in expression.parts]
     if max(expression.votes) == 1:
         return sum(sorted(costs)[: expression.votes_to_fail])
-    fewest = np.array([0.0] + [math.inf] * expression.votes_to_fail)  # to lose so many votes
+    fewest = np.array([0.0] + [math.inf] * expression.votes_to_fail)  # indexed by the number of votes lost
     for vote, cost in zip(expression.votes, costs, strict=True):
         without = np.concatenate([np.full(vote, fewest[0]), fewest])[: expression.votes_to_fail + 1]
         fewest = np.minimum(fewest, without + cost)

@@ -193,7 +193,7 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int)
 
 
 def _level(row: Ints, misses: float) -> float:
-    """Return the time that at most so many of the counted are above, straight within a bin."""
+    """Return the time that at most a given number of samples exceed, interpolated linearly within a bin."""
     above = np.append(np.cumsum(row[::-1])[::-1], 0)  # at the lower edge of each bin
     if above[0] <= misses:
         return 0.0

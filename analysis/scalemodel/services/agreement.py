@@ -84,7 +84,7 @@ class CrossCheck(Shown):
         if differing:
             verdict = f"differ by more than {tolerance} ({', '.join(differing)}). Use the simulated values."
         overloaded = overload(self.state)
-        return f"{self.simulated.name}: {f'{overloaded} Model' if overloaded else 'model'} and simulation {verdict}"
+        return f"{self.simulated.name}: {f'{overloaded}. Model' if overloaded else 'model'} and simulation {verdict}"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each figure in base units, with the bounds of the simulation's 95% interval."""

@@ -142,7 +142,7 @@ def after_failing(system: System, load: float, lost: tuple[Level, ...] = ()) -> 
 
 
 def overload(state: State, request: Request | None = None) -> str:
-    """Describe the overloaded component, among those that `request` needs if given; "" if there is none."""
+    """Name the overloaded component in a clause, among those that `request` needs if given; "" if there is none."""
     name = state.busiest_of(state.system.parts if request is None else reached(state.system, request))
     use, resource = state.use(name), state.used(name)
     if use < FULL:
@@ -152,4 +152,4 @@ def overload(state: State, request: Request | None = None) -> str:
         condition = (
             f"has too few {resource or 'replicas'} left" if resource or state.nodes[name] else "has no nodes left"
         )
-    return f"{name} {condition}."
+    return f'{state.system.parts[name].kind} "{name}" {condition}'

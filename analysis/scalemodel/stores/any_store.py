@@ -38,13 +38,13 @@ CUSTOM = Store(
         Rule(
             "risks.down",
             {"node": 0.005, "zone": 0.0001},
-            "AWS's SLA: an instance is up 99.5% of the time, and a zone 99.99%",
+            "AWS's SLA promises 99.5% uptime for a single instance; 99.99% is assumed for a zone",
             "https://aws.amazon.com/rds/sla/ and https://aws.amazon.com/compute/sla/historical/",
         ),
         Rule(
             "cluster.operations_per_vcpu",
             2865,
-            "Cassandra's 3.3 million replica writes per second on 288 machines of 4 vCPU",
+            "Cassandra's 3.3 million replica writes per second on 288 machines with 4 vCPUs each",
             "https://netflixtechblog.com/benchmarking-cassandra-scalability-on-aws-over-a-million-writes-per-second-39f45f066c9e",
         ),
         Rule(

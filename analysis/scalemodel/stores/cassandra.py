@@ -21,11 +21,11 @@ SCYLLA_TESTS = "https://github.com/scylladb/scylla-cluster-tests/tree/bcde45b/co
 
 RING = (
     Rule("placement.scheme", "cassandra", "tokens on a ring, replicas in different racks", DYNAMO, "placement.scheme"),
-    Rule("placement.num_tokens", 16, "num_tokens: 16", SETTINGS, "placement.scheme"),
+    Rule("placement.num_tokens", 16, "the default in cassandra.yaml", SETTINGS, "placement.scheme"),
     Rule(
         "placement.allocation",
         "replicas",
-        "tokens are allocated to balance the load: allocate_tokens_for_local_replication_factor: 3",
+        "by default, cassandra.yaml allocates tokens to balance the load of 3 replicas",
         SETTINGS,
         "placement.scheme",
     ),
@@ -47,12 +47,17 @@ CASSANDRA = Store(
         Rule(
             "cluster.operations_per_vcpu",
             2865,
-            "3.3 million replica writes per second on 288 machines of 4 vCPU",
+            "3.3 million replica writes per second on 288 machines with 4 vCPUs each",
             "https://netflixtechblog.com/benchmarking-cassandra-scalability-on-aws-over-a-million-writes-per-second-39f45f066c9e",
         ),
         *LOG_STRUCTURED,
-        Rule("placement.max_fill", 0.8, "compaction needs free space: fill disks to at most 50 to 80%", DISKS),
-        Rule("placement.advised_fill", 0.55, "Netflix plans near the lower end of that range", DISKS),
+        Rule(
+            "placement.max_fill",
+            0.8,
+            "compaction needs free space, so the recommended maximum is between 50 and 80%",
+            DISKS,
+        ),
+        Rule("placement.advised_fill", 0.55, "near the lower end of the recommended range of 50 to 80%", DISKS),
     ),
     cpu=cpu_rule(190, 225, 3, "fitted to YCSB with 50% reads on 1 to 9 nodes; the cost per kB is assumed", BENCHANT),
     grows_by="one node per rack; adds throughput and storage, but not for a single key",

@@ -59,16 +59,21 @@ LOG_STRUCTURED = (
     Rule(
         "placement.io_per_read",
         2,
-        "one read of the index and one of the data, fitted to ScyllaDB's reads from NVMe",
+        "one index read and one data read; calibrated against ScyllaDB benchmarks on NVMe",
         "https://github.com/scylladb/scylla-cluster-tests",
     ),
-    Rule("placement.write_amplification", 4, "the log, the flush, and compactions", ASSUMED),
+    Rule(
+        "placement.write_amplification",
+        4,
+        "each write goes to the commit log, is flushed, and is rewritten by compaction",
+        ASSUMED,
+    ),
 )
 """Disk costs of a log-structured merge tree, whose writes are sequential."""
 
 B_TREE = (
     Rule("placement.io_per_read", 2, "one index page and one table page", ASSUMED),
     Rule("placement.io_per_write", 3.5, "pages are read and written back: fitted to pgbench on gp3", POSTGRESBENCH),
-    Rule("placement.write_amplification", 2, "the log, then the page", ASSUMED),
+    Rule("placement.write_amplification", 2, "each write goes to the log, and then to its page", ASSUMED),
 )
 """Disk costs of a store that updates pages in place."""

@@ -290,7 +290,7 @@ def _half(x_law, y_law, t, sums, work):
 
 @helper
 def _stretch(x_law, i, y_law, j, t, a, b, sums, work):
-    """Add the integral over [a, b], which lies in panel i of X and in panel j of Y."""
+    """Add the integral over [a, b], which is in panel i of X and in panel j of Y."""
     at, chance, tail, v, spare = work[0], work[1], work[2], work[3], work[4]
     half = 0.5 * (b - a)
     for k in range(NODES):

@@ -11,7 +11,7 @@ from typing import Any
 from ... import _check
 from ..._progress import Stage
 from ...display import format_count
-from ..cpu_cost import REPLACES_CAPACITY
+from ..cpu_cost import NEEDS_CORES, REPLACES_CAPACITY
 from . import bursts as limits
 from .address import Address, parse_address
 from .bursts import Bursts
@@ -113,15 +113,17 @@ def bench(
         method = [
             f"One core completes {format_count(1 / result.cpu.seconds(read_fraction, size))} operations/s with "
             f"{workload}.",
-            f"Median and spread of {len(cpu_times['read', size])} rounds at {both_sizes[0]:,} B and "
+            f"The CPU times come from {len(cpu_times['read', size])} rounds with values of {both_sizes[0]:,} B and "
             f"{both_sizes[1]:,} B, on {load.connections} connections without pipelining.",
             REPLACES_CAPACITY,
         ]
+        if address.store != "redis":
+            method.append(NEEDS_CORES)
         if address.store == "postgresql" and size < TOAST_BYTES:
             method.insert(
                 1, "Writing values above 2 kB costs more than these figures suggest: measure that with --plan."
             )
-    latency_method = f"Latency is for {size:,} B on one connection, including the network round trip."
+    latency_method = f"Latency was measured on one connection with values of {size:,} B. It includes the network."
     return replace(result, notes=(*method, latency_method, *bursts.notes))
 
 
@@ -146,14 +148,14 @@ def _announcement(
     else:
         pace = (
             f"{load.connections} connections, in bursts of up to about {limits.MAX_BURST_SECONDS:g} s, with pauses "
-            f"that keep the mean below {limits.MAX_CPU:.0%} of one core (CPU time from {server.cpu_source})"
+            f"that keep mean CPU usage below {limits.MAX_CPU:.0%} of one core (CPU time from {server.cpu_source})"
         )
     lines = (
         f"Benchmarking {server.version} at {address.name} for at most {seconds:g} s.",
         f"Requests: {server.describe()}.",
         f"Load: {pace}.",
         f"Data: {data / 1e6:.2g} MB in values of {' and '.join(f'{size:,} B' for size in sizes)}, removed at the end. "
-        f"Overwriting them sends at most {limits.MAX_WRITE_BYTES / 1e9:g} GB.",
+        f"These values are overwritten repeatedly, with at most {limits.MAX_WRITE_BYTES / 1e9:g} GB of writes in all.",
     )
     return "\n".join(lines)
 

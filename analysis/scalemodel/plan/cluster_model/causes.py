@@ -109,7 +109,7 @@ class ClusterWords:
         reached = f"{fails(situation)}: {self._reached(check.target)}"
         if rate == load:
             return f"{reached} just below the load of {load} requests/s."
-        return f"{reached} at {rate} requests/s, and the load is {load}."
+        return f"{reached} at {rate} requests/s, below the required {load}."
 
     def _causes(self, check: Check) -> Iterator[str]:
         cluster, name = self.cluster, check.target.metric.name

@@ -149,7 +149,7 @@ def _needed(
     voted = cluster.majority == "members" and route.needs_leader
     most = total // 2 + 1 if voted or route.check == "majority" else 1
     for count, place in route.needs[client]:
-        there = [node for node, lies in zip(nodes, region, strict=True) if place in (-1, lies)]
+        there = [node for node, home in zip(nodes, region, strict=True) if place in (-1, home)]
         yield max(count, route.least, most if place < 0 else 1), there
 
 

@@ -79,7 +79,7 @@ LABELS = {
     "time to replace a lost primary": "failover time of a primary",
     "nines of reads of a key": "read availability per key",
     "nines of writes of a key": "write availability per key",
-    "downtime a year of a key": "downtime per key and year",
+    "downtime a year of a key": "yearly downtime per key",
     "nines of the whole cluster": "availability of all keys together",
     "time to fill a new node": "bootstrap time of a new node",
     "nines of a key": "yearly durability per key",

@@ -10,6 +10,11 @@ from .state import Model
 MIN_LOCAL_REPLICAS = 3
 """The fewest replicas of which a majority survives one failure."""
 
+CROWDED_ZONE_ADVICE = (
+    "Some keys have too many replicas in one zone. If that zone fails, they lose their local quorum, and clients do "
+    "not switch to another region. To prevent this, use one zone per replica."
+)
+
 
 def split_text(design: Design) -> str:
     """Write the replicas of each region: "2 + 1"."""
@@ -35,9 +40,9 @@ def split_note(design: Design, workload: Workload, name: str = "") -> str:
     if not survived:
         quorum = f"The quorum is lost if {listed(fatal, 'or')} fails."
     else:
-        exceptions = f", but not of {listed(fatal, 'or')}" if fatal else ""
-        quorum = f"The quorum survives the loss of {listed(survived, 'or')}{exceptions}."
-    subject = f"The replicas of {name}" if name else "The replicas"
+        lost = f"The quorum is lost if {listed(fatal, 'or')} fails." if fatal else ""
+        quorum = joined(f"Requests still reach a quorum after the loss of {listed(survived, 'or')}.", lost)
+    subject = f'The replicas of "{name}"' if name else "The replicas"
     split = f"{subject} are split {split_text(design)} across {listed(design.regions)}."
     return joined(split, quorum, _advice(design, fatal) if fatal else "")
 
@@ -47,7 +52,7 @@ def crowded_zone(design: Design) -> str:
     replicas = max(design.held.values())
     if not 1 < design.zones < replicas or design.placing.hosted or design.placing.partition:
         return ""
-    return f"With {replicas} replicas in {design.zones} zones, one zone holds too many replicas of some keys."
+    return f"With {replicas} replicas in {design.zones} zones, some keys have too many of their replicas in one zone."
 
 
 def _advice(design: Design, fatal: list[str]) -> str:
@@ -55,6 +60,6 @@ def _advice(design: Design, fatal: list[str]) -> str:
         return "A majority needs a third region to survive the loss of any region." if len(design.regions) == 2 else ""
     if min(design.held.values()) >= MIN_LOCAL_REPLICAS:
         crowded = "a zone" in fatal and max(design.held.values()) > design.zones
-        return "One zone holds too many replicas of some keys. Use one zone per replica." if crowded else ""
+        return CROWDED_ZONE_ADVICE if crowded else ""
     total = MIN_LOCAL_REPLICAS * len(design.regions)
     return f"`replicas` counts all regions together. For {MIN_LOCAL_REPLICAS} in each region, set it to {total}."

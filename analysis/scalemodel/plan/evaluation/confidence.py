@@ -33,6 +33,7 @@ def how_sure(design: Design, workload: Workload, promises: Promises) -> str:
     met = share_met(design, workload, promises)
     if not 0.05 < met < SURE:
         return ""
-    text = f"Hot keys land on random nodes. The chance of meeting the targets is {met:.0%} with {design.nodes:,} nodes"
+    text = "The result depends on which nodes hold the hot keys. "
+    text += f"The chance of meeting the targets is {met:.0%} with {design.nodes:,} nodes"
     nodes = fewest_nodes(design, workload, replace(promises, confidence=SURE))
     return f"{text} and {SURE:.0%} with {nodes:,} (see targets.confidence)." if nodes else f"{text}."

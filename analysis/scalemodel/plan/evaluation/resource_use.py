@@ -94,7 +94,10 @@ class ResourceUse(Shown):
 
     def __str__(self) -> str:
         names = [self._name(use) for use in self.highest]
-        width, lines = max(map(len, names)), ["Highest utilisation of each resource on any node:"]
+        width, lines = (
+            max(map(len, names)),
+            ["Highest utilisation of each resource, in the situations that have targets:"],
+        )
         bar_width = BAR_WIDTH if width <= MAX_NAME_WIDTH else BAR_WIDTH // 2
         width = min(width, MAX_NAME_WIDTH + BAR_WIDTH // 2)
         for name, use in zip(names, self.highest, strict=True):

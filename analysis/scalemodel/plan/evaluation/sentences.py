@@ -153,7 +153,7 @@ def cost_text(words: Words, model: CapacityModel, cost_now: float | None = None)
     unpriced = words.unpriced(model)
     parts = f"{len(unpriced):,} components" if len(unpriced) > MAX_NAMES_LISTED else unpriced and listed(unpriced)
     if model.cost is None:
-        return f"Cost: unknown (no price for {parts})."
+        return f"The cost is unknown, because no price is set for {parts}."
     text = f"Cost: {per_year(model.cost, words.currency)}"
     if cost_now is not None:
         text += " (unchanged)" if money(cost_now) == money(model.cost) else f" (now {money(cost_now, words.currency)})"
@@ -183,8 +183,9 @@ def warning_text(words: Words, uncovered: Sequence[Situation]) -> str:
     also = f"They also fail {listed(situation.when for situation in others)}." if others else ""
     if first.cold:
         hint = "Restart the cache nodes one at a time."
-    elif first.event:
-        hint = "To plan for this failure, set `tolerate` on the event."
+    elif first.event and first.lost:
+        example = f'Sale = {{ times = 3, tolerate = "{first.lost[0]}" }}'
+        hint = f"To plan for this failure, add `tolerate` to the event. Example: {example}."
     else:
         hint = "To plan for this failure, set targets.tolerate."
     return joined(f"Warning: requests fail {first.when}, because {words.dropped(first)}.", also, hint)

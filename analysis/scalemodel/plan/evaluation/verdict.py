@@ -21,7 +21,7 @@ from ..forecasting import sentences as forecast
 from ..forecasting.of_plan import growing, outlook_of
 from ..forecasting.outlook import Outlook
 from ..values.quantity import Quantiles
-from ..values.wording import joined
+from ..values.wording import joined, listed
 from . import sentences
 from .sentences import NO_CHANGE, Words
 from .table import BROKEN, COLOURS, KEPT, Entry, bullet, entry_of, html_of, text_of, wrap
@@ -279,7 +279,8 @@ class Verdict(Shown, Generic[M]):
     @property
     def paragraphs(self) -> list[str]:
         """The parts of the verdict that are not empty."""
-        return list(filter(None, [self.finding, *self._advice, self.warning, *self.words.risks]))
+        advice = [paragraph for paragraph in self._advice if paragraph != NO_CHANGE]
+        return list(filter(None, [self.finding, *advice, self.warning, *self.words.risks]))
 
     @property
     def verdict(self) -> str:
@@ -294,7 +295,7 @@ class Verdict(Shown, Generic[M]):
         for check in shown:
             where = self.words.situation(check.situation) if check.target.metric.per_situation else ""
             texts[self.words.target(check.target)].append(joined(self.words.value(check), where and f"({where})"))
-        lines = [f"{target}: {', '.join(values)}" for target, values in texts.items()]
+        lines = [f"{target}. Result: {', '.join(values)}" for target, values in texts.items()]
         return [*lines, self._too_late] if self._too_late else lines
 
     @property
@@ -372,10 +373,10 @@ class Verdict(Shown, Generic[M]):
     @property
     def unchecked(self) -> str:
         """The note that names the situations without a mark in the table. Empty if there are none."""
-        names = [
-            self.words.situation(situation) for situation in self.planned.demand.situations if not situation.binding
-        ]
-        return f"Shown for information only: {'; '.join(names)}." if names else ""
+        unbound = (situation for situation in self.planned.demand.situations if not situation.binding)
+        names = [f'"{self.words.situation(situation)}"' for situation in unbound]
+        noun = "situations" if len(names) > 1 else "situation"
+        return f"No targets apply to the {noun} {listed(names)}." if names else ""
 
     @property
     def _notes(self) -> list[str]:

@@ -90,6 +90,7 @@ def counted(metrics: Metrics) -> str:
     # by --where, and compare them with the capacity of the planned cluster. To
     # count only that cluster's requests, export with --requests (the histogram) and
     # --where (its labels).
+    # PromiseBreaks is the burn-rate alert for latency and availability targets.
     # NodeTooBusy watches every machine in this Prometheus. To restrict it, use
     # --where 'cluster="orders"'.
     """
@@ -104,7 +105,7 @@ def counted(metrics: Metrics) -> str:
 
 def comment(text: str, of_nodes: Metrics | None) -> str:
     """Return a comment for a rule file, with a warning if the metrics of its nodes select all machines."""
-    paragraphs = [text]
+    paragraphs = [text, "PromiseBreaks is the burn-rate alert for latency and availability targets."]
     if of_nodes is not None and of_nodes.all_machines:
         example = """--where 'cluster="orders"'"""
         paragraphs.append(f"NodeTooBusy watches every machine in this Prometheus. To restrict it, use {example}.")

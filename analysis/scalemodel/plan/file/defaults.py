@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 
 from ...display import format_bytes
 from ...stores import STORES, Rule, Store, store_of
+from ...stores.rules import ASSUMED
 from ..cluster_model.node import Node
 from ..values.as_toml import toml
 from ..values.catalogue import machine_type
@@ -52,7 +53,7 @@ def fill_in(tables: dict[str, Any]) -> tuple[dict[str, Any], list[Assumption]]:
         if rule.key == "consistency" and isinstance(levels := filled.get(rule.key), dict):
             for side in sorted(rule.value.keys() - levels.keys()):
                 levels[side] = rule.value[side]
-                assumed.append(Assumption(f"{rule.key}.{side}", levels[side], f"{rule.why}: {rule.source}"))
+                assumed.append(Assumption(f"{rule.key}.{side}", levels[side], _cited(rule)))
         if _given(tables, rule.unless) or _given(filled, rule.key):
             continue
         if by_cpu_time and rule.key == "cluster.operations_per_vcpu":
@@ -69,7 +70,7 @@ def fill_in(tables: dict[str, Any]) -> tuple[dict[str, Any], list[Assumption]]:
             filled[table][key] = value
         else:
             filled[table] = value
-        assumed.append(Assumption(rule.key, value, f"{rule.why}: {rule.source}"))
+        assumed.append(Assumption(rule.key, value, _cited(rule)))
     if by_cpu_time:
         assumed += _default_cpu(filled, store)
     return filled, assumed + _price(filled) + _round_trips(filled)
@@ -114,7 +115,7 @@ def _default_cpu(tables: Mapping[str, Any], store: Store) -> list[Assumption]:
         rule = node.default_cpu(one_core=bool(tables["placement"].get("one_core")))
     except (ValueError, TypeError, AttributeError, OSError):
         return []  # validation reports the mistake later
-    return [] if rule is None else [Assumption(rule.key, rule.value, f"{rule.why}: {rule.source}")]
+    return [] if rule is None else [Assumption(rule.key, rule.value, _cited(rule))]
 
 
 def _price(tables: dict[str, Any]) -> list[Assumption]:
@@ -142,7 +143,7 @@ def _price(tables: dict[str, Any]) -> list[Assumption]:
     cheapest = min(enough, key=price)
     cluster["price"] = price(cheapest)
     volume = f" with a volume of {format_bytes(stored)}" if cluster["price"] > cheapest.price else ""
-    why = f"{cheapest.name}{volume}, the cheapest listed machine of that {'size' if stored else 'capacity'}"
+    why = f"{cheapest.name}{volume}, the cheapest listed machine that is large enough"
     return [Assumption("cluster.price", cluster["price"], why)]
 
 
@@ -169,3 +170,8 @@ def _given(tables: Mapping[str, Any], key: str) -> bool:
 
 
 __all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price", "systems"]
+
+
+def _cited(rule: Rule) -> str:
+    """Write the reason for a default, with its source."""
+    return f"{rule.why} (an assumption)" if rule.source == ASSUMED else f"{rule.why}. Source: {rule.source}"

@@ -196,9 +196,9 @@ class SystemDescription(Tables):
             if isinstance(part.rules, StoreRules):
                 yield split_note(part.rules.design, part.rules.workload, name)
             elif isinstance(part.rules, QueueRules) and part.rules.clusters > 1:
-                yield f"{name} has one cluster per region. Messages in a failed region wait until it recovers."
+                yield f'Queue "{name}" has one cluster per region. Messages in a failed region wait until it recovers.'
             elif isinstance(part.rules, QueueRules) and part.regions > 1:
-                yield f"{name} is one cluster that spans all regions. Each message waits for a round trip."
+                yield f'Queue "{name}" is one cluster that spans all regions. Each message waits for a round trip.'
 
     def _defaults(self) -> Iterator[str]:
         """Say which machine-dependent figures are defaults, and which traces are too short."""

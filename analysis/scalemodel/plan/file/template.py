@@ -15,11 +15,11 @@ alpha = 0.99                # Zipf exponent of key popularity; 0 is uniform
 [cluster]
 nodes = 36
 zones = 3
-capacity = 15_000           # operations/s per node (a write costs 3, a read 2)
+capacity = 15_000           # replica reads and writes per second, per node
 
 [targets]
 read_p99 = "20 ms"
-utilisation = "70%"        # of the busiest node
+utilisation = "70%"         # of the busiest node
 tolerate = "zone"           # meet the targets at peak with one zone down
 
 [events]

@@ -93,7 +93,7 @@ def history_plan(path: Path, options: Mapping[str, Any]) -> str:
     lines = [
         "[workload]",
         f"history = {toml(keys if options else keys['file'])}",
-        *comment(f"These values are derived from {source(trend)}:"),
+        *comment(f"Estimated from {source(trend)}:"),
         f"# rate = {number(figures['rate']).replace(',', '_'):<11} # requests/s, mean of the last 28 days",
         f"# peak = {figures['peak']:<11.2f} # next month's peak-to-mean ratio",
         f"# growth = {toml(format(figures['growth'], '.0%')):<9} # per year, over the next 12 months",

@@ -84,7 +84,7 @@ class Calendar:
 
 @dataclass(frozen=True)
 class Deadline:
-    """The last day for an order: for programs, for a sentence, and whether it lies in the past."""
+    """The last day for an order: for programs, for a sentence, and whether it is in the past."""
 
     key: str
     text: str

@@ -35,9 +35,14 @@ def runs_out(outlook: Outlook) -> str:
     odds = f" ({EARLY:.0%} chance {calendar.by(early)})" if early is not None and early != likely else ""
     if outlook.fails_today:
         return f"{_subject(outlook)} already misses its targets"
+    return _median_outcome(outlook) + odds
+
+
+def _median_outcome(outlook: Outlook) -> str:
+    calendar, likely = outlook.calendar, outlook.runs_out()
     if likely is None:
-        return f"{_subject(outlook)} has enough capacity {'' if calendar.start else 'for '}{beyond(outlook)}{odds}"
-    return f"{_subject(outlook)} runs out of capacity {calendar.when(likely)}{odds}"
+        return f"{_subject(outlook)} has enough capacity {'' if calendar.start else 'for '}{beyond(outlook)}"
+    return f"{_subject(outlook)} runs out of capacity {calendar.when(likely)}"
 
 
 def beyond(outlook: Outlook) -> str:
@@ -63,6 +68,10 @@ def limit(outlook: Outlook, cause: Cause | None) -> str:
 
 def decision(outlook: Outlook) -> str:
     """Say what to order by when, and why."""
+    likely, early, calendar = outlook.runs_out(), outlook.runs_out(EARLY), outlook.calendar
+    if outlook.steps and not outlook.fails_today and early == outlook.steps[0].month and early != likely:
+        risk = f"the risk of running out of capacity exceeds {EARLY:.0%} {calendar.when(early)}"
+        return f"{_order(outlook.steps[0])}, because {risk}. In the median forecast, {_median_outcome(outlook)}"
     if outlook.steps:
         return f"{_order(outlook.steps[0])}: {runs_out(outlook)}"
     if outlook.blocked is not None:
@@ -130,10 +139,12 @@ def cost(outlook: Outlook) -> str:
         ordered, likely = outlook.cost(outlook.sizes, months), outlook.cost(outlook.median_sizes, months)
         if ordered is not None and likely is not None:
             less = money(outlook, likely) != money(outlook, ordered)
-            median = f" with these orders, or {money(outlook, likely)} if sized for the median forecast" if less else ""
-            parts.append(
-                f"The next {duration(months)} cost{'s' if months == 1 else ''} {money(outlook, ordered)}{median}."
-            )
+            total = f"the cost for the next {duration(months)} is {money(outlook, ordered)}"
+            if less:
+                parts.append(f"With enough nodes for the p{100 * outlook.confidence:g} forecast, {total}.")
+                parts.append(f"For the median forecast, it is {money(outlook, likely)}.")
+            else:
+                parts.append(sentence(total))
     return joined(*parts)
 
 
@@ -142,10 +153,10 @@ def reserve(outlook: Outlook, reservation: Reservation | None) -> str:
     if reservation is None:
         return ""
     advice = f"Reserve {nodes(reservation.nodes)}, and run any others on demand."
-    if reservation.cost is None or reservation.on_demand is None:
+    if reservation.cost is None or not reservation.on_demand:
         return advice
-    reserved, on_demand = money(outlook, reservation.cost), money(outlook, reservation.on_demand)
-    return f"{advice} The expected node cost is then {reserved}, compared with {on_demand} without reservations."
+    saving = 1 - reservation.cost / reservation.on_demand
+    return f"{advice} This lowers the expected node cost by {saving:.0%}, compared with running all nodes on demand."
 
 
 def basis(outlook: Outlook) -> str:

@@ -28,7 +28,7 @@ def source(trend: Trend) -> str:
     history = trend.history
     names = {1: "daily", 7: "weekly", **dict.fromkeys(range(28, 33), "monthly")}
     step = "hourly" if history.step == 3600 else names.get(history.step / days, "")  # type: ignore[call-overload]
-    kind = "peaks" if history.of_peaks else "values"
+    kind = "peaks" if history.of_peaks else "samples"
     rows = f"{step} {kind}" if step else f"{kind} {format_time(history.step)} apart"
     return f"{12 * history.span / years:.0f} months of {rows} up to {history.end}"
 
@@ -60,7 +60,7 @@ def irregularities(trend: Trend) -> list[str]:
         shifts = [f"{np.expm1(change):+.0%} in {month_name(month)}" for month, change in trend.shifts.items()]
         notes.append(f"Level shifts are not counted as growth: {some(shifts)}.")
     if yearly := [MONTH_NAMES[month] for month in np.flatnonzero(trend.yearly_excess > np.log(MIN_SPIKE))]:
-        notes.append(f"The forecast repeats the yearly spike in {some(yearly)}.")
+        notes.append(f"The forecast assumes that traffic spikes every year in {some(yearly)}.")
     if trend.spikes:
         spikes = [f"{date_of(spike.day)} ({spike.times:.1f} times the mean)" for spike in trend.spikes]
         notes.append(f"Past spikes widen the forecast interval: {some(spikes)}. Add recurring spikes to [events].")

@@ -29,6 +29,10 @@ LOAD_TOLERANCE = 0.05
 """Share by which a load may exceed the plan, and by which the share of reads may differ."""
 
 
+MAX_BUCKET_ERROR = 2.0
+"""The factor by which the mean from the buckets may differ from the exact mean. Usual buckets are about this wide."""
+
+
 class Compared(NamedTuple):
     """A planned value, and the bounds of the measured value.
 
@@ -80,12 +84,8 @@ class Observed(Shown):
     @property
     def verdict(self) -> str:
         """The deviations from the plan, and the values that could not be checked."""
-        seen = (
-            "load and targets are"
-            if all(figure.kept is not None for figure in self.compared)
-            else "all measured values are"
-        )
-        wrong = [figure.words for figure in self.compared if figure.kept is False] or [f"{seen} as planned"]
+        deviations = [figure.words for figure in self.compared if figure.kept is False]
+        wrong = deviations or ["all measured values are within the planned limits"]
         unknown = [f"cannot determine {figure.words}" for figure in self.compared if figure.kept is None]
         return " ".join(f"{words[0].upper()}{words[1:]}." for words in wrong + unknown)
 
@@ -197,16 +197,20 @@ class _Range:
         return float(values.sum() * self.step)
 
     def means(self) -> str:
-        """Write the mean latency from sum and count, and its estimate from the buckets."""
+        """Write the mean latency, with a warning if the histogram buckets contradict it."""
         took, histogram = self.line(self.metrics.mean(self.window))[1], self.latency("")
         if histogram is None:
             return ""
-        estimate = f"{format_time(float(histogram.mean()), digits=3)} estimated from the buckets"
-        requests = self.requests()
+        estimate, requests = float(histogram.mean()), self.requests()
         if not len(took) or not requests:
-            return f"Mean latency: {estimate}."
-        mean = format_time(float(took.sum() * self.step) / requests, digits=3)
-        return f"Mean latency: {mean} from sum and count, {estimate}."
+            return f"The mean latency is about {format_time(estimate)}, estimated from the histogram buckets."
+        mean = float(took.sum() * self.step) / requests
+        if estimate / MAX_BUCKET_ERROR <= mean <= estimate * MAX_BUCKET_ERROR:
+            return f"The mean latency is {format_time(mean, digits=3)}."
+        return (
+            f"Warning: the latency histogram is inconsistent. Its sum and count give a mean of {format_time(mean)}, "
+            f"but its buckets give {format_time(estimate)}. Percentiles computed from it may be unreliable."
+        )
 
     def latency(self, side: str) -> Histogram | None:
         """Return the latencies of one side, in the buckets that there are."""

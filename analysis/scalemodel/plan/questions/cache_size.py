@@ -109,7 +109,7 @@ class CacheSize(CacheSearch):
             findings.append(self._next_step)
         if self.workload.object_size is None:
             size = format_bytes(self.object_bytes)
-            findings.append(f"The cache price assumes an object size of {size} (set workload.object_bytes).")
+            findings.append(f"Object size is not set, so {size} is assumed. Set workload.object_bytes to change it.")
         return tuple(findings)
 
     @property

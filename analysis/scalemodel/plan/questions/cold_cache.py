@@ -124,7 +124,7 @@ class ColdCache(Advised):
             above = f", above its {format_share(limit)} limit" if limit is not None and limit < 1 else ""
             return f"{barely}: {effect}{above}"
         if refill.longest_wait <= NEGLIGIBLE_WAIT:
-            return f"{yes}: the hottest keys are cached again before a queue builds up"
+            return f"{yes}: they are briefly overloaded, but the hottest keys are cached again before a queue builds up"
         duration = (
             f"for {format_time(refill.overloaded_for)}" if math.isfinite(refill.overloaded_for) else "permanently"
         )
@@ -141,15 +141,15 @@ class ColdCache(Advised):
         assert cache is not None
         if self.advised:
             advised = f"{format_count(cache.size)} {cache.by} in front of {size_text(self.design)}"
-            findings.append(f"The plan has no cache, so this answer assumes the recommended one: {advised}.")
+            findings.append(f"The plan has no cache, so this answer assumes the recommended cache of {advised}.")
         wait = self.worst.longest_wait
         if wait > self.patience:
             duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"
             findings.append(f"Reads queue {duration}. Clients time out and retry, which prolongs the overload.")
         if (refreshes := self.expiry["refreshed_by_requests"].iloc[0]) > 2:
             findings.append(
-                f"Coalesce requests to prevent a stampede. When the hottest key expires, {refreshes:,.0f} requests "
-                "refresh it at once."
+                f"When the hottest key expires, {refreshes:,.0f} requests refresh it at the same time. "
+                "Coalesce requests to prevent this stampede."
             )
         return tuple(findings)
 

@@ -175,7 +175,7 @@ class ConsistencyChoice(Advised):
 
     def misses(self, choice: Choice) -> str:
         """Describe the share of stale reads."""
-        return f"{_stale_share(choice)} of reads are stale {self._after_write} after a write"
+        return f"reads can be stale ({_stale_share(choice)} of reads, {self._after_write} after a write)"
 
     @property
     def _after_write(self) -> str:
@@ -188,7 +188,7 @@ class ConsistencyChoice(Advised):
         passing = (choice for choice in self.ranked if self.given_up(choice) and not choice.missed)
         if self._own_fix is None and best.missed and (unsafe := list(passing)):
             safest = max(unsafe, key=lambda choice: (round(min(choice.served.values()), 6), choice.stored))
-            return f'The setting "{safest.name}" meets all targets, but {self.given_up(safest)}.'
+            return f'"{safest.name}" meets all targets, but has a drawback: {self.given_up(safest)}.'
         fresh = next((choice for choice in self.ranked if choice.fresh == 2), None)
         if fresh is not None and best.fresh < 2:
             return f'With "{fresh.name}", every read sees the latest write{self.price_of(fresh)}.'
@@ -211,10 +211,10 @@ class ConsistencyChoice(Advised):
         """Which consistency to use."""
         now = self.today.name
         if self._own_fix is not None:
-            return f"Change the consistency to {self.best.name} (now {now}){self._new_size}"
+            return f"Change the consistency level to {self.best.name} (now {now}){self._new_size}"
         if not self.evaluation.holds:
             return f"No consistency level meets the targets without weakening the guarantees of {now}"
-        return f"Keep the consistency ({now}): faster levels allow stale reads, lost writes or failed requests"
+        return f"Keep the consistency level ({now}): faster levels allow stale reads, lost writes or failed requests"
 
     @property
     def _findings(self) -> tuple[str, ...]:
@@ -305,4 +305,4 @@ def _p99(choice: Choice) -> str:
 
 
 def _stale_share(choice: Choice) -> str:
-    return format_share(choice.stale) if choice.stale >= 1e-5 else f"under {format_share(1e-5)}"
+    return format_share(choice.stale) if choice.stale >= 1e-5 else f"fewer than {format_share(1e-5)}"

@@ -238,8 +238,8 @@ class DataLoss(Advised):
             if self.plan.design.risks.failures_per_year is not None:
                 return ""
             return (
-                f"This assumes that a node loses its data {format_frequency(DEFAULT_FAILURES_PER_YEAR)} and that "
-                f"re-replication takes {format_time(self.repair)} (set risks.failures_per_year and risks.repair)."
+                f"The estimate assumes that a node loses its data {format_frequency(DEFAULT_FAILURES_PER_YEAR)} and "
+                f"that re-replication takes {format_time(self.repair)} (set risks.failures_per_year and risks.repair)."
             )
         clauses = {}
         if self.mistakes:
@@ -248,7 +248,8 @@ class DataLoss(Advised):
             nodes = "all nodes" if self.volatile else f"{format_share(OUTAGE_SHARE)} of the nodes"
             clauses["`outages`"] = f"an outage that wipes {nodes} {format_frequency(self.outages)}"
         options = f"{'options' if len(clauses) > 1 else 'option'} {listed(clauses)}"
-        return f"This assumes {', and '.join(clauses.values())}. Set your own yearly rates with the {options}."
+        assumed = ", and ".join(clauses.values())
+        return f"The estimate assumes {assumed}. Change these yearly rates with the {options}."
 
     @property
     def numbers(self) -> Mapping[str, Any]:
@@ -271,7 +272,8 @@ class DataLoss(Advised):
     def table(self) -> Table:
         """The frequency of data loss for each countermeasure, formatted for display."""
         frame = self.to_frame().rename(columns={"with": "design", "anything": "any cause"})
-        return Table("", frame.assign(**{cause: frame[cause].map(format_frequency) for cause in frame.columns[1:]}))
+        frame = frame[["design", "any cause", *frame.columns[1:-1]]]
+        return Table("", frame.assign(**{cause: frame[cause].map(_how_often) for cause in frame.columns[1:]}))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the mean time between losses, with each measure and by cause."""
@@ -287,6 +289,13 @@ class DataLoss(Advised):
         ax.set_xticklabels([label(headings.get(str(name), str(name)), 13) for name in frame])
         ax.set(xlabel="", ylabel="", title="Mean time to data loss (years)")
         return ax
+
+
+def _how_often(per_year: float) -> str:
+    """Format a frequency briefly enough for a table cell: "every 18 years"."""
+    if not 1e-9 <= per_year <= 0.5:
+        return format_frequency(per_year)
+    return f"every {format_count(float(f'{1 / per_year:.2g}'))} years"
 
 
 def data_loss(plan: "Description", mistakes: float, outages: float, restore_fails: float) -> Result:

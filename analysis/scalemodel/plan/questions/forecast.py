@@ -117,11 +117,11 @@ class Forecast(Result):
             columns |= {"p5": cells("peak_p5", number), "p95": cells("peak_p95", number)}
         if data:
             columns["data"] = cells("data_p50", format_bytes)
-        columns["risk of running out" if spread else "out of capacity"] = cells(
+        columns["risk of running out at today's size" if spread else "out of capacity"] = cells(
             "probability", "{:.0%}".format if spread else lambda out: "yes" if out else "no"
         )
-        columns["nodes"] = cells("nodes", "{:,}".format)
-        return columns | ({"nodes (p50)": cells("nodes_p50", "{:,}".format)} if spread else {})
+        columns[f"nodes needed (p{100 * outlook.confidence:g})" if spread else "nodes"] = cells("nodes", "{:,}".format)
+        return columns | ({"nodes needed (p50)": cells("nodes_p50", "{:,}".format)} if spread else {})
 
     @property
     def table(self) -> Shown:

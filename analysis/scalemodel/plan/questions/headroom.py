@@ -145,7 +145,7 @@ class Headroom(Advised):
     def _alert(self) -> str:
         if self.lowest is None:
             return ""
-        alert = f"Alert at {format_count(self.lowest.rate)} requests/s"
+        alert = f"Set an alert at {format_count(self.lowest.rate)} requests/s"
         if not self.plan.design.placing.partition:
             utilisation = self.lowest.situation.then(self.model).under(self.lowest.rate).cpu.mean_utilisation
             alert += f" ({format_share(utilisation)} average node utilisation)"

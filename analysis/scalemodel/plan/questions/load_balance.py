@@ -140,7 +140,7 @@ class LoadBalance(Advised):
             return f"If all keys were equally popular, the busiest {self.unit} would have {load}.", primaries
         other = next(name for name in tokens.ways if name != tokens.now)
         now, then = (format_share(np.median(tokens.fullest_with(name)) - 1) for name in (tokens.now, other))
-        fullest = f"With {tokens.now}, the fullest node holds {now} more data than the average."
+        fullest = f"With {tokens.now} per node, the fullest node holds {now} more data than the average."
         return f"{fullest} With {other}, it would hold {then} more.", primaries
 
     @property

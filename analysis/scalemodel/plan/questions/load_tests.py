@@ -94,7 +94,9 @@ class LoadTests(Result):
         """The change that the measurements require, or the test to run if there are no measurements."""
         if self.found is None:
             nodes = "one node" if self.tested == 1 else f"{self.tested:,} nodes"
-            return f"Load test {nodes} at up to {self._rate} requests/s, to match the busiest node{self.when}"
+            return (
+                f"Test {nodes} with up to {self._rate} requests/s, to reproduce the highest load on any node{self.when}"
+            )
         fix = self.later.fix
         if fix is not None:
             needs = f"the cluster needs {changes_text(self.later.words, fix)}"
@@ -113,8 +115,8 @@ class LoadTests(Result):
         if self.found is None:
             capacity = format_count(self.plan.design.capacity)
             return (
-                f"The plan assumes {capacity} operations/s per node. To check, raise the load until latency rises.",
-                f"Generate the test with `{write}`.",
+                f"The plan assumes {capacity} operations/s per node. To verify that, add load until latency rises.",
+                f"The table shows the load profile of the test. Generate the test with `{write}`.",
                 "Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`.",
             )
         low, value, high = self.found.planned_capacity.estimate

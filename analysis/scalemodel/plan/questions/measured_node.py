@@ -126,7 +126,7 @@ class Measured(Shown):
         if index == 0:
             return self.capacity
         enough = reached * float(CAPACITY_FACTORS[index])
-        note = f"estimated: the test reached {_rounded(reached):,g} without saturating the node"
+        note = f"estimated: the node handled {_rounded(reached):,g} operations/s without saturating"
         return Known("cluster.capacity", Estimate(reached, enough, enough**2 / reached), note)
 
     def _latencies(self, capacity: float) -> list[float]:
@@ -203,13 +203,13 @@ class Measured(Shown):
     def to_toml(self) -> str:
         """Return the plan file, with the source of each number as a comment."""
         notes = {number.key: number.note for number in self.known}
-        notes["placement.replicas"] = "limited by the nodes tested"
+        notes["placement.replicas"] = "limited by the number of nodes tested"
         lines = [*comment(f"from {self.load.counted}"), *(line for note in self.load.notes for line in comment(note))]
         lines += self._run_lines()
         for side, sample in self.samples.items():
             if side not in self._percentiles and (measured := measured_text(sample)):
                 lines += comment(f"too few percentiles for latency.{side}; measured: {', '.join(measured)}")
-        lines += comment("rate, peak and nodes describe the load test: replace them with your own.")
+        lines += comment("The load and the node count are those of the test. Replace them with your own.")
         for table, values in self.tables.items():
             lines += ["", f"[{table}]"]
             if table == "latency":

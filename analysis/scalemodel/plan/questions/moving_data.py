@@ -152,18 +152,21 @@ class MovingData(Advised):
             return f"Rebuilding a failed node takes {format_time(self.failure.longest)}"
         limit = format_share(round(self.disks.may_fill, 2))
         if now is None or after is None:
-            return f"The other nodes can absorb the data of a failed node as long as disk usage is below {limit}"
+            return f"Keep disk usage below {limit}, so that the other nodes have room for the data of a failed node"
         growth = f"{self._store} usage on the fullest node would rise from {format_share(now)} to {format_share(after)}"
         if self._own_fix is not None:
-            return f"Make room for a failed node's data{self._new_size}. At the current size, {growth}"
+            action = f"Use {self._sizes} to make" if self._sizes else "Make"
+            return f"{action} room for a failed node's data. At the current size, {growth}"
         return f"The other nodes {'cannot' if after > 1 else 'can'} absorb the data of a failed node: {growth}"
 
     @property
     def _findings(self) -> tuple[str, ...]:
         bootstrap = joined(
             f"A new {'shard' if self._shards else 'node'} needs {format_time(self.growth.longest)} to bootstrap at",
-            f"{self.bandwidth / 1e6:.3g} MB/s per node. Allow for that lead time when scaling out.",
-            "" if self.known else "These times assume 1 TB of data. Set workload.object_bytes to change it.",
+            f"{self.bandwidth / 1e6:.3g} MB/s. Allow for that time when you add nodes.",
+            ""
+            if self.known
+            else "These times assume 1 TB of data before replication. Set workload.object_bytes to use your own size.",
         )
         if self.disks is not None:
             return (

@@ -124,7 +124,7 @@ class QuorumChoice(Advised):
             gain = format_share(best.capacity / majority.capacity - 1)
             return f'Use the quorums "{best.name}"{self._new_size}: throughput is {gain} above that of a majority'
         if not self.evaluation.holds:
-            return "Changing the quorums does not fix the missed targets"
+            return "No other quorum system with the same guarantees fixes the missed targets"
         return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
 
     @property
@@ -141,7 +141,7 @@ class QuorumChoice(Advised):
             )
         if (left := self.uneven.best.capacity / best.capacity) < 0.99:
             findings.append(
-                f"If the nodes in one zone had only {format_share(self.older)} of their capacity, throughput would "
+                f"If the nodes in one zone ran at only {format_share(self.older)} of their speed, throughput would "
                 f"fall by {format_share(1 - left)}."
             )
         return tuple(findings)
@@ -160,6 +160,11 @@ class QuorumChoice(Advised):
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each quorum system."""
         return self.ways.to_frame().rename(columns=HEADS)
+
+    @property
+    def heads(self) -> Mapping[str, str]:
+        """The columns that `table` renames."""
+        return {"requests_per_s": "highest_requests_per_s"}
 
     @property
     def parts(self) -> Mapping[str, Shown]:

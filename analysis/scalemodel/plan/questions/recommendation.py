@@ -107,7 +107,7 @@ class Recommendation(Result):
         best = self.cheapest.best
         cost = priced(best.model.cost, best)
         cold = best.model.under(self.workload.load.peak(), cold=True).utilisation.median >= 1
-        sentences = [f"The cheapest design is {', '.join(filter(None, (in_words(best.model.design), cost)))}."]
+        sentences = [f"The cheapest design has {', '.join(filter(None, (in_words(best.model.design), cost)))}."]
         if best.model.design.cache and cold:
             sentences.append("With that design, a cold cache overloads the nodes at peak.")
         before, after = (sum(design.needed("writes").values()) for design in (self.plan.design, best.model.design))

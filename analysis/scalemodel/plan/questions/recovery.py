@@ -163,7 +163,8 @@ class RecoveryByClients(Advised):
         head = f"The cluster does not recover {'by itself' if math.isinf(self.seconds) else 'in time'} {after}"
         if self.best is not None:
             served = _served(self.compared.recoveries[self.best.words].seconds)
-            return f"{head}. Use {self.best.words}{self._new_size}, so that {served}"
+            resize = self._sizes and f". To meet the plan's targets, you also need {self._sizes}"
+            return f"{head}. Use {self.best.words}. With that change, {served}{resize}"
         return head if self._helpful else f"{head}, and no client setting fixes that"
 
     @property
@@ -174,13 +175,13 @@ class RecoveryByClients(Advised):
         cause = ""
         if not now.comes_back:
             calls, capacity = format_count(now.calls_when_down), format_count(now.capacity)
-            cause = f"Retries raise the load to {calls} calls/s, against a capacity of {capacity}."
+            cause = f"Retries raise the load to {calls} calls/s, but the nodes can serve only {capacity}."
         elif self.seconds > self.enough:
             cause = f"As planned, {_served(now.seconds)}."
         highest, load = format_share(self.compared.highest_loads[AS_PLANNED]), format_share(self.compared.load)
         limit = joined(
-            f"With the current client settings, the cluster recovers only at {highest} utilisation or less.",
-            sentence(joined(f"it runs at {load}", self._situation.when)),
+            f"With the current client settings, recovery requires the busiest node to be at most {highest} utilised.",
+            sentence(joined(f"that node is about {load} utilised", self._situation.when)),
         )
         unchecked = ""
         if self._helpful and self.best is None:

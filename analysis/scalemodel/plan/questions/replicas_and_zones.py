@@ -14,6 +14,7 @@ from ..cluster_model.design import Consistency, Design, evenly
 from ..cluster_model.key_availability import system_unavailability, unavailable
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.targets import MEASURES
+from ..values.digits import digits_near
 from ..values.wording import counted, joined, sentence
 from .charts import coloured_table
 from .proposals import Proposal, keys_of
@@ -29,8 +30,8 @@ REPLICAS, ZONES = (1, 3, 5, 7), (1, 2, 3)
 """The replica and zone counts per region that are compared with the plan."""
 
 CAUSES = {
-    "common cause": ("common-cause failures", "To reduce it, roll out changes one zone at a time."),
-    "nodes": ("node failures", "To reduce it, replace failed nodes faster."),
+    "common cause": ("common-cause failures", "To reduce downtime, roll out changes one zone at a time."),
+    "nodes": ("node failures", "To reduce downtime, replace failed nodes faster."),
     "zones": ("zone failures", ""),
     "regions": ("region failures", ""),
 }
@@ -172,9 +173,14 @@ class ReplicasAndZones(Advised):
     @property
     def _findings(self) -> tuple[str, ...]:
         now, best = self.layouts[0], self.best
+        target = (
+            "The target"
+            if self.plan.promises.availability
+            else "The plan sets no availability target. A typical target"
+        )
         downtime = joined(
             f"Expected downtime per key is {_downtime(now.down)} per year.",
-            f"A target of {available(self.allowed)} allows {_downtime(self.allowed)}.",
+            f"{target} of {available(self.allowed)} allows {_downtime(self.allowed)}.",
             f"Meeting that target takes {best}." if best not in (now, None) and self._own_fix is None else "",
         )
         lost, down = self.losses[-1]
@@ -189,8 +195,8 @@ class ReplicasAndZones(Advised):
         for layout in self.layouts:
             if layout.zones == now.zones > 1 and layout.replicas > now.replicas and layout.down > now.down:
                 if max(unavailable(layout.design, "zone") or (0.0,)) > 1 - 1e-9 > self.losses[-1][1]:
-                    cause = "some keys then have too many replicas in one zone to survive its failure"
-                    return f"Downtime is higher with {layout}, because {cause}."
+                    cause = "they would lose their quorum when a single zone fails"
+                    return f"With {layout}, the worst-placed keys would have more downtime, because {cause}."
                 break
         return ""
 
@@ -200,7 +206,7 @@ class ReplicasAndZones(Advised):
             return ""
         name = self.causes["cause"].iloc[0]
         cause, remedy = CAUSES.get(name, (name, ""))
-        return joined(sentence(f"{cause} are involved in {format_share(percent / 100)} of the downtime"), remedy)
+        return joined(sentence(f"{format_share(percent / 100)} of the downtime involves {cause}"), remedy)
 
     @cached_property
     def losses(self) -> list[tuple[str, float]]:
@@ -226,13 +232,17 @@ class ReplicasAndZones(Advised):
             "allowed": self.allowed,
         }
 
+    def _digits(self, layout: Layout) -> int:
+        """Return the digits that tell a layout which just misses the target from the target itself."""
+        return 2 if self.meets(layout) or not self.allowed else min(1 + digits_near(layout.down / self.allowed), 5)
+
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each layout."""
         return pd.DataFrame(
             {
                 "replicas": layout.held,
                 "zones": layout.zones,
-                "availability": available(layout.down),
+                "availability": MEASURES["availability"].text(1 - layout.down, self._digits(layout)),
                 "downtime_minutes": layout.down * years / minutes,
                 "target": "met" if self.meets(layout) else "missed",
             }

@@ -23,7 +23,7 @@ from ..evaluation.evaluation import Evaluation
 from ..evaluation.sentences import change_text, cost_text, tradeoffs
 from ..evaluation.table import WIDTH
 from ..search.proposal import keys_text
-from ..values.wording import joined, listed
+from ..values.wording import joined, listed, sentence
 from .proposals import Proposal, checked, passes
 from .tables import Drawn, Nothing, Part, Table, in_words, plain
 
@@ -201,12 +201,17 @@ class Advised(Result):
         return self._own_fix or self._verdict_fix
 
     @property
-    def _new_size(self) -> str:
-        """The end of a decision whose change includes nodes: " with 48 nodes (now 36)". Otherwise empty."""
+    def _sizes(self) -> str:
+        """The new node count of the answer's own change: "48 nodes (now 36)". Empty if the count is unchanged."""
         now, fix = self.plan.design, self._own_fix
         if fix is None or fix.model.design.nodes == now.nodes or now.splits:
             return ""
-        return f" with {size_text(fix.model.design)} (now {by_region(now) or f'{count(now):,}'})"
+        return f"{size_text(fix.model.design)} (now {by_region(now) or f'{count(now):,}'})"
+
+    @property
+    def _new_size(self) -> str:
+        """The end of a decision whose change includes nodes. Otherwise empty."""
+        return self._sizes and f", and resize the cluster to {self._sizes}"
 
     @property
     @abstractmethod
@@ -232,7 +237,7 @@ class Advised(Result):
             return "" if evaluation.holds else Reminder(f"The plan misses its targets. {self._verdict_advice}")
         return joined(
             f"Change: {keys_text(fix.change)}.",
-            "" if evaluation.holds else "This also fixes the missed targets.",
+            "" if evaluation.holds else "The plan then meets all its targets.",
             cost_text(evaluation.words, fix.model, evaluation.cost),
             f"The trade-off is that {listed(self.tradeoffs)}." if self.tradeoffs else "",
         )
@@ -259,7 +264,7 @@ class DoesNotApply(Result):
     @property
     def decision(self) -> str:
         """Why the question does not apply, and which question to ask instead."""
-        return f"This question does not apply: {self.why}. Try `scalemodel ask {self.instead}` instead"
+        return f"This question does not apply to your plan. {sentence(self.why)} Try `scalemodel ask {self.instead}`"
 
     @property
     def reasons(self) -> tuple[str, ...]:

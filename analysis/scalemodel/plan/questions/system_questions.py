@@ -26,7 +26,7 @@ from ..system_model.measurements import MeasuredSystem
 from ..system_model.retries import retry_risk
 from ..system_model.subsystems import islands
 from ..system_model.users import most_users
-from ..values.wording import joined, listed
+from ..values.wording import joined, listed, sentence
 from .forecast import forecast
 from .headroom import headroom_decision
 from .result import Advised, Table, in_words, wrapped
@@ -142,7 +142,7 @@ def tail_latency(plan: "SystemDescription") -> SystemAnswer:
     if math.isinf(p99):
         decision = f"More than 1% of {slowest.name} requests fail {hardest.when}".rstrip()
         overloaded = overload(state, slowest)
-        return SystemAnswer(plan, decision, (overloaded,), {"p99": None}, frame, "shorter_percent")
+        return SystemAnswer(plan, decision, (sentence(overloaded),), {"p99": None}, frame, "shorter_percent")
     cause = cause_of(state, slowest.name)
     assert cause is not None
     name, share = str(cause), cause.share
@@ -152,7 +152,7 @@ def tail_latency(plan: "SystemDescription") -> SystemAnswer:
     reasons = [f"If {subject} responded instantly, the p99 would be {format_share(share)} lower."]
     if unanswered := _unanswered(model, loads[-1]):
         overloaded = overload(model.state_of(unanswered[0].service, loads[-1]), unanswered[0])
-        why = f": {overloaded}" if overloaded else "."
+        why = f": {overloaded}." if overloaded else "."
         reasons.append(joined(f"More than 1% of {unanswered[0].name} requests fail", loads[-1].when) + why)
     return SystemAnswer(
         plan, decision, tuple(reasons), {"p99": p99, "component": name, "share": share}, frame, "shorter_percent"

@@ -126,7 +126,7 @@ class TailLatency(Advised):
     def _findings(self) -> tuple[str, ...]:
         if math.isinf(self.read_p99):
             return ()
-        page = f"A web page with {self.page_reads} parallel reads has a median latency of {format_time(self.page_p50)}."
+        page = f"A web page that needs {self.page_reads} parallel reads waits a median of {format_time(self.page_p50)}."
         reads = self.speculative
         if reads is None:
             return "Speculative reads do not apply, because no spare replica can serve a read.", page
@@ -154,7 +154,7 @@ class TailLatency(Advised):
         default, added = _typed(DEFAULT_SPECULATIVE_RETRY), reads.extra_load[DEFAULT_SPECULATIVE_RETRY]
         if self._advised:
             return f"Set the table option speculative_retry to {_typed(reads.best)} (default {default})."
-        effect = f"By comparison, the default (speculative_retry = {default}) adds {format_share(added)} to the load."
+        effect = f"The default setting, speculative_retry = {default}, adds {format_share(added)} to the load."
         return f"{effect} Set it to NONE." if added > self.budget else effect
 
     @property

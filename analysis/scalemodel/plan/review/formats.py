@@ -38,7 +38,7 @@ def as_text(review: Review) -> str:
     """Write a review for a terminal."""
     first, *others = _paragraphs(review)
     lines = [_filled(first, printable(f"{review.path}: {_outcome(review)}. "), "  ")]
-    missed = (f"Missed: {line}" for line in review.missed)
+    missed = (f"Missed target: {line}" for line in review.missed)
     details = (*others, *missed, *map(str, review.differences), *review.notes, *review.doubts)
     return "\n".join([*lines, *(_filled(detail, "  ", "    ") for detail in details)])
 
@@ -54,7 +54,7 @@ def as_markdown(review: Review) -> str:
     """Write a review for a comment or a job summary."""
     blocks = [f"### {_outcome(review)}: {markdown_text(str(review.path))}", *map(markdown_text, _paragraphs(review))]
     if review.missed:
-        blocks.append("\n".join(f"- Missed: {markdown_text(line)}" for line in review.missed))
+        blocks.append("\n".join(f"- Missed target: {markdown_text(line)}" for line in review.missed))
     if review.differences:
         rows = [f"| {' | '.join(map(markdown_text, changed[:3]))} |" for changed in review.differences]
         blocks.append("\n".join(["| | old | new |", "|---|---|---|", *rows]))

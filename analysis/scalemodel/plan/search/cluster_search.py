@@ -34,6 +34,8 @@ MAX_DESIGNS = 20_000
 
 NO_DESIGN = "the search space has no valid design: consistency must not need more replicas than placement.replicas"
 
+FEW_CACHE_SIZES = "Only a few cache sizes were tried. `scalemodel ask cache-size` finds the best size."
+
 
 def all_options(plan: Description) -> Space:
     """Return the search space of `explore`."""
@@ -145,7 +147,13 @@ class ClusterSearch:
         if self.plan is None:
             return Outcome(proposal, notes=notes)
         estimate = hit_ratio_note(self.plan.workload, *(design.cache for design in shown))
-        defaults = self.plan.assumed_price, self.plan.medians if medians else "", estimate
+        cached = proposal is not None and "cache" in proposal.change and not self.plan.space.choices
+        defaults = (
+            FEW_CACHE_SIZES if cached else "",
+            self.plan.assumed_price,
+            self.plan.medians if medians else "",
+            estimate,
+        )
         billing = [] if proposal is None else billing_notes(proposal.model)
         return Outcome(proposal, horizon_of(self.plan), (*notes, *filter(None, defaults), *billing))
 

@@ -254,7 +254,7 @@ def optimize(
     else:
         best = proposal.model.design
     count = len(search.space) * len(search.space.nodes or [None])
-    evaluation = search.evaluation(best, "The best design")
+    evaluation = search.evaluation(best, "Best design")
     return Optimum(evaluation, search.space, objective, count, search.outcome(proposal), _rejected=proposal is None)
 
 

@@ -107,7 +107,7 @@ class Option:
         model = self.plan._model
         minimal = model.minimal()
         if minimal is None:
-            return replace(self, note="No number of nodes is enough, so the option keeps its own size.")
+            return replace(self, note="No number of nodes is enough, so the option is shown at its original size.")
         sizes = minimal.resized(model)
         changes = {**self.changes, **{current_name(key): value for key, value in sizes.items()}}
         return replace(self, plan=self.plan.with_values(sizes), changes=changes)

@@ -82,8 +82,8 @@ class Front(RecommendingWithCost, Shown):
         if len(self.table) == 1:
             return f"{horizon}One design is best in all objectives ({listed(map(_label, self.objectives))})"
         low, high = (self._value_text(first, value) for value in (self.table[first].min(), self.table[first].max()))
-        span = joined(_label(first), "from", low, "to", high, self._cost_unit if first == "cost" else "")
-        return f"{horizon}{len(self.table)} Pareto-optimal designs, with {span}"
+        span = joined(f"({_label(first)}:", low, "to", high, self._cost_unit if first == "cost" else "")
+        return f"{horizon}{len(self.table)} designs are Pareto-optimal {span})"
 
     @property
     def now(self) -> Row | None:
@@ -119,7 +119,7 @@ class Front(RecommendingWithCost, Shown):
 
     @property
     def _change_heading(self) -> str:
-        return "To use the first design, set" if len(self.table) > 1 else super()._change_heading
+        return "To use the first of these designs, set" if len(self.table) > 1 else super()._change_heading
 
     @property
     def in_words(self) -> "pd.DataFrame":

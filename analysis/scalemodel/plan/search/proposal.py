@@ -204,7 +204,7 @@ class Recommending:
 
     def _report(self, title: str, table: str, notes: Iterable[str], infeasible: Iterable[str] = ()) -> str:
         """Format a result for a terminal: the decision and the change, then the table, then the notes."""
-        blocks = ["\n".join(wrap(text, others="  ") for text in (title, *self._advice_text)), table]
+        blocks = ["\n".join(wrap(text, others="  ") for text in (f"{title}.", *self._advice_text)), table]
         for head, items in (("Infeasible:", infeasible), ("Notes:", (*notes, *self._outcome.notes))):
             if bullets := [bullet(item) for item in items if item]:
                 blocks.append("\n".join([head, *bullets]))

@@ -30,7 +30,7 @@ SWING = 0.25
 INFEASIBLE_NODES = 1e9
 """Stands for an infeasible design when inputs are ranked."""
 
-DEFAULTS_NOTE = "Inputs marked * are defaults, and are varied over their range of uncertainty."
+DEFAULTS_NOTE = "Inputs marked * are not set in the plan, so they are varied over a plausible range."
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -53,15 +53,17 @@ class Tornado(Shown):
 
     @property
     def title(self) -> str:
-        """The most sensitive input, and the nodes needed at both ends."""
+        """The input with the largest effect, and the nodes needed at both ends."""
         first = self.table.iloc[0]
         low, high = first["nodes_low"], first["nodes_high"]
         if low == high:
             if math.isinf(low):
                 return f"{self._horizon}No number of nodes is enough, whichever input is varied"
             return f"{self._horizon}{_enough(low)}, whichever input is varied"
-        ends = [f"At {_value(first['key'], first[end])}, {_enough(first[f'nodes_{end}'])}" for end in ("low", "high")]
-        return f"{self._horizon}Most sensitive input: {first['key']}. {'. '.join(ends)}"
+        ends = [
+            f"If it is {_value(first['key'], first[end])}, {_enough(first[f'nodes_{end}'])}" for end in ("low", "high")
+        ]
+        return f"{self._horizon}Input with the largest effect: {first['key']}. {'. '.join(ends)}"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the table."""
@@ -85,7 +87,7 @@ class Tornado(Shown):
     @property
     def _notes(self) -> list[str]:
         defaults = DEFAULTS_NOTE if any(self.table.get("default", ())) else ""
-        return list(filter(None, [f"With the plan's own values, {_enough(self.nodes)}.", defaults, self._note]))
+        return list(filter(None, [f"With all inputs as in the plan, {_enough(self.nodes)}.", defaults, self._note]))
 
     def _repr_html_(self) -> str:
         return html_table(self.in_words, self.title, rows=60) + small(joined(*self._notes))
@@ -93,7 +95,7 @@ class Tornado(Shown):
     def __str__(self) -> str:
         columns = dict(self._columns)
         columns[""] = columns.pop("input")
-        return "\n".join([wrap(self.title), "", columns_text(columns), "", "Notes:", *map(bullet, self._notes)])
+        return "\n".join([wrap(f"{self.title}."), "", columns_text(columns), "", "Notes:", *map(bullet, self._notes)])
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw a tornado chart: the nodes needed at both ends of each input. An infeasible end leaves the axes."""

@@ -110,7 +110,7 @@ class SystemDesigns(RecommendingWithCost, Shown):
         if best is None:
             return f"{self.system.title}: {NO_SIZE}"
         nodes, now = nodes_of(best.model.system), nodes_of(self.system)
-        return f"{self.system.title}: {nodes:,} nodes meet {_targets_met(best)} (now {now:,})"
+        return f"{self.system.title}: {nodes:,} nodes (now {now:,}) are enough to meet {_targets_met(best)}"
 
     def _meets_targets(self, system: System) -> bool:
         """Return whether a design meets the plan's targets. One that the planner has checked is not checked again."""
@@ -157,7 +157,7 @@ class SystemDesigns(RecommendingWithCost, Shown):
         if self.evaluation.cost is not None:
             currency = self.evaluation.words.currency
             columns["cost/year"] = ["" if math.isnan(row["nodes"]) else money(row["cost"], currency) for row in rows]
-        return columns | {"meets targets": ["yes" if row["meets_targets"] else "no" for row in rows]}
+        return columns | {"meets all original targets": ["yes" if row["meets_targets"] else "no" for row in rows]}
 
     def _choice_columns(self) -> dict[str, list[str]]:
         """Return the current system, then the feasible combinations, cheapest first."""
@@ -186,7 +186,7 @@ class SystemDesigns(RecommendingWithCost, Shown):
 
     @property
     def _table_notes(self) -> list[str]:
-        best = "" if self._best is None else f"Nodes in the best design: {_sizes_text(self._best, self.system)}"
+        best = "" if self._best is None else f"Node counts in the best design: {_sizes_text(self._best, self.system)}"
         return list(filter(None, [AT_PEAK if self._search.choices else "", best]))
 
     def _repr_html_(self) -> str:
@@ -215,6 +215,11 @@ class SystemOptimum(Recommending, SystemEvaluation):
     """The evaluation of the best design of a system. `change` turns the plan into that design."""
 
     _outcome: Outcome = field(default_factory=Outcome)
+
+    @property
+    def title(self) -> str:
+        """The name of the plan, and whether its best design meets the targets."""
+        return f"Best design for {super().title}"
 
     @property
     def paragraphs(self) -> list[str]:
@@ -255,9 +260,11 @@ def optimum(search: SystemSearch, objective: str = "cost") -> SystemOptimum:
         raise ValueError(f"{NO_SIZE}. {search.current.verdict}")
     system, cost = replace(best.model.system, title=search.system.title), best.model.cost
     price = "" if cost is None else f", {per_year(cost, search.current.words.currency)}"
-    least = "Cheapest design that meets" if objective == "cost" and best.model.priced else "Fewest nodes that meet"
+    least = "Cheapest design that meets" if objective == "cost" and best.model.priced else "Smallest design that meets"
     decision = f"{least} {_targets_met(best)}: {nodes_of(system):,} nodes (now {nodes_of(search.system):,}){price}."
-    return SystemOptimum(system, (decision, f"Nodes: {_sizes_text(system, search.system)}"), _outcome=Outcome(best))
+    return SystemOptimum(
+        system, (decision, f"Node counts: {_sizes_text(system, search.system)}"), _outcome=Outcome(best)
+    )
 
 
 def _sizes_text(system: System, now: System) -> str:
@@ -287,7 +294,12 @@ def _relaxed(system: System, best: System) -> Iterator[tuple[str, str, System, D
     for request in _tightest(system, best):
         requests = tuple(replace(other, targets=Targets()) if other is request else other for other in system.requests)
         name = f"the targets of {request.name}"
-        yield name, name, replace(system, requests=requests), {("targets", request.name): request.service}
+        yield (
+            name,
+            f"the targets for {request.name}",
+            replace(system, requests=requests),
+            {("targets", request.name): request.service},
+        )
 
 
 def _tightest(system: System, best: System) -> list[Request]:

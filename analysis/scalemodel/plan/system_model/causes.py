@@ -138,7 +138,7 @@ class SystemWords:
     def limiting(self, limit: Limit) -> str:
         """Name the metric that reaches its limit first."""
         resource = self._resource(limit) if limit.target.metric == UTILISATION else ""
-        return f"{resource} of {limit.target.subject}" if resource else name_of(limit.target)
+        return f"{resource} of {limit.target.subject}" if resource not in ("", "capacity") else name_of(limit.target)
 
     def _resource(self, limit: Limit) -> str:
         """Return the resource that reaches a utilisation limit, or an empty string if no node is left."""

@@ -22,7 +22,7 @@ def cold_risk(system: System) -> str:
         return ""
     overloaded = overload(replace(hardest, cold=True).of(system))
     warning = (
-        f"{joined('Risk', hardest.when)} with cold caches: {overloaded} {_restart_advice(system, hardest, caches)}"
+        f"{joined('Risk', hardest.when)} with cold caches: {overloaded}. {_restart_advice(system, hardest, caches)}"
         if overloaded
         else ""
     )

@@ -91,7 +91,7 @@ def _more_nodes(system: System, failing: Sequence[Situation]) -> list[str]:
         step = system.parts[name].step
         while _recovers(system.with_nodes(counts | {name: counts[name] - step}), failing):
             counts[name] -= step
-    return [f"{number:,} nodes of {name} (now {system.parts[name].nodes:,})" for name, number in counts.items()]
+    return [f"{number:,} nodes for {name} (now {system.parts[name].nodes:,})" for name, number in counts.items()]
 
 
 def _missed_targets(system: System) -> set[Target]:

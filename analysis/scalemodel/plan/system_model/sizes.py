@@ -74,8 +74,8 @@ def size_text(system: System, where: str, number: int) -> str:
     rules = system.parts[name].rules
     template = rules.queue.advised.get(key) if isinstance(rules, QueueRules) else None
     if key == MAX_REPLICAS_KEY:
-        template = "up to {} nodes of {} by autoscaling"
-    return f"{(template or f'{{}} {key} of {{}}').format(f'{number:,}', name)} (now {present(system, where):,})"
+        template = "an autoscaling limit of {} nodes for {}"
+    return f"{(template or f'{{}} {key} for {{}}').format(f'{number:,}', name)} (now {present(system, where):,})"
 
 
 def _number(part: Part, key: str) -> int:

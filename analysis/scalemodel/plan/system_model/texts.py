@@ -15,7 +15,11 @@ def name_of(target: Target) -> str:
     """Name the figure of a target: "p99 of GET /product", "p99 lag of emails"."""
     if target.metric in TIMES:
         percentile = TIMES[target.metric].replace("p999", "p99.9")
-        return f"{percentile} lag of {target.subject}" if target.metric in LAGS else f"{percentile} of {target.subject}"
+        return (
+            f'{percentile} lag of queue "{target.subject}"'
+            if target.metric in LAGS
+            else f"{percentile} of {target.subject}"
+        )
     if target.metric in (AVAILABILITY, UTILISATION):
         return f"{target.metric.name} of {target.subject}"
     return "cost" if target.metric == COST else f"{MEASURES[target.metric.name].words} of {target.subject}"
@@ -49,14 +53,15 @@ def used_text(share: float, resource: str = "", digits: int = 2) -> str:
 def too_busy(state: State, name: str, limit: float) -> str:
     """Say how a component exceeds a utilisation limit, or that it is down and why."""
     used, resource = state.use(name), state.used(name)
+    subject = f'{state.system.parts[name].kind} "{name}"'
     if math.isinf(used):
         if not state.nodes[name]:
             where = f"are in the failed {state.lost[0]}" if state.lost in (("zone",), ("region",)) else "have failed"
-            return f"{name} is down (all its nodes {where})"
+            return f"{subject} is down (all its nodes {where})"
         if resource == "threads":
-            return f"{name} waits for a component that does not respond"
-        return f"{name} loses its quorum (too few {resource or 'replicas'} are left)"
+            return f"{subject} waits for a component that does not respond"
+        return f"{subject} loses its quorum (too few {resource or 'replicas'} are left)"
     if used >= FULL:
-        return f"{name} is overloaded ({format_share(used)} of its {resource or 'capacity'})"
+        return f"{subject} is overloaded ({format_share(used)} of its {resource or 'capacity'})"
     share = format_share(used, digits_near(used / limit))
-    return f"{name} uses {share} of its {resource or 'capacity'} (limit: {format_share(limit)})"
+    return f"{subject} uses {share} of its {resource or 'capacity'} (limit: {format_share(limit)})"

@@ -1,7 +1,7 @@
 """Fixed partitions: a table of nodes, one row of replicas per partition, the first of them the primary.
 
 A *part* is one replica of one partition: ``part = partition * replicas + position`` in the row. A node fits into a row
-if no other part of the row lies in the node's domain.
+if no other part of the row is in the node's domain.
 """
 
 import numpy as np
@@ -76,7 +76,7 @@ def following(table, domains, n):
 
 @kernel
 def free(row, position, domain, domains):
-    """Return whether no other part of the row lies in the domain."""
+    """Return whether no other part of the row is in the domain."""
     others = 0
     for k in range(len(row)):
         others += k != position and domains[row[k]] == domain
