@@ -15,6 +15,8 @@ from ._lazy import scipy
 MANY = 20_000
 """Values from which scipy is worth its import."""
 
+_NORMAL = NormalDist()
+
 
 def _each(function: Callable[[float], float], values: Floats) -> Floats:
     return np.fromiter(map(function, values.ravel().tolist()), float, values.size)
@@ -31,7 +33,7 @@ def _few_or_many(few: Callable[[Floats], Floats], name: str) -> Callable[[ArrayL
 
 
 def _score(p: float) -> float:
-    return NormalDist().inv_cdf(p) if 0 < p < 1 else -math.inf if p == 0 else math.inf if p == 1 else math.nan
+    return _NORMAL.inv_cdf(p) if 0 < p < 1 else -math.inf if p == 0 else math.inf if p == 1 else math.nan
 
 
 ndtr = _few_or_many(lambda x: _each(math.erfc, -x / math.sqrt(2)) / 2, "ndtr")

@@ -24,6 +24,7 @@ SLOW_AND_INSENSITIVE = (
     "tests/measured/test_damaged.py",
     "tests/plan/test_text_in_exports.py",
     "tests/plan/test_text_on_pages.py",
+    "tests/questions/test_moving_data.py",
     # Pages and pictures are drawn, and their structure is checked.
     "tests/latency/test_families.py::test_a_latency_shows_itself",
     "tests/plan/test_page.py",
@@ -32,6 +33,7 @@ SLOW_AND_INSENSITIVE = (
     # The same computation is reached in two ways.
     "tests/measured/test_runs.py::test_splitting_a_run_over_files",
     "tests/questions/test_four_ways.py",
+    "tests/questions/test_recommendation.py::test_one_decision",
     # Two answers must differ, and do so by far more than rounding.
     "tests/stores/test_no_key_is_ignored.py",
     # Random inputs are checked against bounds or intervals that are far wider than rounding.
@@ -39,6 +41,7 @@ SLOW_AND_INSENSITIVE = (
     "tests/latency/test_algebra.py::test_a_fit_finds_the_law",
     "tests/measured/test_load.py::test_nine_of_ten_intervals",
     "tests/plan/test_physical_limits.py::test_verdict_and_advice",
+    "tests/planner/test_advice_rules.py",
     "tests/plan/test_uncertainty.py::test_the_hedge_is_the_cheapest",
     "tests/plan/test_uncertainty.py::test_worlds_decided_together",
     "tests/services/test_fitted_system.py::test_a_sampled_trace",

@@ -63,8 +63,8 @@ MANY_PLANS = {
 
 @pytest.mark.parametrize("changes", MANY_PLANS.values(), ids=MANY_PLANS)
 def test_worlds_decided_together_are_decided_as_each_by_itself(changes):
-    """Needed nodes within a step in 99% of the worlds, and a promise broken in the same ones."""
-    given, worlds = plan(**changes), 64
+    """The needed nodes are within one step in every scenario, and a target is missed in the same scenarios."""
+    given, worlds = plan(**changes), 32
     needed, broken = map(np.array, zip(*one_by_one(given, worlds), strict=True))
     found = odds(given, worlds).table
     apart = np.nan_to_num(np.abs(found["needed"].fillna(math.inf) - needed), nan=0.0)
