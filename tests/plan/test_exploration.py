@@ -240,7 +240,7 @@ def test_a_tornado_puts_first_what_matters_most():
     assert answer.plot().get_xlabel() == "nodes needed"
     low, high = answer.table[["nodes_low", "nodes_high"]].iloc[0]
     assert answer.title.startswith(f"Input with the largest effect: {answer.table['key'].iloc[0]}. If it is ")
-    assert f", {low:,.0f} nodes are enough. At " in answer.title
+    assert f", {low:,.0f} nodes are enough. If it is " in answer.title
     assert answer.title.endswith(f", {high:,.0f} nodes are enough")
     assert tornado(even(workload__rate=100)).title == "3 nodes are enough, whichever input is varied"
 

@@ -70,14 +70,14 @@ def test_page_1_of_a_growing_plan_has_the_date_the_order_the_costs_and_one_chart
     first, steps = summary(plan.evaluate(), plan.description), plan.forecast().to_dict()["steps"]
     assert list(first.figures) == ["Capacity runs out", "First order", "Cost today", "Cost of the next 12 months"]
     assert steps[0]["order_by"] in first.figures["First order"]
-    assert first.steps["nodes"][1:] == [str(step["nodes"]) for step in steps]
+    assert first.steps["total nodes"][1:] == [str(step["nodes"]) for step in steps]
     assert {"history", "forecast", "capacity"} <= set(first.chart.get_legend_handles_labels()[1])
 
 
 def test_a_number_that_heads_a_card_has_its_name(page):
     """On a phone each row is a card, and the names of the columns are not above it."""
     named = {cell["data-label"] for cell in page.all("th") if "data-label" in cell}
-    assert {"replicas", "second"} <= named
+    assert {"replicas", "time into the test (s)"} <= named
     assert "situation" not in named
 
 

@@ -55,7 +55,7 @@ def test_the_speculative_reads_of_cassandra_are_named():
     """By default it sends 1% of the reads to a third replica. Half are reads of 2 replicas, half writes to 3."""
     plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
     said = plan.tail_latency().reasons[0]
-    added = float(re.search(r"99PERCENTILE, adds ([\d.]+)% to the load\.$", said)[1])
+    added = float(re.search(r"99PERCENTILE, would add ([\d.]+)% to the load\.$", said)[1])
     assert added == pytest.approx(100 * 0.5 * 0.01 / (0.5 * 2 + 0.5 * 3), rel=0.01)
     assert plan.tail_latency(budget=0.001).reasons[0].endswith("NONE.")
     free = plan.with_values({"targets.read_p99": None}).tail_latency()

@@ -40,11 +40,11 @@ class PolicyCurves(Shown):
         won = frame.index[least[best]]
         where = "every size" if len(won) == len(frame) else f"{len(won)} of {len(frame)} sizes"
         at = frame.loc[won[len(won) // 2]].sort_values(kind="stable")
-        rest = "".join(f", {policy} {format_share(share, digits=3)}" for policy, share in at.items() if policy != best)
-        size = format_size(int(at.name), self.curves[0].by)
-        return (
-            f"{best} has the lowest miss ratio at {where}. At {size}: {best} {format_share(at[best], digits=3)}{rest}"
+        ratios = ", ".join(
+            f"{format_share(at[name], digits=3)} with {name}" for name in dict.fromkeys([best, *at.index])
         )
+        size = format_size(int(at.name), self.curves[0].by)
+        return f"{best} has the lowest miss ratio at {where}. For example, at {size} it is {ratios}"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row per size, with the miss ratio of each policy."""
@@ -123,7 +123,7 @@ def compare_curves(
     >>> from scalemodel.workload import Zipf
     >>> found = compare_curves(irm_trace(Zipf(1000, 0.9), 20_000), ["lru", "lfu"], sizes=[10, 100])
     >>> found.title
-    'lfu has the lowest miss ratio at every size. At 100 objects: lfu 43.5%, lru 52.8%'
+    'lfu has the lowest miss ratio at every size. For example, at 100 objects it is 43.5% with lfu, 52.8% with lru'
     """
     if isinstance(policies, str) or not len(policies):
         raise TypeError(f"policies must be a non-empty list of policy names (got {_check.quoted(policies)})")

@@ -52,7 +52,7 @@ def values_to_vary(text: str) -> tuple[str, list[Any]]:
     "--vary",
     multiple=True,
     metavar="KEY=V1,V2",
-    help="Compare these TOML values of a key. Repeat --vary to compare all combinations.",
+    help="Compare these values of a plan setting, written in TOML syntax. Repeat --vary to compare all combinations.",
 )
 @click.option("--sized", is_flag=True, help="Resize each option to the fewest nodes that meet its targets.")
 @as_json_flag

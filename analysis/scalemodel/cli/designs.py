@@ -70,7 +70,7 @@ def optimize(path: Path, objective: str, confidence: str | None, machines: bool,
     "--objectives",
     default=DEFAULT_OBJECTIVES,
     help=f"Two or more objectives, separated by commas (default: {DEFAULT_OBJECTIVES}; for a whole system, "
-    "the p99 of each request replaces read_p99).",
+    "read_p99 is replaced by the p99 of each request type).",
 )
 @as_json_flag
 def pareto(path: Path, objectives: str, as_json: bool) -> None:

@@ -25,7 +25,7 @@ RING = (
     Rule(
         "placement.allocation",
         "replicas",
-        "by default, cassandra.yaml allocates tokens to balance the load of 3 replicas",
+        "by default, Cassandra allocates tokens to balance the load for a replication factor of 3",
         SETTINGS,
         "placement.scheme",
     ),

@@ -12,7 +12,7 @@ MIN_LOCAL_REPLICAS = 3
 
 CROWDED_ZONE_ADVICE = (
     "Some keys have too many replicas in one zone. If that zone fails, they lose their local quorum, and clients do "
-    "not switch to another region. To prevent this, use one zone per replica."
+    "not switch to another region. To prevent this, use more zones."
 )
 
 

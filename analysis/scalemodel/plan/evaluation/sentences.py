@@ -1,6 +1,6 @@
 """The sentences of a verdict, for any kind of plan. A model supplies only the clauses that are about itself."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Mapping, Sequence
 from typing import Any, Protocol
 
 from ..._planner.checks import Check, Target
@@ -8,6 +8,7 @@ from ..._planner.fix import Attempt, Fix, Search
 from ..._planner.headroom import Limit
 from ..._planner.interface import CapacityModel
 from ..._planner.situations import Situation
+from ..values.as_toml import toml
 from ..values.money import money, per_year
 from ..values.wording import joined, listed
 
@@ -175,8 +176,11 @@ def _itemised(words: Words, model: CapacityModel) -> str:
     return f"Of this, {listed([nodes, *others])}."
 
 
-def warning_text(words: Words, uncovered: Sequence[Situation]) -> str:
-    """Warn of the situations in which requests fail and no target applies. Return an empty text if there are none."""
+def warning_text(words: Words, uncovered: Sequence[Situation], dated: Container[str]) -> str:
+    """Warn of the situations in which requests fail and no target applies. Return an empty text if there are none.
+
+    `dated` has the names of the events with a date, whose load includes the growth until then.
+    """
     if not uncovered:
         return ""
     first, *others = uncovered
@@ -184,8 +188,10 @@ def warning_text(words: Words, uncovered: Sequence[Situation]) -> str:
     if first.cold:
         hint = "Restart the cache nodes one at a time."
     elif first.event and first.lost:
-        example = f'Sale = {{ times = 3, tolerate = "{first.lost[0]}" }}'
-        hint = f"To plan for this failure, add `tolerate` to the event. Example: {example}."
+        tolerate = f"tolerate = {toml(first.lost[0] if len(first.lost) == 1 else list(first.lost))}"
+        rewritten = f"{toml(first.event)} = {{ times = {first.load:.6g}, {tolerate} }}"
+        action = f"add {tolerate} to the event" if first.event in dated else f"change the event to {rewritten}"
+        hint = f"To plan for this failure, {action}."
     else:
         hint = "To plan for this failure, set targets.tolerate."
     return joined(f"Warning: requests fail {first.when}, because {words.dropped(first)}.", also, hint)

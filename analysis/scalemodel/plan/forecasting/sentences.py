@@ -200,9 +200,9 @@ def step_columns(outlook: Outlook, steps: list[Step]) -> dict[str, list[str]]:
     today, calendar = outlook.schedule.today, outlook.calendar
     sizes, costs = [today, *(step.size for step in steps)], [outlook.model.cost, *(step.cost for step in steps)]
     columns = {
-        "needed": ["today", *(calendar.name(step.month) for step in steps)],
+        "needed by": ["today", *(calendar.name(step.month) for step in steps)],
         "order": ["", *(step.order.text for step in steps)],
-        "nodes": [f"{size.nodes:,}" for size in sizes],
+        "total nodes": [f"{size.nodes:,}" for size in sizes],
         "cost/year": ["" if cost is None else money(outlook, cost) for cost in costs],
         "reason": ["", *(_purpose(step.cause) for step in steps)],
     }
@@ -230,7 +230,7 @@ def as_text(columns: dict[str, list[str]], width: int = 80) -> str:
     lines = []
     for row in zip(*cells, strict=True):
         texts = [
-            text.rjust(size) if name in ("nodes", "cost/year") else text.ljust(size)
+            text.rjust(size) if name in ("total nodes", "cost/year") else text.ljust(size)
             for name, text, size in zip(columns, row, widths, strict=True)
         ]
         start = "  ".join(texts[:-1]) + "  "

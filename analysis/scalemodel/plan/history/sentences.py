@@ -44,7 +44,9 @@ def blind_spots(trend: Trend) -> list[str]:
     if history.of_peaks:
         notes.append("The history contains only peaks, so the typical peak is used as the mean load.")
     elif history.step > 5 * minutes and history.burst is None:
-        notes.append("Averages hide short bursts. To allow for them, set workload.history.burst.")
+        notes.append(
+            "The samples are averages, which hide short bursts. To allow for bursts, set workload.history.burst."
+        )
     if history.span < 23.5 / 12 * years:
         notes.append("With less than 24 months of history, yearly seasonality may be missed.")
     return notes

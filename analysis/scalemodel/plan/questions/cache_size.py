@@ -92,7 +92,7 @@ class CacheSize(CacheSearch):
                 else f"Do not add a cache: {no_gain}"
             )
         if self.pays or self.without is None:
-            return "No cache size fixes the missed targets"
+            return "No cache size meets the targets"
         return f"A cache does not pay off compared with adding {self._behind}"
 
     @property

@@ -188,7 +188,7 @@ class ConsistencyChoice(Advised):
         passing = (choice for choice in self.ranked if self.given_up(choice) and not choice.missed)
         if self._own_fix is None and best.missed and (unsafe := list(passing)):
             safest = max(unsafe, key=lambda choice: (round(min(choice.served.values()), 6), choice.stored))
-            return f'"{safest.name}" meets all targets, but has a drawback: {self.given_up(safest)}.'
+            return f'The setting "{safest.name}" meets all targets, but has a drawback: {self.given_up(safest)}.'
         fresh = next((choice for choice in self.ranked if choice.fresh == 2), None)
         if fresh is not None and best.fresh < 2:
             return f'With "{fresh.name}", every read sees the latest write{self.price_of(fresh)}.'

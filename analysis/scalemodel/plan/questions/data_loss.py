@@ -212,7 +212,7 @@ class DataLoss(Advised):
     @property
     def _next_best(self) -> str:
         if len(self.ranked) < 2 or self.measures[self.ranked[1]].loss.total > MAX_NEXT_BEST_RATIO * self.now.total:
-            return self._unreplicated or "No other measure helps much."
+            return self._unreplicated or "No other change in the table reduces the risk much."
         measure, fix = self._candidates[self.ranked[1]]
         size = "" if fix is None else self.evaluation.words.sizes(fix.model)
         needs = f", which needs {size}" if size else ""

@@ -23,7 +23,7 @@ COLUMN_LABELS = {
     "downtime_without_minutes": "downtime without this cause (min/year)",
     "drain_seconds": "time to drain (s)",
     "each_node_has": "tokens per node",
-    "failed requests from the outage to 10 min after it": "requests failed in the first 10 min",
+    "failed requests from the outage to 10 min after it": "requests failed until 10 min after the outage",
     "first": "limiting factor",
     "full_first": "saturates first",
     "fullest_node_to_mean": "fullest node / average",

@@ -130,7 +130,7 @@ class LeaderPlacement(Advised):
         if self._own_fix is not None:
             return f"Move the {head} to {self.best.region} (now {now}){self._new_size}"
         if not self.evaluation.holds:
-            return f"Moving the {head} out of {now} does not fix the missed targets"
+            return f"Moving the {head} out of {now} would not meet the targets"
         return f"Keep the {head} in {now}"
 
     @property

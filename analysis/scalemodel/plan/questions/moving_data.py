@@ -152,7 +152,7 @@ class MovingData(Advised):
             return f"Rebuilding a failed node takes {format_time(self.failure.longest)}"
         limit = format_share(round(self.disks.may_fill, 2))
         if now is None or after is None:
-            return f"Keep disk usage below {limit}, so that the other nodes have room for the data of a failed node"
+            return f"Disk usage must stay below {limit}, so that the other nodes have room for a failed node's data"
         growth = f"{self._store} usage on the fullest node would rise from {format_share(now)} to {format_share(after)}"
         if self._own_fix is not None:
             action = f"Use {self._sizes} to make" if self._sizes else "Make"

@@ -124,7 +124,7 @@ class QuorumChoice(Advised):
             gain = format_share(best.capacity / majority.capacity - 1)
             return f'Use the quorums "{best.name}"{self._new_size}: throughput is {gain} above that of a majority'
         if not self.evaluation.holds:
-            return "No other quorum system with the same guarantees fixes the missed targets"
+            return "No other quorum system with the same guarantees would meet the targets"
         return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
 
     @property

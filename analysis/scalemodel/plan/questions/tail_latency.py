@@ -154,7 +154,7 @@ class TailLatency(Advised):
         default, added = _typed(DEFAULT_SPECULATIVE_RETRY), reads.extra_load[DEFAULT_SPECULATIVE_RETRY]
         if self._advised:
             return f"Set the table option speculative_retry to {_typed(reads.best)} (default {default})."
-        effect = f"The default setting, speculative_retry = {default}, adds {format_share(added)} to the load."
+        effect = f"Cassandra's default, speculative_retry = {default}, would add {format_share(added)} to the load."
         return f"{effect} Set it to NONE." if added > self.budget else effect
 
     @property
