@@ -1,0 +1,28 @@
+"""The warning about a failure during an event says how to plan for that failure."""
+
+import tomllib
+
+from scalemodel.plan import Plan
+
+TABLES = {
+    "workload": {"rate": 10_000},
+    "cluster": {"nodes": 3, "zones": 3, "capacity": 28_000},
+    "consistency": {"reads": "QUORUM", "writes": "QUORUM"},
+    "targets": {"tolerate": "zone"},
+}
+
+
+def test_the_suggested_line_makes_the_targets_apply():
+    name = 'The "big" sale'
+    before = Plan.of(**TABLES, events={name: 3.5}).evaluate()
+    assert before.holds
+    events = tomllib.loads(before.warning.partition("change the event to ")[2].removesuffix("."))
+    assert events == {name: {"times": 3.5, "tolerate": "zone"}}
+    after = Plan.of(**TABLES, events=events).evaluate()
+    assert not after.holds
+    assert not after.warning
+
+
+def test_an_event_with_a_date_keeps_its_other_keys():
+    evaluation = Plan.of(**TABLES, events={"Sale": {"times": 3.5, "in": "2 months"}}).evaluate()
+    assert evaluation.warning.endswith('add tolerate = "zone" to the event.')
