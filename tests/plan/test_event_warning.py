@@ -2,6 +2,8 @@
 
 import tomllib
 
+import pytest
+
 from scalemodel.plan import Plan
 
 TABLES = {
@@ -23,6 +25,7 @@ def test_the_suggested_line_makes_the_targets_apply():
     assert not after.warning
 
 
-def test_an_event_with_a_date_keeps_its_other_keys():
-    evaluation = Plan.of(**TABLES, events={"Sale": {"times": 3.5, "in": "2 months"}}).evaluate()
-    assert evaluation.warning.endswith('add tolerate = "zone" to the event.')
+@pytest.mark.parametrize("growth", [{}, {"growth": 0.1}])
+def test_an_event_with_a_date_keeps_its_other_keys(growth):
+    tables = TABLES | {"workload": TABLES["workload"] | growth, "events": {"Sale": {"times": 3.5, "in": "2 months"}}}
+    assert Plan.of(**tables).evaluate().warning.endswith('add tolerate = "zone" to the event.')

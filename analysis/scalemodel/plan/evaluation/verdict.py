@@ -274,7 +274,7 @@ class Verdict(Shown, Generic[M]):
     @cached_property
     def warning(self) -> str:
         """The situations in which requests fail and no target applies, in words. Empty if there are none."""
-        return sentences.warning_text(self.words, self.uncovered, self._timeline.events)
+        return sentences.warning_text(self.words, self.uncovered, self.planned.demand.once)
 
     @property
     def paragraphs(self) -> list[str]:
