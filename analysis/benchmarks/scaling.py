@@ -25,8 +25,11 @@ JOBS = [
 WORKERS = ("explore", "workers")
 
 EXPLORE_WITH_WORKERS = """
+import os
 import sys
 import time
+
+os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 from concurrent.futures import ProcessPoolExecutor
 from scalemodel.plan import explore, read_plan
 
