@@ -29,10 +29,6 @@ LOAD_TOLERANCE = 0.05
 """Share by which a load may exceed the plan, and by which the share of reads may differ."""
 
 
-MAX_BUCKET_ERROR = 2.0
-"""The factor by which the mean from the buckets may differ from the exact mean. Usual buckets are about this wide."""
-
-
 class Compared(NamedTuple):
     """A planned value, and the bounds of the measured value.
 
@@ -197,7 +193,7 @@ class _Range:
         return float(values.sum() * self.step)
 
     def means(self) -> str:
-        """Write the mean latency, with a warning if the histogram buckets contradict it."""
+        """Write the exact mean latency, and its estimate from the histogram buckets."""
         took, histogram = self.line(self.metrics.mean(self.window))[1], self.latency("")
         if histogram is None:
             return ""
@@ -205,11 +201,9 @@ class _Range:
         if not len(took) or not requests:
             return f"The mean latency is about {format_time(estimate)}, estimated from the histogram buckets."
         mean = float(took.sum() * self.step) / requests
-        if estimate / MAX_BUCKET_ERROR <= mean <= estimate * MAX_BUCKET_ERROR:
-            return f"The mean latency is {format_time(mean, digits=3)}."
         return (
-            f"Warning: the latency histogram is inconsistent. Its sum and count give a mean of {format_time(mean)}, "
-            f"but its buckets give {format_time(estimate)}. Percentiles computed from it may be unreliable."
+            f"The mean latency is {format_time(mean, digits=3)}. The histogram buckets alone give a mean of "
+            f"{format_time(estimate, digits=3)}. If the two differ widely, do not rely on the percentiles."
         )
 
     def latency(self, side: str) -> Histogram | None:
