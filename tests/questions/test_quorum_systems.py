@@ -58,3 +58,9 @@ def test_stores_with_a_leader_have_no_choice(store, why):
 def test_older_nodes_do_something():
     with pytest.raises(ValueError, match="older must be above 0%"):
         plan().quorum_systems(older=0.0)
+
+
+def test_a_display_label_does_not_rename_its_column():
+    table = plan().quorum_systems().table
+    assert "requests_per_s" in table.to_frame()
+    assert "maximum requests/s" in table._repr_html_()

@@ -272,7 +272,6 @@ class DataLoss(Advised):
     def table(self) -> Table:
         """The frequency of data loss for each countermeasure, formatted for display."""
         frame = self.to_frame().rename(columns={"with": "design", "anything": "any cause"})
-        frame = frame[["design", "any cause", *frame.columns[1:-1]]]
         return Table("", frame.assign(**{cause: frame[cause].map(_how_often) for cause in frame.columns[1:]}))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":

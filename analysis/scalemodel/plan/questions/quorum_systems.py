@@ -18,6 +18,7 @@ from ..cluster_model.state import Model
 from .consistency import copies_at_risk
 from .proposals import Proposal, keys_of
 from .result import Advised, DoesNotApply, Drawn, Result, missed
+from .tables import Table
 
 if TYPE_CHECKING:
     from ..file.description import Description
@@ -162,9 +163,9 @@ class QuorumChoice(Advised):
         return self.ways.to_frame().rename(columns=HEADS)
 
     @property
-    def heads(self) -> Mapping[str, str]:
-        """The columns that `table` renames."""
-        return {"requests_per_s": "highest_requests_per_s"}
+    def table(self) -> Table:
+        """The quorum systems, formatted for display."""
+        return Table("", self.to_frame(), _labels={"requests_per_s": "maximum requests/s"})
 
     @property
     def parts(self) -> Mapping[str, Shown]:

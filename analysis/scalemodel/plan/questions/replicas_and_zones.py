@@ -233,7 +233,7 @@ class ReplicasAndZones(Advised):
         }
 
     def _digits(self, layout: Layout) -> int:
-        """Return the digits that tell a layout which just misses the target from the target itself."""
+        """Return enough digits that a narrowly missed target is not rounded to the target."""
         return 2 if self.meets(layout) or not self.allowed else min(1 + digits_near(layout.down / self.allowed), 5)
 
     def to_frame(self) -> "pd.DataFrame":

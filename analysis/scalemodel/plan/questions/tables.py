@@ -22,11 +22,15 @@ MAX_UNBROKEN = 18
 class Part(Shown):
     """An additional table of an answer, formatted for display."""
 
+    @property
+    def _formatted(self) -> "pd.DataFrame":
+        return in_words(self.to_frame())
+
     def _repr_html_(self) -> str:
-        return html_table(in_words(self.to_frame()), self.title)
+        return html_table(self._formatted, self.title)
 
     def __repr__(self) -> str:
-        return terminal_table(in_words(self.to_frame())) if len(self.to_frame()) else ""
+        return terminal_table(self._formatted) if len(self.to_frame()) else ""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -35,6 +39,12 @@ class Table(Part):
 
     heading: str
     frame: "pd.DataFrame | None" = field(default=None, repr=False)
+    _labels: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
+    """Display labels that apply to this table only, by column name."""
+
+    @property
+    def _formatted(self) -> "pd.DataFrame":
+        return in_words(self.to_frame().rename(columns=self._labels))
 
     @property
     def title(self) -> str:

@@ -29,6 +29,8 @@ MAX_REQUESTS_RELAXED = 10
 MAX_COMPONENTS_LISTED = 20
 """Components whose nodes a sentence lists."""
 
+ORIGINAL_TARGETS = "The last column refers to all targets of the plan, including any that a row drops."
+
 NO_SIZE = "no number of nodes meets all targets"
 
 
@@ -157,7 +159,7 @@ class SystemDesigns(RecommendingWithCost, Shown):
         if self.evaluation.cost is not None:
             currency = self.evaluation.words.currency
             columns["cost/year"] = ["" if math.isnan(row["nodes"]) else money(row["cost"], currency) for row in rows]
-        return columns | {"meets all original targets": ["yes" if row["meets_targets"] else "no" for row in rows]}
+        return columns | {"meets targets": ["yes" if row["meets_targets"] else "no" for row in rows]}
 
     def _choice_columns(self) -> dict[str, list[str]]:
         """Return the current system, then the feasible combinations, cheapest first."""
@@ -187,7 +189,7 @@ class SystemDesigns(RecommendingWithCost, Shown):
     @property
     def _table_notes(self) -> list[str]:
         best = "" if self._best is None else f"Node counts in the best design: {_sizes_text(self._best, self.system)}"
-        return list(filter(None, [AT_PEAK if self._search.choices else "", best]))
+        return list(filter(None, [AT_PEAK if self._search.choices else ORIGINAL_TARGETS, best]))
 
     def _repr_html_(self) -> str:
         infeasible = [f"Infeasible with {line}." for line in self.ruled_out]
