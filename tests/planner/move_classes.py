@@ -1,4 +1,4 @@
-"""The class of disruption of a change, read from its keys as docs/recommendation.md defines it."""
+"""The class of disruption of a change, read from its keys as docs/moves.md defines it."""
 
 from plan_variants import is_one_replica_set, keeps_data_on_disks, stores_of
 
