@@ -4,6 +4,7 @@ import math
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.machine_families import family_of
+from scalemodel.plan.file.stated_load import requests_per_stated_request
 from scalemodel.plan.file.system_defaults import STORE_TABLES
 from scalemodel.plan.values.managed_machines import system_machines
 from scalemodel.plan.values.quantity import quantity
@@ -194,6 +195,9 @@ def as_only_store(plan):
     for table in STORE_TABLES:
         store |= plan.value(table) or {}
     store |= {table: plan.value(table) for table in ("consistency", "observed", "cache") if plan.value(table)}
+    if "observed" in store:  # the rate of a log counts the messages, and that of a store all calls
+        calls = store["observed"]["rate"] * requests_per_stated_request(plan._tables)
+        store["observed"] = store["observed"] | {"rate": calls}
     for key in (*shared_keys, "rate", "read_fraction", "groups"):
         store.pop(key, None)
     rate = plan.workload.load.mean()
