@@ -1,5 +1,7 @@
 """Fixes of a store that are the same inside a system as alone."""
 
+import pytest
+
 from scalemodel.plan import Plan
 
 
@@ -27,3 +29,24 @@ def test_a_store_gains_a_voter_for_its_majority_instead_of_losing_one():
     store = {"system": "etcd", "zones": {"a": 1, "b": 1, "c": 2}, "capacity": 8_000}
     plan = behind_a_service(store, {"rate": 1_000}, tolerate="zone")
     assert plan.evaluate().recommended.change == {"stores.db.zones": {"a": 2, "b": 1, "c": 2}}
+
+
+@pytest.mark.parametrize("hottest", [0.0005, 0.002])
+def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_partitions(hottest):
+    """A partition takes 3,000 reads/s, of which other keys use a quarter. 70% leaves 1,350 reads/s for one key."""
+    keys = {"objects": 10**9, "object_bytes": 1_000, "hottest": hottest}
+    reads = {"reads": "QUORUM", "writes": "QUORUM"}
+    targets = {"utilisation": "70%"}
+    alone = Plan.of(
+        system="dynamodb", workload={"rate": 10_000, "read_fraction": 1, **keys}, consistency=reads, targets=targets
+    )
+    system = Plan.of(
+        requests={"read": {"rate": 10_000, "service": "api", "calls": ["db"]}},
+        services={"api": {"nodes": 3, "capacity": 1e9, "latency": 1e-6}},
+        stores={"db": {"system": "dynamodb", "consistency": reads, **keys}},
+        targets=targets,
+    )
+    linear_rate = 0.7 * 3_000 / (hottest + 1 / 1_000)
+    max_rate = max(1_350 / hottest, linear_rate)
+    assert 10_000 * alone.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
+    assert 10_000 * system.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)

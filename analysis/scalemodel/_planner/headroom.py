@@ -1,5 +1,6 @@
 """How much more load a plan can take before it misses a target."""
 
+import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -45,6 +46,21 @@ def highest(passes: Callable[[float], object], high: float, low: float = 0.0, to
         middle = (low + high) / 2
         low, high = (middle, high) if passes(middle) else (low, middle)
     return low
+
+
+def load_at(utilisation: float, utilisation_at: Callable[[float], float], load: float, max_load: float) -> float:
+    """Return the load that causes a utilisation, starting from some load. It is infinite if none below `max_load` does.
+
+    That takes one step if the utilisation is proportional to the load, and more if it grows more slowly.
+
+    Examples
+    --------
+    >>> round(load_at(0.7, lambda load: 0.2 + load / 100, 1, 1000)), load_at(0.7, lambda _: 0.2, 1, 1000)
+    (50, inf)
+    """
+    while load < max_load and not math.isclose(current := utilisation_at(load), utilisation, rel_tol=1e-6):
+        load *= utilisation / max(current, 1e-300)
+    return load if load < max_load else math.inf
 
 
 def headroom(

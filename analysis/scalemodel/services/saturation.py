@@ -1,15 +1,15 @@
 """The load at which a system saturates, and the component that saturates first."""
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import replace
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import NamedTuple
 
-from .._planner.headroom import highest
+from .._planner.headroom import highest, load_at
 from ..display import format_share
 from .availability import reached
-from .components import Level, Request, System, Targets, without_retries
+from .components import Level, Part, Request, System, Targets, without_retries
 from .situations import fully_scaled
 from .state import FULL, SystemState
 
@@ -18,6 +18,9 @@ LOAD_TOLERANCE = 1e-3
 
 BLOCKING_SHARE = 0.98
 """From this share of its limit, a component blocks its callers until they saturate as well."""
+
+MAX_SPLIT_FACTOR = 1e4
+"""Multiple of the load that fills a store's modelled partitions, up to which further splits are followed."""
 
 SINGLE_USER_LOAD = 1e-9
 """A load with one user per request type and no other requests."""
@@ -78,6 +81,8 @@ def full_at(system: System, lost: tuple[Level, ...] = (), limit: float = 1.0) ->
     utilisations = {name: state_without_retries.response_times.utilisation(part) for name, part in system.parts.items()}
     component = max(utilisations, key=utilisations.__getitem__)
     load = limit / utilisations[component]  # workers are used in proportion to the load, threads are not
+    if load and _is_split(system.parts[component]):
+        component, load = _first_with_splits(without_retries(system), lost, limit, utilisations)
     if load and (any(part.threads for part in system.parts.values()) or system.has_pools or mean_state.failure_rates):
         load = _highest_load(lambda load: _max_utilisation(SystemState(system, load, lost)) < min(limit, FULL), load)
         state = SystemState(system, load * (1 + 2 * LOAD_TOLERANCE), lost)
@@ -87,6 +92,27 @@ def full_at(system: System, lost: tuple[Level, ...] = (), limit: float = 1.0) ->
         )
         return Saturation(component, lacks_threads and (limit < 1 or state.lacks_threads(component)), load)
     return Saturation(component, False, load)
+
+
+def _is_split(part: Part) -> bool:
+    """Return whether a component is a store whose provider splits its partitions as the load grows."""
+    return part.kind == "store" and part.hosted and part.rules is not None
+
+
+def _first_with_splits(
+    system: System, lost: tuple[Level, ...], limit: float, utilisations: Mapping[str, float]
+) -> tuple[str, float]:
+    """Return the first component at a limit and the load, where splits let some stores take more than in proportion."""
+
+    def utilisation_at(part: Part, load: float) -> float:
+        return SystemState(system, load, lost).response_times.utilisation(part)
+
+    loads = {name: limit / utilisation for name, utilisation in utilisations.items() if utilisation}
+    for name, load in loads.items():
+        if _is_split(part := system.parts[name]):
+            max_load = MAX_SPLIT_FACTOR * load
+            loads[name] = min(load_at(limit, partial(utilisation_at, part), load, max_load), max_load)
+    return min(loads.items(), key=lambda item: item[1])
 
 
 def _highest_load(passes: Callable[[float], bool], high: float) -> float:

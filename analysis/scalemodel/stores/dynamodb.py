@@ -9,6 +9,7 @@
 - Regions: each region of a global table accepts its own writes and applies those of all other regions.
 - Billing: capacity provisioned for the peak, or per request with `cluster.pricing = "on-demand"`.
 - Growth: the service splits partitions by size and by load. A single item is limited to one partition's throughput.
+  In a table of more than 1,000 partitions, the other items are assumed to use a quarter of that partition.
 """
 
 from .quotas import Quota

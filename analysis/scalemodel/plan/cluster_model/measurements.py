@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache, partial
 
 from ..._planner.checks import Measurement, Metric, Target
-from ..._planner.headroom import highest
+from ..._planner.headroom import highest, load_at
 from ..._planner.situations import Demand, Situation
 from ...workload import DiurnalLoad, ObjectSize, Popularity, Workload
 from .cache_refill import fails_while_cold
@@ -16,11 +16,10 @@ from .failures import Lost
 from .rebuilding import judged_disk
 from .resources import RATE_QUOTAS, quota_limits
 from .situations import ClusterSituation, cannot_lose, demand_of
-from .state import NEGLIGIBLE_SHARE, Model, State, ThroughCache
+from .split_partitions import split_further
+from .state import NEGLIGIBLE_SHARE, Model, State
 from .targets import MEASURES, Targets
-
-MAX_PARTITIONS = 1_000
-"""Partitions of a provider's table that are modelled. With more, the hottest keys alone decide how busy one gets."""
+from .through_cache import ThroughCache
 
 SURVIVAL_TARGET = Target(Metric("survive", per_situation=False), 0.0, implicit=True)
 """The implicit target that no tolerated failure takes down all nodes."""
@@ -154,11 +153,6 @@ class MeasuredCluster:
         return [(situation, self.state(situation)) for situation in self.demand.situations if situation.binding]
 
 
-def split_further(design: Design) -> Design:
-    """Return a design whose hot keys have partitions of their own, if a provider splits them."""
-    return replace(design, nodes=MAX_PARTITIONS * design.replicas) if design.splits else design
-
-
 def meets(state: State, name: str, targets: Targets) -> bool | None:
     """Return whether a target is met in a state, or None if the design lacks the inputs to check it.
 
@@ -214,15 +208,10 @@ def _highest_rates(
     def utilisation_at(rate: float) -> float:
         return model.under(rate, lost).utilisation_in(targets.confidence or 0.5)
 
-    full_rate = design.nodes * design.capacity
-    utilisation_limit = targets.utilisation or 1.0
-    max_rate = MAX_CACHE_RELIEF * full_rate
-    while full_rate < max_rate and not math.isclose(
-        utilisation := utilisation_at(full_rate), utilisation_limit, rel_tol=1e-6
-    ):
-        full_rate *= utilisation_limit / max(utilisation, 1e-300)  # one step, unless the hit ratio depends on the rate
-    rate_limit = full_rate if full_rate < max_rate else math.inf
-    full_rate = min(full_rate, max_rate)
+    node_rate = design.nodes * design.capacity
+    max_rate = MAX_CACHE_RELIEF * node_rate
+    rate_limit = load_at(targets.utilisation or 1.0, utilisation_at, node_rate, max_rate)
+    full_rate = min(rate_limit, max_rate)
     state = model.under(full_rate, lost)
     rates = {"utilisation": rate_limit}
     for name in targets.given:
@@ -244,9 +233,10 @@ def _highest_rates(
                 latencies = [case_latency for case in state.cases if (case_latency := getattr(case, side)) is not None]
                 if isinstance(slowest_latency, ThroughCache):
                     latencies = [replace(slowest_latency, nodes=nodes) for nodes in latencies]
-                rates[name] = full_rate * min(
-                    latency.room(getattr(targets, name), (1 - share) * (1 + 1e-9)) for latency in latencies
-                )
+                room = min(latency.room(getattr(targets, name), (1 - share) * (1 + 1e-9)) for latency in latencies)
+                rates[name] = full_rate * room
+                if design.splits and 0 < room < math.inf:  # the utilisation grows more slowly than the load
+                    rates[name] = load_at(room * utilisation_at(full_rate), utilisation_at, node_rate, max_rate)
         elif (
             measure.per_situation
             and name != "utilisation"

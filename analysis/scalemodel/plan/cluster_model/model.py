@@ -17,10 +17,11 @@ from .bill import Bill, bill_of
 from .connection_remedies import connection_remedies, new_poolers
 from .connections import CONNECTIONS, POOL
 from .design import Design, evenly
-from .measurements import MeasuredCluster, split_further
+from .measurements import MeasuredCluster
 from .moves import DesignRemedy, first_standby, relayouts, remedies, savings, size_moves
 from .placement_chance import chance_of
 from .sizes import candidate_sizes, likely_size, min_valid_size, resized
+from .split_partitions import split_further
 from .state import Model
 from .targets import Targets
 from .upgrades import hardware_moves, upgrades

@@ -12,9 +12,10 @@ from ...workload import Workload
 from .design import Design
 from .index_shards import max_useful_nodes
 from .key_availability import counted_failovers
-from .measurements import MAX_PARTITIONS, SURVIVAL_TARGET, MeasuredCluster, highest_rates
+from .measurements import SURVIVAL_TARGET, MeasuredCluster, highest_rates
 from .resources import PER_NODE_QUOTAS
 from .situations import ClusterSituation, situations
+from .split_partitions import MAX_PARTITIONS
 from .state import Model
 from .targets import Targets
 

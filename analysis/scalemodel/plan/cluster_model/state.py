@@ -10,9 +10,7 @@ from typing import Any
 import numpy as np
 
 from ..._array_cache import array_cache
-from ..._arrays import Floats
 from ...cache import CheResult, ExpiringResult, che, expiring_lru
-from ...capacity import Smooth
 from ...cluster import Band, Cluster, ClusterLatency, Keys, Loaded, Profile, fullest, profile, together
 from ...cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
 from ...latency import Constant, Latency
@@ -43,6 +41,8 @@ from .resources import (
     quota_uses,
     stored_bytes,
 )
+from .split_partitions import is_fully_split, with_further_splits
+from .through_cache import ThroughCache
 
 MAX_NODES = 1_000_000
 
@@ -429,13 +429,18 @@ class State:
         cases = (Loaded(p, self.rate, design.speed, design.latency.read, design.latency.write) for p in profiles)
         return tuple(sorted(cases, key=lambda case: case.utilisation.median, reverse=True))
 
+    def _node_loads(self, profiles: Iterable[Profile]) -> tuple[Loaded, ...]:
+        """Return `_under_load` after the splits that a provider makes beyond the modelled partitions."""
+        cases = self._under_load(profiles)
+        return tuple(map(with_further_splits, cases)) if is_fully_split(self.model.design) else cases
+
     @cached_property
     def cases(self) -> tuple[Loaded, ...]:
         """The nodes under this load, after each loss that may be the worst; the busiest first.
 
         Each node is as busy as its busiest resource.
         """
-        cases = self._under_load(map(busiest_resource, zip(*self._by_resource.values(), strict=True)))
+        cases = self._node_loads(map(busiest_resource, zip(*self._by_resource.values(), strict=True)))
         return self.connections.waiting_for_pool(cases) if self.bottleneck == POOL else cases
 
     @property
@@ -454,7 +459,7 @@ class State:
         model = self.model
         utilisations = {}
         for name, profiles in self._by_resource.items():
-            utilisations[name] = self._under_load(profiles)[0].utilisation.median
+            utilisations[name] = self._node_loads(profiles)[0].utilisation.median
         space_use = {model.space: model.fullest_disk, DATABASE_SIZE: model.database_use}
         shares = space_use | {CONNECTIONS: self.connections.shown_share}
         return utilisations | {name: share for name, share in shares.items() if share is not None}
@@ -567,31 +572,3 @@ class State:
         if isinstance(hits, ExpiringResult):
             stale_hits, miss_ratio = hits.after_write(after * self.rate * self.model.seen)
         return stale_hits + miss_ratio * stale_at_nodes
-
-
-@dataclass(frozen=True, eq=False)
-class ThroughCache(Smooth):
-    """Reads of which the cache answers a share; the others go on to the nodes.
-
-    A miss takes the mean lookup time of the cache, which avoids a convolution.
-    """
-
-    hit: Latency
-    hit_ratio: float
-    nodes: ClusterLatency
-
-    description = "reads through a cache"
-
-    def room(self, within: float, late: float) -> float:
-        """Return the load factor at which a share `late` of the reads takes longer than `within` seconds."""
-        late_hits = self.hit_ratio * float(self.hit.sf(within))
-        return self.nodes.room(within - self.hit.mean(), (late - late_hits) / max(1 - self.hit_ratio, 1e-300))
-
-    def _late(self, t: Floats) -> Floats:
-        return self.hit_ratio * self.hit.sf(t) + (1 - self.hit_ratio) * self.nodes.sf(t - self.hit.mean())
-
-    @cached_property
-    def _grid(self) -> Floats:
-        grid = self.nodes._grid
-        lookup_time = self.hit.mean()
-        return np.unique(np.concatenate([self.hit.quantile([0.01, 0.1, 0.5, 0.9, 0.99]), grid, grid + lookup_time]))

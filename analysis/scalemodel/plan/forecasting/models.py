@@ -12,8 +12,9 @@ from ...workload import Workload
 from ..cluster_model.bill import Bill
 from ..cluster_model.costs import currency_of
 from ..cluster_model.design import Design
-from ..cluster_model.model import ClusterModel, with_split_partitions
+from ..cluster_model.model import ClusterModel
 from ..cluster_model.resources import STATIC_QUOTAS, stored_bytes
+from ..cluster_model.split_partitions import split_further
 from ..cluster_model.targets import MEASURES
 from ..cluster_model.wording import ClusterWording
 
@@ -163,7 +164,7 @@ class GrowingCluster(ClusterModel):
         cluster = self.of(self.design, workload, self.stated_targets)
         if not self.design.splits or holds(cluster, without_cost(cluster)):
             return cluster
-        return cluster.having(with_split_partitions(self.design, workload, self.stated_targets))
+        return cluster.having(split_further(self.design))
 
     def sized_like(self, other: Self) -> Self:
         """Return the cluster with the nodes of another."""

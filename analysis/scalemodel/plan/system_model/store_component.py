@@ -17,10 +17,11 @@ from ...workload import ConstantLoad, DiurnalLoad, Load, Workload
 from ..cluster_model.connection_load import product_of
 from ..cluster_model.design import Design
 from ..cluster_model.index_shards import with_shards_of
-from ..cluster_model.measurements import MeasuredCluster, split_further
+from ..cluster_model.measurements import MeasuredCluster
 from ..cluster_model.search_space import choose
 from ..cluster_model.situations import domains
 from ..cluster_model.sizes import min_valid_size
+from ..cluster_model.split_partitions import split_further
 from ..cluster_model.state import Model
 from ..cluster_model.state import State as ClusterState
 from ..cluster_model.targets import Targets
