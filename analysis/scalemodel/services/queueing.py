@@ -201,7 +201,8 @@ def balanced_queue(
             occupancy=np.full(workers, 1 / workers),
             batch_rest=np.ones(1),
         )
-    occupancy = np.exp(np.arange(workers) * math.log(load) - log_factorials(workers))
+    log_occupancy = np.arange(workers) * math.log(load) - log_factorials(workers)
+    occupancy = np.exp(log_occupancy - log_occupancy.max())
     return WorkerQueue(
         workers=workers,
         wait_probability=wait_probability,
