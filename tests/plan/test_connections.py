@@ -50,15 +50,15 @@ def test_calls_in_flight_fill_the_pool_and_open_no_connections():
     ("keys", "resource", "share", "fix"),
     [
         ({"cluster.max_connections": 10}, "connections", 2.0, {"cluster.max_connections": 30}),
-        (pools(5, 40), "connections", 2.0, {"clients.pool": 19}),
+        (pools(5, 40), "connections", 2.0, {"clients.pool": 12}),
         (pools(5, 2), "pool", 2.0, {"clients.pool": 5}),
         (pools(100, 2), "connections", 2.0, {"cluster.max_connections": 220}),
-        (pools(300, 10), "connections", 30.0, {"cluster.pooler": {"nodes": 2, "pool": 47}}),
+        (pools(300, 10), "connections", 30.0, {"cluster.pooler": {"nodes": 2, "pool": 30}}),
         (
             {"cluster.pooler": {"nodes": 7, "pool": 75}, "cluster.max_connections": 500},
             "connections",
             1.05,
-            {"cluster.pooler": {"nodes": 7, "pool": 67}},
+            {"cluster.pooler": {"nodes": 7, "pool": 20}},
         ),
         ({"cluster.pooler": {"pool": 10}}, "pool", 2.0, {"cluster.pooler": {"nodes": 1, "pool": 25}}),
     ],

@@ -62,7 +62,7 @@ def test_a_first_replica_in_the_same_zone_has_a_note():
 
 
 def test_smaller_pools_state_how_many_processes_fit():
-    """500 connections are enough for 71 pools of 7."""
+    """Sixty pools of 6 stay within 80% of 500 connections, which are enough for 83 such pools."""
     plan = Plan.of(
         system="postgresql",
         workload={"rate": 1_000},
@@ -70,12 +70,12 @@ def test_smaller_pools_state_how_many_processes_fit():
         clients={"processes": 60, "pool": 10},
     )
     option = plan.evaluate().recommended
-    assert option.change == {"clients.pool": 7}
-    assert option.tradeoffs == ["more than 71 client processes exceed the limit again"]
+    assert option.change == {"clients.pool": 6}
+    assert option.tradeoffs == ["more than 83 client processes exceed the limit again"]
 
 
 def test_a_pooler_is_listed_beside_smaller_pools():
-    """Two poolers share 95% of 500 connections."""
+    """One connection is busy, so PgBouncer's default pool is ample."""
     plan = Plan.of(
         system="postgresql",
         workload={"rate": 1_000},
@@ -83,7 +83,7 @@ def test_a_pooler_is_listed_beside_smaller_pools():
         clients={"processes": 60, "pool": 10},
     )
     _, pooler = plan.evaluate().options
-    assert (pooler.change, pooler.disruption) == ({"cluster.pooler": {"nodes": 2, "pool": 237}}, "migrate")
+    assert (pooler.change, pooler.disruption) == ({"cluster.pooler": {"nodes": 2, "pool": 20}}, "migrate")
     assert plan.replace(**pooler.change).evaluate().holds
 
 
@@ -156,3 +156,16 @@ def test_replicas_are_not_tried_for_a_shard_that_no_disk_holds(disk, tries_repli
     assert ("replicas" in evaluation.moves) == tries_replicas
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
     assert tries_replicas or evaluation.recommended.change["placement.partitions"] >= 1_200 / 50
+
+
+@pytest.mark.parametrize(("latency", "pool"), [("1 ms", 32), ("20 ms", 90), ("55 ms", 200), ("75 ms", 225)])
+def test_a_pooler_is_sized_for_the_busy_connections_at_the_horizon(latency, pool):
+    """In a year, 3,000 calls/s keep 3, 60, 165 or 225 of 500 connections busy. The server has 16 vCPUs."""
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 2_000, "growth": "50%"},
+        cluster={"nodes": 2, "machine": "m6i.4xlarge", "max_connections": 500},
+        latency={"read": {"law": "exponential", "mean": latency}},
+        clients={"processes": 600, "pool": 5},
+    )
+    assert plan.evaluate().recommended.change == {"cluster.pooler": {"nodes": 2, "pool": pytest.approx(pool, abs=1)}}

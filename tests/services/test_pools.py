@@ -45,7 +45,7 @@ def test_pools_keep_their_connections_open(db):
     assert plan_of(APP | {"threads": 40}, db).evaluate().holds
     answer = plan_of(APP | {"pool": 40}, db).evaluate()
     assert shares(answer)["db", "connections"] == 2.0
-    assert answer.change == {"services.app.pool": 19}
+    assert answer.change == {"services.app.pool": 10}
     at_the_limit = plan_of(APP | {"pool": 20}, db).evaluate()
     assert at_the_limit.holds
     assert "Leave 5%" in at_the_limit.verdict
@@ -89,9 +89,9 @@ def test_more_application_nodes_need_smaller_pools_or_a_pooler():
     app = APP | {"pool": 18}
     assert plan_of(app).evaluate().holds
     assert not plan_of(app | {"nodes": 6}).evaluate().holds
-    assert plan_of(app, rate=900).evaluate().change == {"services.app.pool": 9, "services.app.nodes": 10}
+    assert plan_of(app, rate=900).evaluate().change == {"services.app.pool": 8, "services.app.nodes": 10}
     many = plan_of(app | {"capacity": 10}, rate=2_000).evaluate()
-    assert many.change["stores.db.pooler"] == {"nodes": 2, "pool": 47}
+    assert many.change["stores.db.pooler"] == {"nodes": 2, "pool": 20}
 
 
 def test_the_smallest_system_keeps_the_nodes_whose_pools_it_needs():
@@ -117,7 +117,7 @@ def test_an_autoscaled_consumer_counts_its_largest_size_and_other_callers_their_
         queues={"jobs": DB | {"consumer": "worker"}},
     ).evaluate()
     assert shares(answer)["db", "connections"] == pytest.approx((12 * 10 + 100 * 0.05) / 100)
-    assert answer.change == {"services.worker.pool": 7}
+    assert answer.change == {"services.worker.pool": 6}
 
 
 def test_pools_by_name_and_to_a_cache():

@@ -29,6 +29,20 @@ MAX_LIMIT_WITHOUT_POOLER = 500
 POOLER_NODES = 2
 """Nodes of a new pooler, so that one can fail."""
 
+BUSY_MARGIN = 3
+MIN_BUSY_MARGIN = 2
+"""Multiples of the busy connections that smaller pools get, and that they get before the limit keeps its reserve."""
+
+MAX_PLANNED_SHARE = 0.8
+"""Share of the limit that such pools fill. The rest is for replication, admin sessions and deployments."""
+
+CONNECTIONS_PER_VCPU = 4
+"""Connections that such pools keep for each vCPU of the server, since the latency may be only an assumption."""
+
+MIN_CLIENT_POOL = 10
+MIN_POOLER_POOL = 20
+"""The default pool sizes of HikariCP and PgBouncer. A pool gets smaller only to fit the limit."""
+
 LIMIT_TRADEOFF = "each connection uses memory on the server"
 POOLER_TRADEOFF = "a pooler in transaction mode keeps no session state, and its nodes are not priced"
 
@@ -42,7 +56,7 @@ def connection_remedies(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
     use = max(filter(None, (load.use for load in loads)), key=lambda use: use.share, default=None)
     max_share = cluster.limits.utilisation or 1.0
     if use is not None and use.is_binding and use.share > 1 and (pool is None or pool.share <= max_share):
-        yield from _within_limit(cluster.design, use)
+        yield from _within_limit(cluster.design, use, max(load.busy for load in loads))
     elif pool is not None and pool.share >= min(MIN_POOL_SHARE_WITH_WAITS, max_share):
         for factor in POOL_FACTORS:
             if (size := larger_pool_size(pool.busy, pool.pools, max_share, factor)) > pool.pools.size:
@@ -54,6 +68,7 @@ def new_poolers(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
     for remedy in connection_remedies(cluster):
         if remedy.move == POOLER_MOVE and "cluster.pooler" in remedy.change:
             yield remedy
+            return
 
 
 def larger_pool_size(busy: float, pools: Pools, max_share: float, factor: float = 1) -> int:
@@ -68,9 +83,32 @@ def larger_pool_size(busy: float, pools: Pools, max_share: float, factor: float 
     return math.ceil(min(factor * max(needed_size, pools.size), MAX_CONNECTIONS) - 1e-9)
 
 
-def fitting_pool_size(limit: float, processes: int) -> int:
-    """Return the largest pool with which some processes stay safely within a limit; 0 if there is none."""
-    return math.floor(MAX_SAFE_SHARE * limit / processes + 1e-9)
+def fitting_pool_sizes(limit: float, processes: int, busy: float, min_size: float) -> list[int]:
+    """Return the pools to try for some processes that share a limit: one for the busy connections, then the largest.
+
+    Examples
+    --------
+    >>> fitting_pool_sizes(500, 2, busy=30, min_size=20), fitting_pool_sizes(100, 200, busy=30, min_size=10)
+    ([45, 237], [])
+    """
+    largest_size = math.floor(MAX_SAFE_SHARE * limit / processes + 1e-9)
+    max_planned_size = math.floor(MAX_PLANNED_SHARE * limit / processes + 1e-9)
+    ample_size = math.ceil(max(BUSY_MARGIN * busy / processes, min_size) - 1e-9)
+    tight_size = math.ceil(MIN_BUSY_MARGIN * busy / processes - 1e-9)
+    size = min(max(min(ample_size, max_planned_size), tight_size, 1), largest_size)
+    return list(dict.fromkeys((size, largest_size))) if largest_size else []
+
+
+def min_pool_size(design: Design | None, processes: int, usual_size: int) -> float:
+    """Return the pool below which some processes need not go: a usual size, and enough to keep the server busy."""
+    cores = None if design is None else design.node.cores(design.placing)
+    return max(CONNECTIONS_PER_VCPU * (cores or 0.0) / processes, usual_size)
+
+
+def fitting_poolers(design: Design | None, limit: float, busy: float, nodes: int = POOLER_NODES) -> list[Pools]:
+    """Return the poolers to try in front of a store, the one that is sized for the busy connections first."""
+    sizes = fitting_pool_sizes(limit, nodes, busy, min_pool_size(design, nodes, MIN_POOLER_POOL))
+    return [Pools(nodes, size) for size in sizes]
 
 
 def prefers_pooler(use: ConnectionUse) -> bool:
@@ -83,24 +121,29 @@ def limit_move(limit: int) -> Move:
     return POOLER_MOVE if limit > MAX_LIMIT_WITHOUT_POOLER else CONNECTION_SETTINGS
 
 
-def _within_limit(design: Design, use: ConnectionUse) -> Iterator[DesignRemedy]:
+def _within_limit(design: Design, use: ConnectionUse, busy: float) -> Iterator[DesignRemedy]:
     settings = design.connections
     default = DEFAULT_LIMITS.get(product_of(design))
-    pools = settings.pooler or settings.clients
-    if pools is not None and (size := fitting_pool_size(use.limit.connections, pools.processes)):
-        if settings.pooler:
-            yield _pool_remedy("cluster.pooler", pools._replace(size=size))
-        else:  # the plan's growth adds requests, but no processes
-            max_processes = math.floor(use.limit.connections / size)
-            tradeoff = f"more than {max_processes:,} client processes exceed the limit again"
+    limit = use.limit.connections
+    if settings.pooler is not None:
+        for pooler in fitting_poolers(design, limit, busy, settings.pooler.processes):
+            yield _pool_remedy("cluster.pooler", pooler)
+    elif (pools := settings.clients) is not None:
+        min_size = min_pool_size(design, pools.processes, MIN_CLIENT_POOL)
+        for size in fitting_pool_sizes(limit, pools.processes, busy, min_size):
+            # the plan's growth adds requests, but no processes
+            tradeoff = f"more than {math.floor(limit / size):,} client processes exceed the limit again"
             yield _pool_remedy("clients.pool", pools._replace(size=size))._replace(tradeoff=tradeoff)
-    remedies = []
+    limits = []
     if (default is None or default.adjustable) and use.safe_limit <= MAX_CONNECTIONS:
-        remedies.append(_limit_remedy(use.safe_limit))
-    pooler = Pools(POOLER_NODES, fitting_pool_size(use.limit.connections, POOLER_NODES))
-    if (default is None or default.has_poolers) and settings.pooler is None and pooler.size and use.basis != "busy":
-        remedies.append(_pooler_remedy(POOLER_MOVE, "a pooler", pooler, POOLER_TRADEOFF))
-    yield from reversed(remedies) if prefers_pooler(use) else remedies
+        limits = [_limit_remedy(use.safe_limit)]
+    poolers = []
+    if (default is None or default.has_poolers) and settings.pooler is None and use.basis != "busy":
+        poolers = [
+            _pooler_remedy(POOLER_MOVE, "a pooler", pooler, POOLER_TRADEOFF)
+            for pooler in fitting_poolers(design, limit, busy)
+        ]
+    yield from poolers + limits if prefers_pooler(use) else limits + poolers
 
 
 def pooler_table(pooler: Pools) -> dict[str, int]:

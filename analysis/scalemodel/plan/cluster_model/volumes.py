@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 
-from ...units import GB, MB, TiB
+from ...units import GB, TiB
 from .design import Design
 from .measurements import MeasuredCluster
 from .moves import keeps_data_on_nodes, with_node
@@ -11,12 +11,14 @@ from .node import LOCAL_DISK_TOLERANCE
 from .resources import DISK_BANDWIDTH, DISK_OPERATIONS, quota_limits
 from .state import Model
 from .targets import Targets
+from .volume_orders import orderable
+from .volume_orders import rounded_up as rounded_up
 
 VOLUME_MARGINS = (1.1, 1.5, 2.0, 4.0)
-"""Multiples of the need that a volume gets. The larger ones are for latency targets."""
+"""Multiples of the need that a volume gets. The larger ones are for latency targets.
 
-ORDER_STEPS = {"disk": 100 * GB, "iops": 1000, "disk_bandwidth": 25 * MB}
-"""The amounts to which the size and the speeds of a volume are rounded up."""
+A volume that is too small thus grows by at least 10%, which RDS requires.
+"""
 
 MAX_VOLUME_BYTES = 64 * TiB
 """The largest gp3 volume, and the largest persistent disk of GCP."""
@@ -86,6 +88,7 @@ def needed_volume(model: Model, targets: Targets, current: Design, margin: float
     specifications = {}
     if size := _needed_size(model, targets, current, margin):
         specifications["disk"] = size
+    needed_speeds = {}
     volume = machine.volume
     fastest_design = with_node(design, iops=volume.max_iops, disk_bandwidth=volume.max_bandwidth)
     fastest_node = fastest_design.node
@@ -103,6 +106,7 @@ def needed_volume(model: Model, targets: Targets, current: Design, margin: float
         assert max_speed is not None
         use = max(state.resources.get(resource, 0.0) for _, state in states)
         need = use * max_speed / (targets.utilisation or 1.0)
+        needed_speeds[key] = margin * need
         order = max(min(rounded_up(margin * need, key), math.floor(max_speed)), math.floor(free_speed))
         is_too_slow = speed is not None and speed < min(need * margin / VOLUME_MARGINS[0], max_speed)
         if getattr(node, key) is None:
@@ -112,7 +116,8 @@ def needed_volume(model: Model, targets: Targets, current: Design, margin: float
             is_wanted = shrink and need > 0 and order < getattr(node, key)
         if is_too_slow or is_wanted:
             specifications[key] = order
-    return specifications
+    todays_size = design.disk or VOLUME_MARGINS[0] * _needed_bytes(model, targets) or None
+    return orderable(design, specifications, needed_speeds, todays_size)
 
 
 def _needed_size(model: Model, targets: Targets, current: Design, margin: float) -> int | None:
@@ -129,8 +134,3 @@ def _needed_size(model: Model, targets: Targets, current: Design, margin: float)
     local_bytes = (design.node.machine.disk if design.node.machine else None) or 0.0
     size = max(min(margin, VOLUME_MARGINS[0]) * need if need > current.disk else 0.0, current.disk)
     return min(rounded_up(max(size, LOCAL_DISK_TOLERANCE * local_bytes + 1), "disk"), int(max_size))
-
-
-def rounded_up(amount: float, key: str) -> int:
-    """Return the `disk`, `iops` or `disk_bandwidth` of a volume as it can be ordered."""
-    return round(math.ceil(amount / ORDER_STEPS[key] - 1e-9) * ORDER_STEPS[key])

@@ -14,20 +14,23 @@ from ...services.pools import PoolLoad, PoolName
 from ...stores.connection_limits import DEFAULT_LIMITS, Pools
 from ..cluster_model.connection_remedies import (
     LIMIT_TRADEOFF,
+    MIN_CLIENT_POOL,
     MIN_POOL_SHARE_WITH_WAITS,
     POOL_FACTORS,
-    POOLER_NODES,
     POOLER_TRADEOFF,
-    fitting_pool_size,
+    fitting_pool_sizes,
+    fitting_poolers,
     larger_pool_size,
     limit_move,
+    min_pool_size,
     pooler_table,
     pooler_text,
     prefers_pooler,
 )
 from ..cluster_model.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, POOL, ConnectionUse
+from ..cluster_model.design import Design
 from ..values.text import listed
-from .connections import limit_key, pools_to
+from .connections import limit_key, pools_to, unpooled_connections
 from .failures import request_of
 from .measurements import CONNECTIONS, TIMES, UTILISATION, MeasuredSystem
 from .remedies import ComponentRemedy
@@ -89,13 +92,44 @@ def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[ComponentRemed
     assert use is not None
     default_limit = DEFAULT_LIMITS.get(store.server.system)
     yield from _smaller_pools(model, store, use)
-    remedies = []
+    limits = []
     if (default_limit is None or default_limit.adjustable) and use.safe_limit <= MAX_CONNECTIONS:
-        remedies.append(_limit_remedy(store, use.safe_limit))
-    pooler = Pools(POOLER_NODES, fitting_pool_size(use.limit.connections, POOLER_NODES))
-    if (default_limit is None or default_limit.has_poolers) and pooler.size and use.basis in ("pools", "observed"):
-        remedies.append(_pooler_remedy(store, pooler))
-    yield from reversed(remedies) if prefers_pooler(use) else remedies
+        limits = [_limit_remedy(store, use.safe_limit)]
+    poolers = _poolers(model, store, use)
+    yield from poolers + limits if prefers_pooler(use) else limits + poolers
+
+
+def poolers_instead_of_smaller_pools(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterator[ComponentRemedy]:
+    """Yield a pooler for each store to which the callers of a fixed system have smaller pools."""
+    for name, store in fixed.system.parts.items() if fixed.system.has_pools else ():
+        old_pools = pools_to(model.system, name)
+        has_smaller_pools = any(
+            pools.size < old_pools[caller].size for caller, pools in pools_to(fixed.system, name).items()
+        )
+        if has_smaller_pools and (use := fixed.highest_connections(name)) is not None:
+            yield from _poolers(fixed, store, use)[:1]
+
+
+def _poolers(model: MeasuredSystem, store: Part, use: ConnectionUse) -> list[ComponentRemedy]:
+    default_limit = DEFAULT_LIMITS.get(store.server.system)
+    if (default_limit is not None and not default_limit.has_poolers) or use.basis not in ("pools", "observed"):
+        return []
+    poolers = fitting_poolers(_design_of(store), use.limit.connections, _busy_connections(model, store))
+    return [_pooler_remedy(store, pooler) for pooler in poolers]
+
+
+def _design_of(store: Part) -> Design | None:
+    return store.rules.design if isinstance(store.rules, StoreRules) else None
+
+
+def _busy_connections(model: MeasuredSystem, store: Part) -> float:
+    """Return the calls in flight at the busiest node of a store, in the worst situation to which targets apply."""
+    states = [model.state_of(store.name, situation) for situation in model.demand.situations if situation.binding]
+    return max(
+        unpooled_connections(state, store)
+        + math.fsum(load.busy for load in state.pools.values() if load.store == store.name != load.owner)
+        for state in states
+    )
 
 
 def _pooler_remedy(store: Part, pooler: Pools) -> ComponentRemedy:
@@ -113,29 +147,36 @@ def _pooler_remedy(store: Part, pooler: Pools) -> ComponentRemedy:
 
 
 def _smaller_pools(model: MeasuredSystem, store: Part, use: ConnectionUse) -> Iterator[ComponentRemedy]:
-    """Yield pools that fit the limit: all smaller by the same factor, and then each in proportion to its load."""
+    """Yield pools that fit the limit: the callers share it as they do today, and then in proportion to their load."""
     system = model.system
+    design = _design_of(store)
     if (pooler := store.server.pooler) is not None:
-        if size := fitting_pool_size(use.limit.connections, pooler.processes):
-            yield _resized_pools(system, {(store.name, store.name): size})
+        busy = _busy_connections(model, store)
+        for smaller_pooler in fitting_poolers(design, use.limit.connections, busy, pooler.processes):
+            yield _resized_pools(system, {(store.name, store.name): smaller_pooler.size})
         return
     pools_by_caller = pools_to(system, store.name)
-    unpooled_connections = use.connections - sum(pools.total for pools in pools_by_caller.values())
-    budget = MAX_SAFE_SHARE * use.limit.connections - unpooled_connections
+    other_connections = use.connections - sum(pools.total for pools in pools_by_caller.values())
+    limit = max(use.limit.connections - other_connections / MAX_SAFE_SHARE, 0.0)
     loads = _highest_loads(model, store.name)
-    weights_by_size = {name: float(pools.total) for name, pools in pools_by_caller.items()}
-    weights_by_load = {
+    busy_by_caller = {
         name: pools.total * (loads[name, store.name].share if (name, store.name) in loads else 0.0)
         for name, pools in pools_by_caller.items()
     }
-    for weights in (weights_by_size, weights_by_load) if len(pools_by_caller) > 1 else (weights_by_size,):
+    totals = {name: float(pools.total) for name, pools in pools_by_caller.items()}
+    processes = sum(pools.processes for pools in pools_by_caller.values())
+    min_size = min_pool_size(design, max(processes, 1), MIN_CLIENT_POOL)
+    for weights in (totals, busy_by_caller) if len(pools_by_caller) > 1 else (totals,):
         total = sum(weights.values()) or 1.0
-        sizes = {
-            (name, store.name): min(max(math.floor(budget * weights[name] / total / pools.processes), 1), pools.size)
+        choices = {
+            name: fitting_pool_sizes(limit * weights[name] / total, pools.processes, busy_by_caller[name], min_size)
             for name, pools in pools_by_caller.items()
         }
-        if sizes := {name: size for name, size in sizes.items() if size < pools_by_caller[name[0]].size}:
-            yield _resized_pools(system, sizes)
+        for index in (0, -1) if any(len(sizes) > 1 for sizes in choices.values()) else (0,):
+            new_sizes = {name: sizes[index] if sizes else 1 for name, sizes in choices.items()}
+            smaller_sizes = {name: size for name, size in new_sizes.items() if size < pools_by_caller[name].size}
+            if smaller_sizes:
+                yield _resized_pools(system, {(name, store.name): size for name, size in smaller_sizes.items()})
 
 
 def _resized_pools(system: System, sizes: Mapping[PoolName, int]) -> ComponentRemedy:
