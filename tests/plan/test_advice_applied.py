@@ -203,7 +203,7 @@ TWO_ZONES = {"zones": {"a": 2, "b": 1}, "capacity": 60_000}
     ("system", "cluster", "more", "words", "nodes"),
     [
         ("postgresql", {"nodes": 2, "capacity": 12_000}, {"consistency": {"reads": 1, "writes": 2}}, "3 nodes", 3),
-        ("postgresql", {"nodes": 1, "capacity": 4_000}, {}, "reads from all replicas", 2),
+        ("postgresql", {"nodes": 1, "capacity": 4_000}, {}, "a standby in a second zone, reads", 2),
         ("mongodb", TWO_ZONES, {}, "3 zones", 3),
         ("cassandra", TWO_ZONES, {}, "3 zones", 3),
         ("redis-sentinel", TWO_ZONES | {"capacity": 4_000}, {}, "3 zones and reads from all replicas", 3),

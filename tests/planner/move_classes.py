@@ -10,6 +10,7 @@ CLASSES = ("none", "resize", "migrate", "redesign")
 RESIZING_KEYS = {
     *("nodes", "shards", "disk", "iops", "disk_bandwidth", "capacity", "pricing"),
     *("pool", "timeout", "attempts", "backoff", "budget", "breaker", "max_concurrent", "max_replicas"),
+    *("max_read_units", "max_write_units", "max_cluster_nodes", "max_item", "advised_data"),
 }
 MAX_ROUTINE_CONNECTIONS = 500
 
@@ -39,7 +40,7 @@ def _key_class(names, value, design, changed_design):
     if name in ("zones", "regions") and isinstance(value, dict | list):  # the sites by name, perhaps with their nodes
         return "resize" if design.zones == changed_design.zones else "migrate"
     if name == "zones":
-        places_standby = design is not None and design.placing.standbys and (design.nodes, value) == (1, 2)
+        places_standby = design is not None and design.placing.everywhere and design.nodes == 1
         return "resize" if places_standby else "migrate"
     if name == "partitions":
         return "resize" if design is None or design.placing.sequential else "migrate"

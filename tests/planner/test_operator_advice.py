@@ -33,12 +33,12 @@ def test_a_dead_end_within_the_horizon_names_its_cause():
     assert "Split the hottest key into 2 parts" in evaluation.advice
 
 
-def single_node(system):
+def single_node(system, targets=None):
     return Plan.of(
         system=system,
         workload={"rate": 500},
         cluster={"nodes": 1, "zones": 1, "capacity": 5_000},
-        targets={"availability": "99.95%"},
+        targets=targets or {"availability": "99.95%"},
     )
 
 
@@ -57,8 +57,110 @@ def test_a_forecast_orders_the_standby_with_its_zone():
     assert "a standby in a second zone" in str(plan.ask("forecast"))
 
 
-def test_a_first_replica_in_the_same_zone_has_a_note():
-    assert "cluster.zones = 2" in " ".join(single_node("postgresql").evaluate().options.notes)
+@pytest.mark.parametrize("targets", [{"availability": "99.95%"}, {"tolerate": "zone"}])
+@pytest.mark.parametrize(
+    ("system", "nodes", "zones"),
+    [
+        *((system, 2, 2) for system in ("postgresql", "mysql", "aurora", "elasticache")),
+        *((system, 3, 3) for system in ("mongodb", "redis-sentinel")),
+        ("redis", 6, 3),
+    ],
+)
+def test_a_single_node_gets_replicas_in_other_zones(system, nodes, zones, targets):
+    plan = single_node(system, targets)
+    evaluation = plan.evaluate()
+    fixed_plan = plan.replace(**evaluation.recommended.change)
+    assert (fixed_plan.design.nodes, fixed_plan.design.zones) == (nodes, zones)
+    assert fixed_plan.evaluate().holds
+
+
+@pytest.mark.parametrize("system", ["postgresql", "elasticache"])
+def test_a_pair_in_one_zone_gets_a_second_zone_and_no_more_nodes(system):
+    plan = Plan.of(
+        system=system,
+        workload={"rate": 500},
+        cluster={"nodes": 2, "zones": 1, "capacity": 5_000},
+        targets={"tolerate": "zone"},
+    )
+    assert plan.evaluate().recommended.change == {"cluster.zones": 2}
+
+
+@pytest.mark.parametrize("stated_zones", [{}, {"zones": 1}])
+@pytest.mark.parametrize(("system", "nodes"), [("postgresql", 2), ("redis-sentinel", 3), ("mongodb", 3)])
+def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zones(system, nodes, stated_zones):
+    plan = Plan.of(
+        requests={"get": {"rate": 300, "service": "web", "calls": ["db", "db.write"], "availability": "99.9%"}},
+        services={"web": {"nodes": 3, "capacity": 1_000, "latency": "10 ms"}},
+        stores={"db": {"system": system, "nodes": 1, "capacity": 5_000} | stated_zones},
+    )
+    option = plan.evaluate().recommended
+    store = plan.replace(**option.change).system.parts["db"]
+    assert (store.nodes, store.zones) == (nodes, nodes)
+    assert f"{nodes} nodes for db" in option.label
+
+
+def test_the_sla_for_several_zones_is_not_promised_to_a_single_instance():
+    notes = " ".join(single_node("rds").evaluate().to_know)
+    assert "SLA of 99.95% applies only to nodes in several zones" in notes
+    assert "promises" not in notes
+    table = Plan.of(system="dynamodb", workload={"rate": 500}, targets={"availability": "99.9%"})
+    assert "SLA promises 99.99%" in " ".join(table.evaluate().to_know)
+
+
+def test_optimize_lists_no_standby_in_the_same_zone():
+    plan = single_node("postgresql").replace(**{"cluster.price": 1_000})
+    optimum = plan.optimize()
+    assert optimum.change == {"cluster.zones": 2, "cluster.nodes": 2}
+    assert [option.change for option in optimum.options] == [optimum.change]
+
+
+@pytest.mark.parametrize(
+    ("system", "cluster", "data", "advised_fill"),
+    [
+        ("cassandra", {"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB"}, "1.7 TB", 0.55),
+        ("cassandra", {"nodes": 6, "zones": 3, "machine": "m6i.2xlarge", "disk": "1 TB"}, "1.7 TB", 0.55),
+        ("redis-sentinel", {"nodes": 3, "zones": 3, "machine": "r6g.large"}, "27 GB", 0.75),
+    ],
+)
+def test_a_fix_for_a_full_node_leaves_the_room_that_the_vendor_advises(system, cluster, data, advised_fill):
+    plan = Plan.of(system=system, workload={"rate": 1_000, "data": data, "growth": "10%"}, cluster=cluster)
+    options = plan.evaluate().options
+    assert options
+    for option in options:
+        assert plan.replace(**option.change).evaluate().model.fullest_disk * 1.1 <= advised_fill
+
+
+def test_a_store_in_a_system_gets_the_same_room():
+    """In a year, three replicas take 5.61 TB, which is 55% of more than 10 disks."""
+    store = {"system": "cassandra", "nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB", "data": "1.7 TB"}
+    plan = Plan.of(
+        workload={"growth": "10%"},
+        requests={"get": {"rate": 1_000, "service": "app", "calls": ["db"]}},
+        services={"app": {"nodes": 3, "capacity": 1_000, "latency": "1 ms"}},
+        stores={"db": store},
+    )
+    assert plan.evaluate().recommended.change == {"stores.db.nodes": 12}
+
+
+def test_a_plan_that_fails_only_at_a_dated_event_says_when_the_change_is_needed():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 5_000},
+        cluster={"nodes": 3, "capacity": 20_000},
+        events={"sale": {"times": 8, "in": "11 months"}},
+    )
+    assert "Today's load meets all targets, and a change is needed in 11 months." in plan.evaluate().finding
+
+
+@pytest.mark.parametrize(("iops", "has_note"), [(500, False), (4_000, True)])
+def test_the_note_on_the_page_cache_needs_busy_disks(iops, has_note):
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 5_000, "data": "300 GB", "growth": "30%"},
+        cluster={"nodes": 2, "machine": "m6i.4xlarge", "disk": "1 TB", "iops": 6_000},
+        observed={"rate": 5_000, "nodes": 2, "machine": "m6i.4xlarge", "cpu": "40%", "iops": iops},
+    )
+    assert ("modelled page cache" in " ".join(plan.evaluate().to_know)) == has_note
 
 
 def test_smaller_pools_state_how_many_processes_fit():
@@ -169,3 +271,25 @@ def test_a_pooler_is_sized_for_the_busy_connections_at_the_horizon(latency, pool
         clients={"processes": 600, "pool": 5},
     )
     assert plan.evaluate().recommended.change == {"cluster.pooler": {"nodes": 2, "pool": pytest.approx(pool, abs=1)}}
+
+
+def test_a_system_lists_a_pooler_beside_smaller_pools():
+    plan = Plan.of(
+        requests={"get": {"rate": 200, "service": "app", "calls": ["db"]}},
+        services={"app": {"nodes": 30, "capacity": 100, "latency": "20 ms", "pool": 40}},
+        stores={"db": {"system": "postgresql", "nodes": 2, "capacity": 5_000, "max_connections": 500}},
+    )
+    changes = [option.change for option in plan.evaluate().options]
+    assert changes == [{"services.app.pool": 10}, {"stores.db.pooler": {"nodes": 2, "pool": 20}}]
+
+
+def test_observed_connections_in_a_system_get_one_pooler():
+    observed = {"rate": 3_000, "nodes": 2, "connections": 450}
+    plan = Plan.of(
+        requests={"get": {"rate": 4_000, "service": "app", "calls": ["db"]}},
+        services={"app": {"nodes": 9, "capacity": 1_000, "latency": "10 ms"}},
+        stores={
+            "db": {"system": "postgresql", "nodes": 2, "capacity": 20_000, "max_connections": 500, "observed": observed}
+        },
+    )
+    assert plan.evaluate().recommended.label == "a pooler for db"

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Any, Generic, NamedTuple, Protocol, Self, TypeVar
 
 from .checks import Check, Measurable, Target
-from .moves import SETTINGS, Move, MoveChoice
+from .moves import QUOTA, SETTINGS, Move, MoveChoice
 from .moves import Change as Change
 
 M = TypeVar("M", bound="CapacityModel")
@@ -142,6 +142,11 @@ class CapacityModel(Measurable, Protocol):
 
     def size_moves(self, original: Self) -> Sequence["SizeMove"]:
         """Describe the sizes that differ from those of the original."""
+
+
+def needs_quota(model: CapacityModel) -> bool:
+    """Return whether a model exceeds a default quota that can be raised. That misses no target, but needs a change."""
+    return any(remedy.move == QUOTA for remedy in model.implied_remedies(model))
 
 
 class SizeMove(NamedTuple):

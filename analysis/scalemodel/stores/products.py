@@ -53,7 +53,7 @@ ELASTICACHE = REDIS.product(
     Rule("placement.full_coverage", False, "cluster-require-full-coverage is no", ELASTICACHE_GUIDE),
     Rule("placement.max_fill", 0.75, "reserved-memory-percent is 25", RESERVED_MEMORY_SOURCE),
     also=("elasticache redis", "elasticache valkey"),
-    quotas=(Quota("max_cluster_nodes", 90, NODE_QUOTA_REMEDY, ELASTICACHE_GUIDE),),
+    quotas=(Quota("max_cluster_nodes", 90, NODE_QUOTA_REMEDY, ELASTICACHE_GUIDE, 500),),
     managed=True,
     machine_classes=ELASTICACHE_CLASSES,
 )
@@ -211,7 +211,7 @@ TIDB = COCKROACHDB.product(
         "max-store-down-time: after 30 minutes without a heartbeat, PD adds replicas on other nodes",
         "https://github.com/pingcap/docs/blob/master/pd-configuration-file.md",
     ),
-    quotas=(Quota("max_item", 6 * MiB, "Raise txn-entry-size-limit, up to 120 MiB", TIDB_LIMITS),),
+    quotas=(Quota("max_item", 6 * MiB, "Raise txn-entry-size-limit, up to 120 MiB", TIDB_LIMITS, 120 * MiB),),
     min_machine=MinMachine(16, 64 * GB, 'TiDB, "Software and Hardware Requirements": TiKV in production'),
 )
 

@@ -1,5 +1,6 @@
 """Size limits and quotas. A fixed or stated limit fails a plan; a default that can be raised gives a warning."""
 
+import math
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -52,12 +53,15 @@ class Quota(NamedTuple):
     remedy : str
         How the limit is raised, with the vendor's name of the setting.
     source : str
+    maximum : float
+        The most that it can be raised to.
     """
 
     key: str
     default: float
     remedy: str
     source: str
+    maximum: float = math.inf
 
     def warning(self, amount: float | None, table: str, subject: str = "") -> str:
         """Return the warning for an amount above the default, or an empty text.

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from ...display import format_time
 from ...units import years
+from .design import Design
 from .key_availability import counted_failovers, has_failovers, sla_of, worst_quorum_loss
 from .state import Model
 from .targets import availability_text
@@ -19,7 +20,9 @@ def downtime_causes(model: Model, target: float) -> Iterator[str]:
     if unavailability is None:
         return
     failover_share = counted_failovers(design, model.workload.read_fraction)
-    if failover_share >= MIN_FAILOVER_SHARE * unavailability and design.takeover:
+    if design.nodes == 1 and _places_nodes(design):
+        yield "No replica can take over from the only node."
+    elif failover_share >= MIN_FAILOVER_SHARE * unavailability and design.takeover:
         yield (
             f"Failovers take {format_time(failover_share * years)} per year ({design.risks.failovers_per_year:g} of "
             f"{format_time(design.takeover)} each), and the target allows {format_time((1 - target) * years)} "
@@ -34,7 +37,10 @@ def availability_notes(model: Model, target: float | None) -> Iterator[str]:
     design = model.design
     if target is None or (unavailability := model.yearly_unavailability) is None:
         return
-    if sla := sla_of(design):
+    sla = sla_of(design)
+    if sla and design.zones == 1 and len(design.regions) <= 1 and _places_nodes(design):
+        yield f"The provider's SLA of {availability_text(sla)} applies only to nodes in several zones."
+    elif sla:
         consequence = ", which is below the target" if sla < target else ""
         yield (
             f"The calculated availability is {availability_text(1 - unavailability)}. "
@@ -42,6 +48,11 @@ def availability_notes(model: Model, target: float | None) -> Iterator[str]:
         )
     elif has_failovers(design) and design.takeover is None and design.risks.failovers_per_year:
         yield "Availability excludes failovers, because their duration is unknown. Set placement.takeover."
+
+
+def _places_nodes(design: Design) -> bool:
+    """Return whether the plan chooses the nodes and their zones, and not the provider."""
+    return not (design.placing.hosted or design.placing.partition)
 
 
 def _worst_region(model: Model) -> str:

@@ -9,7 +9,7 @@ from ...workload import Uniform
 from ..values.catalogue import MachineType
 from ..values.text import counted, joined, listed
 from .calibration import Calibration, Correction
-from .resources import OBSERVED_KEYS, is_kafka
+from .resources import DISK_OPERATIONS, OBSERVED_KEYS, is_kafka
 from .state import Model
 
 MAX_PLAUSIBLE_FACTOR = 10.0
@@ -20,6 +20,9 @@ RELIABLE_CPU_RANGE = (0.10, 0.90)
 
 MIN_CACHE_CHANGE = 0.05
 """Relative change of the memory per byte of data from which the modelled page cache matters."""
+
+MIN_RELEVANT_DISK_USE = 0.5
+"""Utilisation after a year of growth from which disk operations matter, although they are not the bottleneck."""
 
 MIN_LOAD_DROP = 0.01
 """Share by which the load per node must be below the observed one to count as lower."""
@@ -141,11 +144,21 @@ def _page_cache_note(component: CalibratedComponent) -> str:
     cached_share_ratio = (memory / model.largest_node) / (observed_design.memory / observed_design.data)
     if abs(cached_share_ratio - 1) < MIN_CACHE_CHANGE and model.workload.data_after(1.0) < 1 + MIN_CACHE_CHANGE:
         return ""
+    if not _disk_operations_matter(model):
+        return ""
     alpha_key = "alpha" if component.name else "workload.alpha"
     return (
         f"With other memory or more data than observed, the IOPS{component.of_name} follow the modelled page cache. "
         f"They change more if some keys are popular. Set {alpha_key}."
     )
+
+
+def _disk_operations_matter(model: Model) -> bool:
+    """Return whether disk operations are the bottleneck at peak, or come near their limit within a year."""
+    workload = model.workload
+    state = model.under(workload.load.peak())
+    later_use = state.resources.get(DISK_OPERATIONS, 0.0) * max(1 + workload.growth, 1.0)
+    return state.bottleneck == DISK_OPERATIONS or later_use >= MIN_RELEVANT_DISK_USE
 
 
 def calibration_warnings(component: CalibratedComponent) -> Iterator[str]:

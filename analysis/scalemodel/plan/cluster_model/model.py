@@ -10,7 +10,7 @@ from typing import Any, Self
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.fix import alternative_remedies
 from ..._planner.interface import CapacityModel, Change, Knob, Remedy, SizeMove
-from ..._planner.moves import CONNECTION_SETTINGS, NODES, UNEVEN_ZONES, Move, MoveChoice
+from ..._planner.moves import CONNECTION_SETTINGS, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
 from ...workload import Workload
 from .bill import Bill, bill_of
@@ -18,8 +18,9 @@ from .connection_remedies import connection_remedies, new_poolers
 from .connections import CONNECTIONS, POOL
 from .design import Design, evenly
 from .measurements import MeasuredCluster
-from .moves import DesignRemedy, first_standby, relayouts, remedies, savings, size_moves
+from .moves import DesignRemedy, relayouts, remedies, savings, size_moves, zones_for_standbys
 from .placement_chance import chance_of
+from .quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
 from .sizes import candidate_sizes, likely_size, min_valid_size, resized
 from .split_partitions import split_further
 from .state import Model
@@ -88,7 +89,8 @@ class ClusterModel(MeasuredCluster):
         connections = self.design.connections
         connection_moves = [CONNECTION_SETTINGS] if connections.limits_calls or connections.is_described else []
         design_moves = [remedy.move for remedy in chain(remedies(*inputs), savings(*inputs))]
-        return [NODES, *hardware_moves(self.design), *connection_moves, *design_moves]
+        quota_moves = [QUOTA] if has_raisable_quotas(self.design) else []
+        return [NODES, *hardware_moves(self.design), *connection_moves, *design_moves, *quota_moves]
 
     @property
     def members(self) -> Mapping[str, CapacityModel]:
@@ -195,7 +197,7 @@ class ClusterModel(MeasuredCluster):
         if missed.target.metric.name in (POOL, CONNECTIONS):
             return map(self.remedy_of, connection_remedies(self))
         design_remedies = remedies(self.design, self.workload, self.stated_targets)
-        return map(self.remedy_of, chain(connection_remedies(self), design_remedies))
+        return map(self.remedy_of, chain(raised_throughput(self), connection_remedies(self), design_remedies))
 
     def remedy_of(self, edit: DesignRemedy) -> Remedy[Self]:
         """Return a remedy for a design as one for the model."""
@@ -209,9 +211,9 @@ class ClusterModel(MeasuredCluster):
         )
 
     def implied_remedies(self, original: Self) -> list[Remedy[Self]]:
-        """Propose a second zone for a single node that gains its standby."""
-        gains_standby = self.design.nodes > 1 and self.design.zones == 1
-        return [self.remedy_of(edit) for edit in first_standby(original.design)] if gains_standby else []
+        """Propose other zones for the copies that a single node gains, and to raise the default quotas."""
+        standbys = zones_for_standbys(original.design, self.design)
+        return list(map(self.remedy_of, chain(standbys, raised_defaults(self))))
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Iterator[Sequence[Remedy[Any]]]:
         """Propose the best machines and volumes of each class."""

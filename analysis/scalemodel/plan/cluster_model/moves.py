@@ -20,7 +20,7 @@ from .machine_families import architecture_of, family_of
 from .machine_wording import machine_tradeoff
 from .node import LOCAL_DISK_TOLERANCE, NODE_KEYS
 from .search_space import choose
-from .sizes import by_region, size_text
+from .sizes import by_region, min_valid_size, size_text
 from .state import Model
 from .targets import Targets
 
@@ -92,7 +92,7 @@ def remedies(design: Design, workload: Workload, targets: Targets) -> list[Desig
         *_client_settings(design),
         *_partitions(design, workload),
         *_coordinator(design, targets),
-        *first_standby(design),
+        *first_replicas(design),
         *_zones(design, targets),
         *map(hot_key_cache, HOT_KEY_CACHE_SIZES if can_cache else ()),
         *_settings(design),
@@ -322,17 +322,55 @@ def _large_cache(objects: int) -> DesignRemedy:
     )
 
 
-def first_standby(design: Design) -> Iterator[DesignRemedy]:
-    """Yield a second zone for the standby that a single node lacks. No node moves, so it is as routine as a new one."""
-    if design.placing.standbys and design.placing.everywhere and design.nodes == design.zones == 1:
-        change = {"cluster.zones": 2, "cluster.nodes": 2}
-        yield design_remedy(moves.NODES, "a standby in a second zone", change, partial(choose, zones=2))
+def _is_single_node(design: Design) -> bool:
+    return design.nodes == design.zones == 1 and not (design.placing.hosted or design.placing.partition)
+
+
+def first_replicas(design: Design) -> Iterator[DesignRemedy]:
+    """Yield the replicas that a single node lacks, in other zones. Where the nodes vote, they need three zones."""
+    placing = design.placing
+    if not _is_single_node(design):
+        return
+    if placing.everywhere:
+        yield from (_standbys(zones) for zones in ((MIN_ZONES,) if placing.elects else (2, MIN_ZONES)))
+        return
+    for replicas in (2, MIN_ZONES):
+        has_enough_voters = replicas * placing.least_shards >= MIN_ZONES
+        if has_enough_voters or not placing.elects:
+            zones = MIN_ZONES if has_enough_voters else replicas
+            yield design_remedy(
+                moves.REPLICAS,
+                f"{replicas} replicas in {zones} zones",
+                {"placement.replicas": replicas, "cluster.zones": zones},
+                partial(_replicated, replicas, zones),
+                MORE_REPLICAS_TRADEOFF,
+            )
+
+
+def _replicated(replicas: int, zones: int, design: Design) -> Design:
+    replicated_design = choose(choose(design, replicas=replicas), zones=zones)
+    return replace(replicated_design, nodes=max(replicated_design.nodes, min_valid_size(replicated_design)))
+
+
+def zones_for_standbys(current: Design, proposed: Design) -> Iterator[DesignRemedy]:
+    """Yield other zones for the copies that a single node gains, if they would all be in its zone."""
+    if _is_single_node(current) and current.placing.everywhere and proposed.nodes > proposed.zones == 1:
+        yield _standbys(min(proposed.nodes, MIN_ZONES))
+
+
+def _standbys(zones: int) -> DesignRemedy:
+    """Return a copy of a single node in each further zone. No node moves, so it is as routine as a new one."""
+    summary = "a standby in a second zone" if zones == 2 else f"replicas in {zones - 1} more zones"
+    change = {"cluster.zones": zones, "cluster.nodes": zones}
+    return design_remedy(moves.NODES, summary, change, partial(choose, zones=zones))
 
 
 def _zones(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
-    """Yield zone counts with which a majority survives the tolerated failures."""
+    """Yield zone counts with which a majority survives the tolerated failures. A pair first gets a zone for each."""
     failures = [lost for lost in (targets.lost, *targets.survive_during.values()) if "zone" in lost]
-    for zones in dict.fromkeys((MIN_ZONES, 2 * max(map(len, failures), default=1) + 1)):
+    is_pair = design.nodes == design.replicas == 2 and len(design.regions) <= 1
+    pair_zones = [2] if is_pair and not design.placing.elects else []
+    for zones in dict.fromkeys((*pair_zones, MIN_ZONES, 2 * max(map(len, failures), default=1) + 1)):
         if design.zones < zones and not design.placing.hosted:
             apply = partial(choose, zones=zones)
             yield design_remedy(moves.ZONES, f"{zones} zones", {"cluster.zones": zones}, apply, ZONES_TRADEOFF)

@@ -101,6 +101,20 @@ def fill_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
     return warnings
 
 
+def advised_fill_note(cluster: MeasuredCluster, fixed: MeasuredCluster) -> str:
+    """Say that the fix for disks above their default limit leaves them fuller than the vendor advises, if it does."""
+    advised_fill = fixed.design.placing.advised_fill
+    if advised_fill is None or not fixed.stated_targets.has_default_disk:
+        return ""
+    fill = fixed.model.fullest_disk or 0.0
+    if fill <= advised_fill or (cluster.model.fullest_disk or 0.0) <= (cluster.limits.disk or 1.0):
+        return ""
+    return (
+        f"The fullest node then uses {format_share(fill, digits_near(fill / advised_fill))} of its "
+        f'{fixed.model.space}. For the room that the vendor advises, set targets.disk = "{format_share(advised_fill)}".'
+    )
+
+
 def price_note(design: Design) -> str:
     """Say that a machine has no reserved price, or that its price is unverified. Otherwise return an empty text."""
     return node_price_note(design.node)

@@ -403,8 +403,10 @@ class Scenarios:
         advised_fill = design.placing.advised_fill
         if advised_fill is None or not targets.has_default_disk or design.machine != self.plan.design.machine:
             return needed_nodes
+        data_grows = self.plan.workload.data_after(1.0) > 1
+        max_nodes = np.where(data_grows & (use > 1 + 1e-9), math.inf, self.plan.design.nodes)
         return np.maximum(
-            needed_nodes, np.minimum(needed_nodes * (targets.least.disk or 1.0) / advised_fill, self.plan.design.nodes)
+            needed_nodes, np.minimum(needed_nodes * (targets.least.disk or 1.0) / advised_fill, max_nodes)
         )
 
     def cost_use(self, change: Mapping[str, Any]) -> Floats:

@@ -147,9 +147,8 @@ class Verdict(Decision[M]):
     def finding(self) -> str:
         """What fails first and why, or how much more load the plan can take."""
         if self.failure is not None:
-            return joined(
-                wording.failure_text(self.words, self.failure, self.search), self._also_missed_sentence, self.lasts
-            )
+            failure = wording.failure_text(self.words, self.failure, self.search)
+            return joined(failure, self._also_missed_sentence, self.lasts or self._until_event_sentence)
         if self._lead_time_breach:
             return joined(f"Fails: {self._lead_time_breach}.", self.lasts)
         return joined(self._met_sentence, wording.headroom_text(self.words, self.limit), self.lasts)
@@ -163,6 +162,14 @@ class Verdict(Decision[M]):
             if check.target.metric.name == "disk" and check is not self.failure and check.met is not None
         ]
         return f"Also missed: {', '.join(missed_limits[: wording.MAX_NAMES_LISTED])}." if missed_limits else ""
+
+    @property
+    def _until_event_sentence(self) -> str:
+        """How long the plan is enough, if it fails only at an event that has a date."""
+        outlook = self.outlook
+        if outlook is None or outlook.fails_today or (month := outlook.runs_out()) is None:
+            return ""
+        return f"Today's load meets all targets, and a change is needed {outlook.calendar.when(month)}."
 
     @property
     def _met_sentence(self) -> str:

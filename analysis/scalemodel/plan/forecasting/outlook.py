@@ -11,8 +11,8 @@ import numpy as np
 from ..._arrays import Floats
 from ..._planner.checks import holds
 from ..._planner.fix import Fix, Lookahead, Rebuild, Search, find_fixes
-from ..._planner.interface import CapacityModel, M, Remedy
-from ..._planner.moves import ALL_MOVES, MoveChoice
+from ..._planner.interface import CapacityModel, M, Remedy, needs_quota
+from ..._planner.moves import ALL_MOVES, QUOTA, MoveChoice
 from ...units import years
 from ..file.editing import BaseDescription
 from ..file.timeline import MAX_MONTHS, MONTH, Timeline
@@ -239,6 +239,15 @@ class Outlook:
         if self.is_certain:
             return first_failing_month(lambda month: holds(self.in_month(model, month)), 0, self.paths.peak.shape[1])
         return _first_month(self._probability(Schedule(growing(model), self.paths, self.months)), MEDIAN_PROBABILITY)
+
+    @cached_property
+    def quota_month(self) -> int | None:
+        """The first month in which today's design exceeds a default quota, if it has not run out by then."""
+        if QUOTA not in self.model.moves:
+            return None
+        run_out_month = self.runs_out()
+        months = len(self.probability) if run_out_month is None else run_out_month
+        return first_failing_month(lambda month: not needs_quota(self.in_month(self.model, month)), 0, months)
 
     def runs_out(self, probability: float = MEDIAN_PROBABILITY) -> int | None:
         """Return the first month by which today's size has run out with some probability; None if there is none."""

@@ -8,7 +8,7 @@ from typing import Any
 from ..._planner.checks import holds, without_cost
 from ..._planner.fix import Fix, Rebuild
 from ..._planner.interface import Change, Remedy
-from ..._planner.moves import NODES
+from ..._planner.moves import NODES, QUOTA
 from ..._planner.sizing import resize
 from .adapters import growing
 from .models import GrowingModel
@@ -147,8 +147,8 @@ def _equips_new_machine(remedy: Remedy[Any], other_remedies: Sequence[Remedy[Any
 
 
 def _adds_nodes_without(remedies: Sequence[Remedy[Any]], current: Fix[Any], design: Fix[Any] | None) -> bool:
-    """Return whether a design gains nodes before a remedy that places them, such as the zone of a standby."""
-    places_nodes = any(remedy.move == NODES for remedy in remedies)
+    """Return whether a design gains nodes before a remedy that places or allows them: a zone, or a quota."""
+    places_nodes = any(remedy.move in (NODES, QUOTA) for remedy in remedies)
     return places_nodes and design is not None and not _has_at_most(design, current.model.nodes)
 
 

@@ -6,6 +6,7 @@ from typing import Any
 import numpy as np
 
 from ..._planner.headroom import LoadLimit, headroom
+from ..._planner.interface import needs_quota
 from ...display import format_bytes, format_count
 from ..cluster_model.bill import ON_DEMAND
 from ..cluster_model.bill_wording import basis_text, parts_text, with_caveats
@@ -44,7 +45,17 @@ def runs_out(outlook: Outlook, *, briefly: bool = False) -> str:
     )
     if outlook.fails_today:
         return f"{_subject(outlook)} already misses its targets"
-    return _median_outcome_clause(outlook, briefly=briefly) + early_chance
+    return joined(_quota_clause(outlook), _median_outcome_clause(outlook, briefly=briefly) + early_chance)
+
+
+def _quota_clause(outlook: Outlook) -> str:
+    """Say when a default quota is exceeded, as the condition of the capacity. Empty if capacity runs out first."""
+    if outlook.quota_month is None:
+        return ""
+    when = (
+        "already exceeded" if needs_quota(outlook.model) else f"exceeded {outlook.calendar.when(outlook.quota_month)}"
+    )
+    return f"a default quota is {when}; with a higher one,"
 
 
 def _median_outcome_clause(outlook: Outlook, *, briefly: bool = False) -> str:
@@ -107,6 +118,8 @@ def decision(outlook: Outlook) -> str:
         return f"{order(outlook.steps[0])}: {runs_out(outlook, briefly=True)}"
     if outlook.dead_end is not None or outlook.over_budget is not None:
         return f"No change was found that helps: {runs_out(outlook, briefly=True)}"
+    if outlook.quota_month is not None and outlook.quota_month < outlook.months:
+        return f"Raise the quota: {runs_out(outlook, briefly=True)}"
     return f"No order is needed for {duration(outlook.months)}: {runs_out(outlook, briefly=True)}"
 
 

@@ -132,6 +132,9 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Proposal | Non
         if larger_model is not model:
             change = {**change, **larger_model.resized(model)}
             continue
+        if implied_remedies := model.implied_remedies(plan._model):  # the zone of a first standby, or a quota
+            change = {key: value for remedy in implied_remedies for key, value in remedy.change.items()} | dict(change)
+            continue
         proposal = Proposal(change=dict(change), model=model, before=plan._model, after=verdict.planned)
         if not proposal.passes or verdict.holds:
             return _with_context(proposal, plan)

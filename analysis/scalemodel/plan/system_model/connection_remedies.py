@@ -99,15 +99,21 @@ def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[ComponentRemed
     yield from poolers + limits if prefers_pooler(use) else limits + poolers
 
 
-def poolers_instead_of_smaller_pools(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterator[ComponentRemedy]:
-    """Yield a pooler for each store to which the callers of a fixed system have smaller pools."""
-    for name, store in fixed.system.parts.items() if fixed.system.has_pools else ():
+def alternative_poolers(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterator[ComponentRemedy]:
+    """Yield a pooler for each store that has smaller pools or a higher stated limit in a fixed system."""
+    for name in (target.subject for target in model.targets if target.metric == CONNECTIONS):
+        old_use = model.highest_connections(name)
+        use = fixed.highest_connections(name)
+        if old_use is None or use is None:
+            continue
         old_pools = pools_to(model.system, name)
         has_smaller_pools = any(
             pools.size < old_pools[caller].size for caller, pools in pools_to(fixed.system, name).items()
         )
-        if has_smaller_pools and (use := fixed.highest_connections(name)) is not None:
-            yield from _poolers(fixed, store, use)[:1]
+        has_higher_limit = use.limit.default is None and use.limit.connections > old_use.limit.connections
+        if has_smaller_pools or has_higher_limit:
+            limit = old_use.limit if has_higher_limit else use.limit
+            yield from _poolers(fixed, fixed.system.parts[name], use._replace(limit=limit))[:1]
 
 
 def _poolers(model: MeasuredSystem, store: Part, use: ConnectionUse) -> list[ComponentRemedy]:

@@ -29,12 +29,13 @@ from ...services.losses import nodes_left
 from ...services.queue_rules import QueueRules
 from ..cluster_model.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
 from ..cluster_model.connections import POOL
-from ..cluster_model.design import Design
+from ..cluster_model.design import DEFAULT_CONNECTIONS, Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import DesignRemedy, size_moves
+from ..cluster_model.moves import DesignRemedy, size_moves, zones_for_standbys
+from ..cluster_model.quota_remedies import has_raisable_quotas, raised_defaults
 from ..cluster_model.search_space import choose
-from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, resized
-from .connection_remedies import connection_remedies, lacks_connections
+from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, min_nodes_for_advised_fill, resized
+from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, TIMES, MeasuredSystem, of_request
 from .queue_volumes import has_sized_volumes, larger_volumes
@@ -136,6 +137,7 @@ class SystemModel(MeasuredSystem):
                 design = (
                     choose(cluster.design, zones=part.rules.spreads_to) if part.rules.spreads_to else cluster.design
                 )
+                design = replace(design, connections=DEFAULT_CONNECTIONS)  # only the system knows the pools
                 members[name] = ClusterModel.of(design, cluster.workload, cluster.stated_targets)
         return members
 
@@ -301,10 +303,18 @@ class SystemModel(MeasuredSystem):
         """Propose each size that has grown, down to that of another model."""
         for size_name, size in changed_sizes(floor.system, self.system).items():
             step = self.system.parts[size_name].step if size_name in self.system.parts else 1
-            smaller_sizes = range(size - step, size_value(floor.system, size_name) - 1, -step)[::-1]
+            min_size = max(size_value(floor.system, size_name), floor._nodes_for_advised_fill(size_name))
+            smaller_sizes = range(size - step, min_size - 1, -step)[::-1]
             while smaller_sizes and self._is_wiped_out(size_name, smaller_sizes[0]):
                 smaller_sizes = smaller_sizes[1:]
             yield Knob(partial(type(self).with_size, where=size_name), smaller_sizes, likely=size)
+
+    def _nodes_for_advised_fill(self, name: str) -> int:
+        """Return the nodes that a store needs for the room that its vendor advises; 0 for any other size."""
+        rules = getattr(self.system.parts.get(name), "rules", None)
+        if not isinstance(rules, StoreRules) or rules.design.placing.advised_fill is None:
+            return 0
+        return min_nodes_for_advised_fill(store_cluster(self.system, name))
 
     def _is_wiped_out(self, name: str, nodes: int) -> bool:
         """Return whether a tolerated failure leaves a busy component no node. Much faster than a check."""
@@ -346,12 +356,20 @@ class SystemModel(MeasuredSystem):
         return [volume_remedies] if volume_remedies else []
 
     def implied_remedies(self, original: Self) -> Sequence[Remedy[Self]]:
-        """Propose nothing: the stores have theirs as `members`."""
-        return ()
+        """Propose other zones for the copies that a store on a single node gains, and to raise the default quotas."""
+        store_remedies = []
+        for name, part in self.system.parts.items():
+            old_rules = original.system.parts[name].rules
+            if isinstance(part.rules, StoreRules) and isinstance(old_rules, StoreRules):
+                edits = list(zones_for_standbys(old_rules.design, part.rules.design))
+                if has_raisable_quotas(part.rules.design):
+                    edits += raised_defaults(self.members[name])
+                store_remedies += [store_remedy(part, edit) for edit in edits]
+        return list(map(self._remedy, store_remedies))
 
     def savings(self, resized: Self) -> Sequence[Remedy[Self]]:
-        """Propose nothing: the stores have their savings as `members`."""
-        return ()
+        """Propose a pooler instead of smaller pools or a higher limit. The stores have their savings as `members`."""
+        return list(map(self._remedy, alternative_poolers(self, resized)))
 
     def alternatives(self, fixed: Self) -> list[Remedy[Self]]:
         """Return the options that cost less than a resized model. Kept for compatibility."""

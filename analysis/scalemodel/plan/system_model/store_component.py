@@ -106,6 +106,8 @@ class StoreRules:
     def with_nodes(self, nodes: int) -> "StoreRules":
         """Return the store with another number of nodes."""
         design = self.design
+        if self.spreads_to and design.placing.everywhere:  # its replicas follow the nodes, and set no minimum
+            return replace(self, design=choose(design, zones=min(self.spreads_to, nodes), nodes=nodes, replicas=nodes))
         if self.spreads_to:
             return replace(self, design=choose(design, zones=min(self.spreads_to, nodes), nodes=nodes))
         return replace(self, design=replace(design, nodes=nodes))
