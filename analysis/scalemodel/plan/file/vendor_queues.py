@@ -12,13 +12,13 @@ from ...latency import Latency, Uniform, from_percentiles
 from ...services.components import Part
 from ...services.queue_rules import QueueRules
 from ...stores import QUEUES
-from ...stores.class_limits import recommended_partitions
 from ...stores.kafka import Kafka
 from ...stores.queues import Brokers, VendorQueue
-from ...stores.resources import NETWORK_EFFICIENCY, WHOLE_CORE_SPEEDUP
+from ...stores.resources import NETWORK_EFFICIENCY
 from ...stores.service_terms import terms_of, traffic_rule
 from ..cluster_model.node import Node
 from ..system_model.bills import PricedQueue
+from ..system_model.brokers import machine_limits
 from ..values.managed_machines import component_system, system_machine
 from ..values.names import squashed, store_name, word
 from .amounts import YearlyPrice
@@ -92,7 +92,14 @@ class VendorQueueTable(CallersTable):
         machine = self.machine and system_machine(
             self.machine, component_system(self.system), key=f"{table_key}.machine"
         )
-        node = Node(machine or None, price=self.price, disk=self.disk, disk_bandwidth=self.disk_bandwidth)
+        node = Node(
+            machine or None,
+            price=self.price,
+            vcpu=self.vcpu,
+            disk=self.disk,
+            network=self.bandwidth and self.bandwidth / NETWORK_EFFICIENCY,
+            disk_bandwidth=self.disk_bandwidth,
+        )
         if self.traffic_prices is not None and not isinstance(queue, Brokers):
             raise ValueError(
                 f"{table_key}.traffic_prices is not a key of {queue.title}, which bills no traffic: remove it"
@@ -139,6 +146,7 @@ class VendorQueueTable(CallersTable):
             product=product,
             traffic_prices=tuple((default_prices if self.traffic_prices is None else self.traffic_prices).items()),
             has_message_size=self.message is not None,
+            stated_max_partitions=self.max_partitions,
         )
 
     def _queue(self, table_key: str, vendor: type[VendorQueue]) -> VendorQueue:
@@ -154,15 +162,15 @@ class VendorQueueTable(CallersTable):
         for key, field in vendor_fields.items():
             if key not in stated_values and field.default is MISSING:
                 raise ValueError(f"{table_key}.{key} is missing: add it")
-        machine_limits = self._machine_limits(table_key) if issubclass(vendor, Kafka) else {}
-        if "disk_bandwidth" in machine_limits:  # a stated value counts only as far as the machine delivers it
-            stated_values = {**stated_values, "disk_bandwidth": machine_limits["disk_bandwidth"]}
+        limits = self._machine_limits(table_key) if issubclass(vendor, Kafka) else {}
+        if "disk_bandwidth" in limits:  # a stated value counts only as far as the machine delivers it
+            stated_values = {**stated_values, "disk_bandwidth": limits["disk_bandwidth"]}
         if self.span == "stretched":
             if vendor.hosted:
                 raise ValueError(f'{table_key}.span must be "per_region", because {vendor.title} is a regional service')
             stated_values = {**stated_values, "regions": self.regions}
         try:
-            return vendor(**{**machine_limits, **stated_values})
+            return vendor(**{**limits, **stated_values})
         except ValueError as error:
             raise ValueError(f"{table_key}.{error}") from None
 
@@ -173,16 +181,7 @@ class VendorQueueTable(CallersTable):
             return {"disk_bandwidth": self.disk_bandwidth or throughput.default} if throughput else {}
         machine = system_machine(self.machine, component_system(self.system), key=f"{table_key}.machine")
         node = Node(machine, disk=self.disk, disk_bandwidth=self.disk_bandwidth)
-        product = machine.product or component_system(self.system)
-        sustained_vcpu = machine.vcpu * (machine.baseline or 1)
-        limits = {
-            "bandwidth": machine.network and NETWORK_EFFICIENCY * machine.network,
-            "disk": machine.disk,
-            "disk_bandwidth": node.bandwidth_limits[1],
-            "vcpu": sustained_vcpu * (WHOLE_CORE_SPEEDUP if machine.cores == machine.vcpu else 1),
-            "max_partitions": recommended_partitions(product, machine.name, machine.cores or machine.vcpu),
-        }
-        return {key: limit for key, limit in limits.items() if limit}
+        return machine_limits(node, machine.product or component_system(self.system))
 
 
 VENDOR_KEYS = tuple(VendorQueueTable.model_fields)[list(VendorQueueTable.model_fields).index("nodes") :]

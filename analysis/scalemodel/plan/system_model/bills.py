@@ -6,10 +6,12 @@ from dataclasses import dataclass, replace
 from ...services.components import Part, System
 from ...services.queue_rules import QueueRules
 from ...stores.class_limits import class_limits
+from ...stores.kafka import Kafka
 from ...stores.placing import Consistency, Placing
 from ...stores.queues import Brokers
 from ...stores.quotas import QuotaUse
 from ...topology import RoundTrips
+from ...units import days
 from ...workload import Uniform, Workload
 from ..cluster_model.bill import STATED_PRICE, Bill, bill_of
 from ..cluster_model.design import DEFAULT_NODE, Design
@@ -32,12 +34,29 @@ class PricedQueue(QueueRules):
         The price of a byte between zones and between regions.
     has_message_size : bool
         Whether the plan states the size of a message.
+    stated_max_partitions : int, optional
+        The plan's limit of the partitions of a broker, which applies on any machine.
     """
 
     node: Node = DEFAULT_NODE
     product: str = "custom"
     traffic_prices: tuple[tuple[str, float], ...] = ()
     has_message_size: bool = False
+    stated_max_partitions: int | None = None
+
+    @property
+    def step(self) -> int:
+        """Nodes by which the queue grows. A log on named machines gains one in each zone, as it does alone."""
+        queue = self.queue
+        if not isinstance(queue, Kafka) or self.node.machine is None:
+            return self.clusters
+        return self.clusters * queue.regions * queue.zones
+
+    def retained_messages(self, rate: float, peak: float) -> int | None:
+        """Return the most messages that are retained at a mean rate with a peak, or None without a retention."""
+        assert isinstance(self.queue, Brokers)
+        retention = self.queue.retention
+        return None if retention is None else max(round(rate * retention * (peak if retention < days else 1)), 1)
 
     def closest_quota(self, rate: float) -> QuotaUse | None:
         """Include the limits of the brokers' class. The size of a volume counts only where it is too large."""
@@ -93,10 +112,11 @@ def _queue_bill(rules: PricedQueue, message_rate: float, peak: float) -> Bill:
     assert isinstance(queue, Brokers)
     message_rate /= rules.clusters
     groups = getattr(queue, "groups", 1)
+    messages = rules.retained_messages(message_rate, peak)
     workload = Workload(
         rate=load_shape(message_rate * (1 + groups), peak),
         read_fraction=groups / (1 + groups),
-        popularity=None if queue.retention is None else Uniform(max(round(message_rate * queue.retention), 1)),
+        popularity=None if messages is None else Uniform(messages),
         object_size=queue.message if rules.has_message_size else None,
     )
     nodes_per_cluster, larger_clusters = divmod(queue.nodes, rules.clusters)

@@ -7,7 +7,7 @@ from functools import cached_property, partial
 from itertools import chain
 from typing import Any, Self
 
-from ..._planner.checks import Check, Target, missed_checks
+from ..._planner.checks import Check, Target, holds, missed_checks, without_cost
 from ..._planner.fix import alternative_remedies
 from ..._planner.interface import Change, Knob, Remedy, SizeMove
 from ..._planner.moves import (
@@ -16,7 +16,6 @@ from ..._planner.moves import (
     NODES,
     REGIONS,
     REPLICAS,
-    VOLUME,
     ZONES,
     Move,
     MoveChoice,
@@ -35,15 +34,17 @@ from ..cluster_model.moves import DesignRemedy, size_moves, zones_for_standbys
 from ..cluster_model.quota_remedies import has_raisable_quotas, raised_defaults
 from ..cluster_model.search_space import choose
 from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, min_nodes_for_advised_fill, resized
+from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, TIMES, MeasuredSystem, of_request
-from .queue_volumes import has_sized_volumes, larger_volumes
+from .partition_counts import PARTITIONS_TRADEOFF, even_partition_counts
 from .remedies import ComponentRemedy, remedies, store_remedy
 from .sizes import (
     NODES_TO_SURVIVE_FAILURE,
     changed_sizes,
     file_key,
+    larger_sizes,
     minimum_sizes,
     partitions_of,
     size_summary,
@@ -123,14 +124,12 @@ class SystemModel(MeasuredSystem):
             moves.append(CONNECTION_SETTINGS)
         if any(isinstance(part.rules, QueueRules) and not part.hosted for part in parts):
             moves.append(REPLICAS)
-        if any(map(has_sized_volumes, parts)):
-            moves.append(VOLUME)
         return moves + [move for store in self.members.values() for move in store.moves]
 
     @cached_property
     def members(self) -> dict[str, ClusterModel]:
-        """The stores with rules of their own, each as a cluster under the load that it receives."""
-        members = {}
+        """The stores with rules of their own and the brokers on named machines, each as a cluster under its load."""
+        members: dict[str, ClusterModel] = {}
         for name, part in self.system.parts.items():
             if isinstance(part.rules, StoreRules):
                 cluster = store_cluster(self.system, name)
@@ -139,6 +138,8 @@ class SystemModel(MeasuredSystem):
                 )
                 design = replace(design, connections=DEFAULT_CONNECTIONS)  # only the system knows the pools
                 members[name] = ClusterModel.of(design, cluster.workload, cluster.stated_targets)
+            elif has_hardware_moves(part):
+                members[name] = broker_cluster(self.system, name)
         return members
 
     def relieved_members(self) -> Iterator[dict[str, ClusterModel]]:
@@ -147,7 +148,7 @@ class SystemModel(MeasuredSystem):
         utilisations: dict[str, float] = {}
         for missed in missed_checks(self, latency_targets):
             for name in self._components_needed_by(missed.target):
-                if name in self.members:
+                if name in self.stores:
                     use = min(self.state_of(name, missed.situation).utilisation(name), self.system.utilisation or 1.0)
                     utilisations[name] = max(utilisations.get(name, 0.0), use)
         busy_stores = {name: use for name, use in utilisations.items() if use >= MIN_UTILISATION_TO_GROW}
@@ -157,7 +158,9 @@ class SystemModel(MeasuredSystem):
             }
 
     def adopted(self, member: str, remedy: Remedy[Any]) -> Remedy[Self]:
-        """Return the remedy of a store as one of the system."""
+        """Return the remedy of a store or of brokers as one of the system."""
+        if isinstance(brokers := self.members[member], BrokerCluster):
+            return self._remedy(brokers.queue_remedy(self.system.parts[member], remedy))
 
         def apply(design: Design) -> Design:
             changed_cluster: ClusterModel = remedy.apply(self.members[member].having(design))
@@ -287,7 +290,7 @@ class SystemModel(MeasuredSystem):
             return Knob(apply, sizes, own_targets, likely_size(cluster) if sizes else 0.0, current=part.nodes)
         guess = part.nodes * used_share if math.isfinite(used_share) else part.nodes
         max_nodes = min(math.ceil(MOST_TIMES * max(guess, NODES_TO_SURVIVE_FAILURE)), MAX_NODES)
-        return Knob(apply, range(part.nodes + 1, max_nodes + 1), own_targets, guess)
+        return Knob(apply, larger_sizes(part.nodes, part.step, max_nodes), own_targets, guess)
 
     def _with_partitions(self, partitions: int, missed: Check) -> Self:
         """Return the model with more partitions of a queue, and as many workers to read them."""
@@ -300,7 +303,7 @@ class SystemModel(MeasuredSystem):
         return self.having(with_sizes(self.system, {partitions_of(queue): partitions, consumer.name: nodes}))
 
     def spare(self, floor: Self) -> Iterator[Knob[Self]]:
-        """Propose each size that has grown, down to that of another model."""
+        """Propose each size that has grown, down to that of another model. New partitions are then rounded up."""
         for size_name, size in changed_sizes(floor.system, self.system).items():
             step = self.system.parts[size_name].step if size_name in self.system.parts else 1
             min_size = max(size_value(floor.system, size_name), floor._nodes_for_advised_fill(size_name))
@@ -308,6 +311,17 @@ class SystemModel(MeasuredSystem):
             while smaller_sizes and self._is_wiped_out(size_name, smaller_sizes[0]):
                 smaller_sizes = smaller_sizes[1:]
             yield Knob(partial(type(self).with_size, where=size_name), smaller_sizes, likely=size)
+        for name, part in self.system.parts.items():
+            old_partitions = floor.system.parts[name].partitions
+            if part.counted != "shards" and old_partitions is not None and part.partitions != old_partitions:
+                yield Knob(partial(type(self)._with_even_partitions, name=name), [old_partitions])
+
+    def _with_even_partitions(self, old_partitions: int, name: str) -> Self:
+        """Return the model with a count of partitions that is worth ordering, if a queue needs more than it had."""
+        queue = self.system.parts[name]
+        counts = () if queue.partitions == old_partitions else even_partition_counts(self.system, queue)
+        models = (self.with_size(count, partitions_of(queue)) for count in counts)
+        return next((model for model in models if holds(model, without_cost(model))), self)
 
     def _nodes_for_advised_fill(self, name: str) -> int:
         """Return the nodes that a store needs for the room that its vendor advises; 0 for any other size."""
@@ -351,9 +365,8 @@ class SystemModel(MeasuredSystem):
         )
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Sequence[Sequence[Remedy[Self]]]:
-        """Propose larger volumes for the queues. The stores choose their hardware as `members`."""
-        volume_remedies = list(map(self._remedy, larger_volumes(self))) if choice.allows(VOLUME) else []
-        return [volume_remedies] if volume_remedies else []
+        """Propose nothing: the stores and the brokers choose their hardware as `members`."""
+        return ()
 
     def implied_remedies(self, original: Self) -> Sequence[Remedy[Self]]:
         """Propose other zones for the copies that a store on a single node gains, and to raise the default quotas."""
@@ -386,7 +399,8 @@ class SystemModel(MeasuredSystem):
             if isinstance(old_rules, StoreRules) and isinstance(new_rules, StoreRules):
                 sizes += [move._replace(summary=summary) for move in size_moves(old_rules.design, new_rules.design)]
             else:
-                sizes.append(SizeMove(summary, NODES))
+                adds_partitions = split_size_name(self.system, size_name)[1] == "partitions"
+                sizes.append(SizeMove(summary, NODES, PARTITIONS_TRADEOFF if adds_partitions else ""))
         return sizes
 
     def resized(self, original: Self) -> Change:

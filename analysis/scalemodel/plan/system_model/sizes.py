@@ -197,4 +197,9 @@ def _enough_brokers(rules: QueueRules, nodes: int, rate: float, situation: Syste
         utilisations = rules.with_nodes(node_count).used(rate, rate / situation.load, situation.lost)
         return max(utilisations.values(), default=0.0) <= limit * (1 + 1e-12)
 
-    return fewest_enough(range(nodes, MAX_NODES + 1), enough, nodes) or nodes
+    return nodes if enough(nodes) else fewest_enough(larger_sizes(nodes, rules.step, MAX_NODES), enough, nodes) or nodes
+
+
+def larger_sizes(nodes: int, step: int, max_nodes: int) -> range:
+    """Return the multiples of a step that are above a number of nodes, up to a limit."""
+    return range((nodes // step + 1) * step, max_nodes + 1, step)
