@@ -335,7 +335,7 @@ def test_the_brokers_of_a_queue_get_larger_volumes_instead_of_more_brokers():
     )
     volumes, nodes = checked_options(plan)
     assert volumes.change == {"queues.events.disk": 1_700_000_000_000}
-    assert nodes.change == {"queues.events.nodes": 5}
+    assert nodes.change == {"queues.events.nodes": 6}
 
 
 def test_python_json_terminal_and_notebook_show_the_same_options():

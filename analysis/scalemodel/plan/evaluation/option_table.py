@@ -1,5 +1,7 @@
 """The table of a plan's options, for a terminal and as HTML."""
 
+import re
+import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
@@ -31,7 +33,7 @@ class OptionRows(Protocol):
 
 
 def options_text(options: OptionRows) -> str:
-    """Format options for a terminal. A label that does not fit beside its figures gets a line of its own."""
+    """Format options for a terminal. A long label takes several lines, with its figures on the last."""
     if not options:
         return NO_OPTIONS
     columns = figure_columns(options)
@@ -40,19 +42,34 @@ def options_text(options: OptionRows) -> str:
         COLUMN_GAP.join(map(str.rjust, cells, widths)) for cells in (columns, *zip(*columns.values(), strict=True))
     )
     max_label_width = WIDTH - len(INDENT) - len(COLUMN_GAP) - len(head)
-    labels = ["option", *(option.label for option in options)]
-    label_width = max(len(label) for label in labels if len(label) <= max_label_width)
-    lines = [f"{INDENT}{labels[0]:{label_width}}{COLUMN_GAP}{head}"]
-    for option, row in zip(options, rows, strict=True):
-        mark = RECOMMENDED_MARK if option.recommended else INDENT
-        if len(option.label) <= label_width:
-            lines.append(f"{mark}{option.label:{label_width}}{COLUMN_GAP}{row}")
-        else:
-            lines += [wrap(option.label, mark, INDENT), f"{INDENT}{'':{label_width}}{COLUMN_GAP}{row}"]
+    labels = [_label_lines(option.label, max_label_width) for option in options]
+    label_width = max(len("option"), *(len(line) for label in labels for line in label))
+    lines = [f"{INDENT}{'option':{label_width}}{COLUMN_GAP}{head}"]
+    for option, label, row in zip(options, labels, rows, strict=True):
+        first_line, *other_lines = *label[:-1], f"{label[-1]:{label_width}}{COLUMN_GAP}{row}"
+        lines.append(f"{RECOMMENDED_MARK if option.recommended else INDENT}{first_line}")
+        lines += [f"{INDENT}{line}" for line in other_lines]
         if tradeoff := tradeoff_text(option):
             lines.append(wrap(tradeoff, 2 * INDENT, 2 * INDENT))
     lines += [wrap(note, INDENT, INDENT) for note in options.notes]
     return "\n".join(line.rstrip() for line in lines)
+
+
+def _label_lines(label: str, width: int) -> list[str]:
+    """Break a label between its changes, and within a change only if that alone is too wide.
+
+    Examples
+    --------
+    >>> _label_lines("9 nodes for store, 12 nodes for api, 1,200 partitions for events", 45)
+    ['9 nodes for store, 12 nodes for api,', '1,200 partitions for events']
+    """
+    lines: list[str] = []
+    for change in re.split("(?<=,) ", label):
+        if lines and len(f"{lines[-1]} {change}") <= width:
+            lines[-1] += f" {change}"
+        else:
+            lines += textwrap.wrap(change, width, break_on_hyphens=False) or [""]
+    return lines
 
 
 def options_html(options: OptionRows) -> str:

@@ -121,7 +121,10 @@ def _with_all_requests(table: WorkloadTable, groups: int) -> WorkloadTable:
 
 
 def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTable:
-    """Return the table with the objects that its retention keeps. The objects of a log imply a retention."""
+    """Return the table with the objects that its retention keeps. The objects of a log imply a retention.
+
+    A log with a retention of less than a day is fullest after the daily peak.
+    """
     if table.retention is None:
         if is_log and table.stated_objects and table.write_rate:
             return table.model_copy(update={"retention": table.stated_objects / table.write_rate})
@@ -130,7 +133,8 @@ def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTab
         raise ValueError(
             "workload.retention needs writes, but all requests are reads: set workload.ingest or workload.read_fraction"
         )
-    objects = table.write_rate * table.retention
+    is_filled_at_peak = is_log and table.retention < days
+    objects = table.write_rate * table.retention * (table.peak if is_filled_at_peak else 1)
     if objects > MAX_OBJECTS:
         raise ValueError(f"workload.retention must keep at most {MAX_OBJECTS:.2g} objects (got {objects:.2g})")
     return table.model_copy(update={"objects": max(round(objects), 1)})

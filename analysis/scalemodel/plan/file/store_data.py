@@ -58,7 +58,8 @@ def with_retained_calls(workload: Workload, load: Mapping[str, float]) -> Worklo
     writes = load["rate"] * (1 - load.get("read_fraction", 1.0))
     if workload.retention is None or workload.popularity is None or not writes:
         return workload
-    return replace(workload, popularity=workload.popularity.grown(writes * workload.retention / workload.popularity.n))
+    own_writes = workload.load.mean() * (1 - workload.read_fraction)
+    return replace(workload, popularity=workload.popularity.grown(writes / own_writes))
 
 
 def store_data_notes(system: System, stores: Mapping[str, Any]) -> Iterator[str]:
