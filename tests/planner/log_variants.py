@@ -3,7 +3,7 @@
 from plan_variants import TARGETS_OF_A_SYSTEM
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.resources import is_kafka
+from scalemodel.plan.cluster_model.resources import CPU, NETWORK_OUT, is_kafka
 
 QUEUE = "log"
 PARTITIONS_PER_BROKER = 60
@@ -33,6 +33,18 @@ def with_keys_of_a_queue(plan):
         cluster=cluster | {"zones": plan.design.zones},
         placement={"replicas": plan.design.replicas},
         targets={key: value for key, value in (plan.value("targets") or {}).items() if key in TARGETS_OF_A_SYSTEM},
+    )
+
+
+def is_limited_by_leaders(plan, evaluation):
+    """Return whether the work of leaders limits the load of a log, as it is or with its recommended change."""
+    evaluations = [evaluation]
+    if evaluation.recommended is not None:
+        evaluations.append(plan.replace(**evaluation.recommended.change).evaluate())
+    return any(
+        other.limit.target.metric.name == "utilisation"
+        and other.planned.state(other.limit.situation).named_bottleneck in (CPU, NETWORK_OUT)
+        for other in evaluations
     )
 
 

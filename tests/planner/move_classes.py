@@ -8,7 +8,7 @@ from scalemodel.plan.cluster_model.machine_families import family_of
 CLASSES = ("none", "resize", "migrate", "redesign")
 
 RESIZING_KEYS = {
-    *("nodes", "shards", "disk", "iops", "disk_bandwidth", "capacity", "pricing"),
+    *("nodes", "shards", "disk", "iops", "disk_bandwidth", "bandwidth", "capacity", "pricing"),
     *("pool", "timeout", "attempts", "backoff", "budget", "breaker", "max_concurrent", "max_replicas"),
     *("max_read_units", "max_write_units", "max_cluster_nodes", "max_item", "advised_data"),
 }

@@ -21,10 +21,11 @@ TARGETS_OF_A_SYSTEM = {"utilisation", "disk", "cost", "lead_time", "survive"}
 
 
 def stores_of(plan):
-    """Return the design of each store by the table of its keys."""
+    """Return the design of each store, and of the brokers of each queue, by the table of its keys."""
     if isinstance(plan, Plan):
         return {"cluster": plan.design}
-    return {f"stores.{name}": store.design for name, store in plan.evaluate().planned.members.items()}
+    members = plan.evaluate().planned.members
+    return {f"{plan.system.parts[name].kind}s.{name}": member.design for name, member in members.items()}
 
 
 def nodes_of(plan):
@@ -100,6 +101,8 @@ def _amount(plan, key):
 def _scaled_data(plan, factor):
     values = {}
     for table, design in stores_of(plan).items():
+        if table.startswith("queues."):  # retained messages follow the load
+            continue
         prefix = "workload" if table == "cluster" else table
         keys = [f"{prefix}.{name}" for name in ("objects", "data") if plan.value(f"{prefix}.{name}") is not None]
         values |= {key: round(factor * _amount(plan, key)) for key in keys}

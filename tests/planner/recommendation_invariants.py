@@ -3,6 +3,7 @@
 import json
 import math
 
+from log_variants import QUEUE, as_only_queue, is_limited_by_leaders, with_keys_of_a_queue
 from move_classes import CLASSES, class_of
 from plan_variants import (
     STORE,
@@ -297,19 +298,32 @@ def the_steps_last_every_month(answers):
 
 
 def a_store_is_the_same_in_a_system(answers):
-    """14. A store has the same verdict, cost, fix and run-out month alone and as the only store of a system."""
+    """14. A store has the same verdict, cost, fix and run-out month alone and as the only store of a system.
+
+    So has a log as the only queue, unless the leaders of whole partitions limit it, which a queue spreads evenly.
+    """
     if not answers.is_cluster or answers.plan.value("cluster.from") is not None:
         return
     plan = with_targets_of_a_system(answers.plan)
     alone = answers.evaluation if plan is answers.plan else plan.evaluate()
-    system = as_only_store(plan).evaluate()
+    yield from _differences(alone, as_only_store(plan).evaluate(), f"stores.{STORE}.")
+    if (log := with_keys_of_a_queue(plan)) is None:
+        return
+    alone = log.evaluate()
+    system = as_only_queue(log).evaluate()
+    differences = list(_differences(alone, system, f"queues.{QUEUE}."))
+    is_queue_worse = (alone.holds and not system.holds) or differ(alone.cost, system.cost, 1e-4)
+    if differences and (is_queue_worse or not is_limited_by_leaders(log, alone)):
+        yield from (f"as a queue, {difference}" for difference in differences)
+
+
+def _differences(alone, system, prefix):
     if alone.holds != system.holds:
         yield f"alone the plan misses {alone.broken}, and in a system {system.broken}"
         return
     if differ(alone.cost, system.cost, 1e-4):
         yield f"the cost is {alone.cost} alone, and {system.cost} in a system"
     own_change = alone.recommended and {store_key(key): value for key, value in alone.recommended.change.items()}
-    prefix = f"stores.{STORE}."
     change = system.recommended and {
         key.removeprefix(prefix): value for key, value in system.recommended.change.items() if key.startswith(prefix)
     }

@@ -333,7 +333,8 @@ def test_the_brokers_of_a_queue_get_larger_volumes_instead_of_more_brokers():
         services={"web": service, "worker": service},
         queues={"events": queue | machines(3, "m7g.2xlarge", disk="1 TB")},
     )
-    volumes, nodes = checked_options(plan)
+    volumes, nodes, other_family = checked_options(plan)
+    assert other_family.disruption == "migrate"
     assert volumes.change == {"queues.events.disk": 1_700_000_000_000}
     assert nodes.change == {"queues.events.nodes": 6}
 

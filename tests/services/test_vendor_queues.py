@@ -127,14 +127,18 @@ def test_the_fix_changes_other_keys_if_nodes_do_not_raise_a_limit(queue, peak, c
 
 
 @pytest.mark.parametrize(
-    ("queue", "key"), [({"system": "kinesis"}, "shards"), ({"system": "kafka", "nodes": 3}, "partitions")]
+    ("queue", "key", "count"),
+    [({"system": "kinesis"}, "shards", 4), ({"system": "kafka", "nodes": 3}, "partitions", 10)],
 )
-def test_a_consumer_needs_partitions_and_not_nodes(queue, key):
-    """600 messages/s of 5 ms keep 3 workers busy; at most 80% busy, that takes 4, and each reads one partition."""
+def test_a_consumer_needs_partitions_and_not_nodes(queue, key, count):
+    """600 messages/s of 5 ms keep 3 workers busy; at most 80% busy, that takes 4, and each reads one partition.
+
+    Partitions cost nothing and cannot be lowered, so each of the 10 nodes gets one.
+    """
     consumer, targets = {"nodes": 10, "workers": 1, "latency": "5 ms"}, {"utilisation": 0.8}
     few = plan(600, consumer, targets, **queue, **{key: 2}).evaluate()
     assert failure(few) == overloaded("worker", "today", 1.5)
-    assert few.change == {f"queues.events.{key}": 4}
+    assert few.change == {f"queues.events.{key}": count}
     assert f"Each {key[:-1]} is read by only one" in few.advice
     assert plan(600, consumer, targets, **queue, **{key: 4}).evaluate().holds
     assert not plan(600, consumer, targets, **queue, **{key: 3}).evaluate().holds

@@ -43,7 +43,7 @@ def options_text(options: OptionRows) -> str:
     )
     max_label_width = WIDTH - len(INDENT) - len(COLUMN_GAP) - len(head)
     labels = [_label_lines(option.label, max_label_width) for option in options]
-    label_width = max(len("option"), *(len(line) for label in labels for line in label))
+    label_width = max(len("option"), *(len(line) for label in labels for line in label if len(line) <= max_label_width))
     lines = [f"{INDENT}{'option':{label_width}}{COLUMN_GAP}{head}"]
     for option, label, row in zip(options, labels, rows, strict=True):
         first_line, *other_lines = *label[:-1], f"{label[-1]:{label_width}}{COLUMN_GAP}{row}"
@@ -56,7 +56,7 @@ def options_text(options: OptionRows) -> str:
 
 
 def _label_lines(label: str, width: int) -> list[str]:
-    """Break a label between its changes, and within a change only if that alone is too wide.
+    """Break a label between its changes. The last line fits a width, and is empty if the last change does not.
 
     Examples
     --------
@@ -68,8 +68,8 @@ def _label_lines(label: str, width: int) -> list[str]:
         if lines and len(f"{lines[-1]} {change}") <= width:
             lines[-1] += f" {change}"
         else:
-            lines += textwrap.wrap(change, width, break_on_hyphens=False) or [""]
-    return lines
+            lines += textwrap.wrap(change, WIDTH - len(INDENT), break_on_hyphens=False) or [""]
+    return lines if len(lines[-1]) <= width else [*lines, ""]
 
 
 def options_html(options: OptionRows) -> str:
