@@ -52,6 +52,12 @@ def test_a_measured_capacity_grows_with_the_cores_of_another_machine():
     assert change == {"queues.log.machine": "m6i.2xlarge", "queues.log.capacity": 16_000}
 
 
+def test_a_third_replica_on_two_brokers_fills_the_zones_evenly():
+    system = as_only_queue(log("kafka", "m6i.2xlarge", 10_000, disk="1 TB"), nodes=2, replicas=2)
+    change = system.evaluate().recommended.change
+    assert (change["queues.log.replicas"], change["queues.log.nodes"] % 3) == (3, 0)
+
+
 def test_rabbitmq_gets_larger_volumes_and_keeps_its_machine():
     """1 MB/s for a day are 86.4 GB on each node, which is more than its 50 GB."""
     queue = {"system": "rabbitmq", "nodes": 3, "capacity": 20_000, "machine": "m6i.large", "disk": "50 GB"}

@@ -125,7 +125,10 @@ class BrokerCluster(ClusterModel):
             rules = queue_part.rules
             assert isinstance(rules, PricedQueue)
             cluster = replace(self.having(_design_of(rules)), rules=rules)
-            return _with_rules(queue_part, remedy.apply(cluster)._changed_rules)
+            changed_part = _with_rules(queue_part, remedy.apply(cluster)._changed_rules)
+            if changed_part.nodes == queue_part.nodes:
+                return changed_part
+            return changed_part.with_nodes(changed_part.step * math.ceil(changed_part.nodes / changed_part.step))
 
         change = {store_key(key): value for key, value in remedy.change.items()}
         if "network" in change:
