@@ -15,6 +15,7 @@ from scalemodel.availability import k_of_n_unavailability, spread_unavailability
 from scalemodel.hashing import key_bytes
 from scalemodel.latency import Exponential, LogNormal, Pareto, from_percentiles, kth_of
 from scalemodel.placement.schemes._kernels import ring
+from scalemodel.placement.schemes.partition_table import PartitionTable
 from scalemodel.placement.schemes.ring import build_index
 from scalemodel.quorum import Node, QuorumSystem, search
 from scalemodel.replication import Replication
@@ -56,6 +57,7 @@ CASES = {
 
 def use_models():
     """Ask models for what the other kernels compute."""
+    PartitionTable(9, partitions=40).add("n9").remove("n2")
     measured, wide = from_percentiles({0.5: 0.001, 0.99: 0.02, 0.999: 0.1}), LogNormal(0.002, sigma=1.0)
     for law in (
         measured.on_grid(),

@@ -61,6 +61,7 @@ class Budget(NamedTuple):
 
 BUDGETS = [
     Budget("evaluate", "failing", "a failing plan with a machine", inputs.write_failing_cluster, 36, Limits(3)),
+    Budget("evaluate", "index", "a failing search index", inputs.write_failing_index, 9, Limits(3)),
     Budget("optimize", "machines", "all machines, 30 layouts", inputs.write_machine_search, 36, Limits(2)),
     Budget("optimize", "scenarios", "all machines, 512 scenarios", inputs.write_uncertain_search, 36, Limits(8)),
     Budget("evaluate", "large", "999 nodes", inputs.write_machine_cluster, 999, Limits(5, memory_ratio=9)),

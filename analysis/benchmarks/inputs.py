@@ -90,6 +90,17 @@ write_failing_cluster = partial(write_machine_cluster, rate_per_node=4_000)
 write_machine_search = partial(write_machine_cluster, explore=ALL_MACHINES + THIRTY_LAYOUTS)
 
 
+def write_failing_index(path: Path, nodes: int) -> None:
+    """Write a search index that nodes alone do not fix, so that shards, replicas and machines are all tried."""
+    path.write_text(
+        'system = "elasticsearch"\n'
+        f"workload = {{ rate = {450 * nodes}, peak = 2, read_fraction = 0.95, objects = {11_000_000 * nodes}, "
+        'object_bytes = "2 kB", alpha = 0 }\n'
+        f'cluster = {{ nodes = {nodes}, zones = 3, machine = "m6i.2xlarge", disk = "300 GB" }}\n'
+        'targets = { utilisation = "70%", tolerate = "zone" }\n'
+    )
+
+
 def write_uncertain_search(path: Path, nodes: int) -> None:
     """Write a search over all machines for an uncertain rate and read fraction."""
     values = {

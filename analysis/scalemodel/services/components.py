@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Literal, NamedTuple, Protocol, TypeVar
+from typing import Literal, NamedTuple, Protocol, TypeVar, runtime_checkable
 
 from .. import _check
 from .._mapping import FrozenMapping
@@ -156,6 +156,14 @@ class Rules(Protocol):
 
     def faster(self, times: float) -> "Rules":
         """Return the store with `times` the capacity per node; unchanged if a provider sets the capacity."""
+
+
+@runtime_checkable
+class QuickRules(Protocol):
+    """Rules whose utilisation takes less time to compute than their latencies."""
+
+    def busiest(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, str]:
+        """Return the utilisation and the resource that `Rules.under` returns."""
 
 
 class ServerConnections(NamedTuple):

@@ -11,7 +11,7 @@ import numpy as np
 from ..latency import Latency
 from .burstiness import service_scv
 from .call_mix import own_store_latency
-from .components import Call, Level, Part, Request, Steps, StoreResponse, System
+from .components import Call, Level, Part, QuickRules, Request, Steps, StoreResponse, System
 from .correlated_waits import (
     common_downstream_wait,
     correct_for_repeated_visits,
@@ -202,7 +202,15 @@ class ResponseTimes:
 
     def bottleneck(self, part: Part) -> str:
         """Return the busiest resource of a store whose nodes have several, or an empty text."""
-        return "" if part.rules is None else self._store_response(part).resource
+        return "" if part.rules is None else self._busiest(part)[1]
+
+    def _busiest(self, part: Part) -> tuple[float, str]:
+        """Return the utilisation of a store with its own rules, and the resource that has it."""
+        if isinstance(part.rules, QuickRules):
+            calls = self.arrivals[part.name]
+            return part.rules.busiest(calls.rate - calls.writes, calls.writes, self._lost)
+        response = self._store_response(part)
+        return response.utilisation, response.resource
 
     def _store_response(self, part: Part) -> StoreResponse:
         """Return the utilisation and latencies of a store with its own rules."""
@@ -275,7 +283,7 @@ class ResponseTimes:
 
     def _utilisation(self, part: Part) -> float:
         if part.rules is not None:
-            return self._store_response(part).utilisation
+            return self._busiest(part)[0]
         if not self.nodes[part.name]:
             return math.inf if self.arrivals[part.name].rate else 0.0
         return max(load for load, _ in self.loads(part)) / self.groups(part)[1]

@@ -64,6 +64,12 @@ QUEUES: Mapping[str, type[VendorQueue]] = {
 }
 """The queues and logs that a whole system can include."""
 
+_STORES_BY_SPELLING = {
+    alias.replace("-", " "): store
+    for store in reversed((*STORES.values(), *PRODUCTS.values()))  # the first store with an alias keeps it
+    for alias in (store.name, store.title.lower(), *store.also)
+}
+
 
 def store_of(name: str) -> Store:
     """Return a store by its name or one of its aliases.
@@ -76,9 +82,8 @@ def store_of(name: str) -> Store:
     spelling = " ".join(str(name).lower().replace("_", " ").replace("-", " ").split())
     if name in PRODUCTS_WITHOUT_RULES:
         return STORES[PRODUCTS_WITHOUT_RULES[name][0]]
-    for store in (*STORES.values(), *PRODUCTS.values()):
-        if spelling in {alias.replace("-", " ") for alias in (store.name, store.title.lower(), *store.also)}:
-            return store
+    if spelling in _STORES_BY_SPELLING:
+        return _STORES_BY_SPELLING[spelling]
     _check.known(name, [*STORES, *PRODUCTS], f"system {_check.quoted(name)}")
     return STORES[name]
 

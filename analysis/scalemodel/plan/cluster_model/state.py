@@ -540,7 +540,7 @@ class State:
     def without_quorum(self) -> float:
         """Fraction of the keys without a read or write quorum."""
         read_fraction = self.model.workload.read_fraction
-        reads, writes = (max(case.profile.unserved[side] for case in self.cases) for side in (0, 1))
+        reads, writes = (max(profile.unserved[side] for profile in self._operations) for side in (0, 1))
         share = max(reads if read_fraction > 0 else 0.0, writes if read_fraction < 1 else 0.0, 0.0)
         return share if share < 1 - 1e-12 else 1.0  # a sum over shards may be off by its rounding
 

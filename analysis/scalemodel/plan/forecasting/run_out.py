@@ -48,6 +48,14 @@ def over_budget(model: GrowingModel, paths: DemandPaths) -> Any:
     def cost(load: float, data: float) -> float:
         return model.at(load, data, {}).bill.total
 
+    data = paths.mean if model.data_follows_load else paths.data
+    if len(data) == 1 and (np.diff([paths.mean[0], data[0]]) >= 0).all():  # the cost only rises
+        max_cost = model.budget * (1 + 1e-9)
+        months = data.shape[1]
+        first_month = first_failing_month(
+            lambda month: cost(float(paths.mean[0, month]), float(data[0, month])) <= max_cost, 0, months
+        )
+        return np.arange(months)[None] >= (months if first_month is None else first_month)
     if model.data_follows_load or np.array_equal(paths.mean, paths.data):
         costs = _interpolated(lambda level: cost(level, level), paths.mean)
     else:

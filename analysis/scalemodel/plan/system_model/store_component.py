@@ -35,6 +35,9 @@ IDLE_LOAD = {"rate": NEGLIGIBLE_LOAD, "read_fraction": 1.0}
 IDLE_READ_RATE = 1e-9
 """Reads per second of a store that nothing calls."""
 
+NEARLY_FULL = 0.9
+"""Utilisation from which a store with a quorum may leave calls unanswered, although it is not full."""
+
 HISTOGRAM_BUCKETS = 200
 """Resolution of a store's latency distribution."""
 
@@ -69,6 +72,10 @@ class StoreRules:
     def under(self, reads: float, writes: float, lost: tuple[Level, ...]) -> StoreResponse:
         """Return the store's utilisation and latency at the given read and write rates, with some failures."""
         return _store_response(self, reads, writes, lost)
+
+    def busiest(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, str]:
+        """Return the utilisation and the resource of `under`, where possible without computing the latencies."""
+        return _busiest(self, reads, writes, lost)
 
     def state(self, reads: float, writes: float, lost: tuple[Level, ...]) -> ClusterState:
         """Return the state of the store as a cluster. A managed store gets as many partitions as it needs."""
@@ -140,6 +147,17 @@ def _store_response(store: StoreRules, reads: float, writes: float, lost: tuple[
     ):
         return response._replace(utilisation=math.inf, resource="")
     return response
+
+
+@lru_cache(maxsize=4096)
+def _busiest(store: StoreRules, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, str]:
+    if not _is_wiped_out(store, lost):
+        state = store.state(reads, writes, lost)
+        utilisation = state.utilisation.median
+        if not lost or not (state.without_quorum or NEARLY_FULL <= utilisation < FULL):
+            return utilisation, state.named_bottleneck
+    response = _store_response(store, reads, writes, lost)  # the latencies show whether calls go unanswered
+    return response.utilisation, response.resource
 
 
 def _is_wiped_out(store: StoreRules, lost: tuple[Level, ...]) -> bool:

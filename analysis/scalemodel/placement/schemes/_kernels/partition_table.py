@@ -6,7 +6,7 @@ if no other part of the row is in the node's domain.
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._jit import compiled_late, kernel
 from scalemodel._kernels.hashing import high_product
 
 FAR = 1 << 62
@@ -98,7 +98,7 @@ def holds(row, node):
     return found > 0
 
 
-@kernel
+@compiled_late
 def mix(table, domains, partners):
     """Exchange each part with its partner where both nodes fit; every node keeps its count."""
     replicas = table.shape[1]
@@ -111,7 +111,7 @@ def mix(table, domains, partners):
             table[q, j] = here
 
 
-@kernel
+@compiled_late
 def hand_over(table, domains, surplus, spare, order):
     """Move parts directly from nodes above their target to nodes below it, in the given order and in place.
 
@@ -143,7 +143,7 @@ def hand_over(table, domains, surplus, spare, order):
         turn += 1
 
 
-@kernel
+@compiled_late
 def shorten(table, home, choices, anywhere, domains, distance, nearest, in_order):
     """Make one pass over all parts to shorten the distances to room, and return whether any changed.
 
@@ -173,7 +173,7 @@ def shorten(table, home, choices, anywhere, domains, distance, nearest, in_order
     return changed
 
 
-@kernel
+@compiled_late
 def push(table, home, choices, anywhere, domains, surplus, room, distance, ordered, lengths, starts, parts):
     """Move parts along shortest chains from surplus to room until none is left. Return whether any were found.
 
