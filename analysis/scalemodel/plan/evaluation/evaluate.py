@@ -1,6 +1,5 @@
 """`evaluate`: check a cluster plan, a system plan, or a design with a workload against its targets."""
 
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any, cast, overload
 
 from ... import _check
@@ -100,8 +99,10 @@ def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
     if not plan.uncertain or plan.targets.confidence is None:
         return evaluation
     from .odds import odds_at_horizon, simulate_scenarios  # lazy import: most plans have no uncertain inputs
+    from .scenario_evaluation import ScenarioEvaluation
 
-    return replace(evaluation, scenarios=simulate_scenarios(plan), _simulate_horizon=lambda: odds_at_horizon(plan))
+    scenario_fields = {"scenarios": simulate_scenarios(plan), "_simulate_horizon": lambda: odds_at_horizon(plan)}
+    return ScenarioEvaluation(**vars(evaluation) | scenario_fields, _plan=plan, _evaluate=_evaluate_cluster)
 
 
 def _evaluate_system(plan: "SystemDescription") -> "SystemEvaluation":

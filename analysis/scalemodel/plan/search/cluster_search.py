@@ -36,7 +36,7 @@ from .proposal import (
     horizon_of,
     propose_for_horizon,
 )
-from .search_options import MIN_SHARE_SAVED_BY_CACHE, PlanAdvice, design_remedies
+from .search_options import MIN_SHARE_SAVED_BY_CACHE, PlanAdvice, design_remedies, weighed_cost
 
 MAX_DESIGNS = 20_000
 """Combinations of choices other than node counts in one search. With an executor or a store there is no limit."""
@@ -174,6 +174,20 @@ class ClusterSearch:
                 break
         return best
 
+    def best_of_all(
+        self, objective: str, advice: PlanAdvice | None, sizes: Mapping[Design, float] | None = None
+    ) -> Proposal | None:
+        """Return the best of the space and of the verdict's options. The space is also tried in the options' zones."""
+        proposal = self.best(objective, sizes)
+        if advice is None:
+            return proposal
+        zone_counts = {fix.after.design.zones for fix in advice.fixes} - {self.space.design.zones}
+        for zones in sorted(zone_counts):
+            other_proposal = replace(self, space=replace(self.space, zones=[zones])).best(objective)
+            if is_cheaper(other_proposal, proposal):
+                proposal = other_proposal
+        return advice.cheapest(proposal)
+
     def _value(self, design: Design, objective: str) -> float:
         return self.weighed(design, round(self.objective(design, objective), 6))
 
@@ -255,6 +269,13 @@ class ClusterSearch:
             notes=(*notes, *filter(None, default_notes), *notes_on_billing),
             find_options=partial(advice.options, for_medians=medians),
         )
+
+
+def is_cheaper(proposal: Proposal | None, other: Proposal | None) -> bool:
+    """Return whether a proposal meets all targets, and another does not or costs more."""
+    if proposal is None or not proposal.passes:
+        return False
+    return other is None or not other.passes or round(weighed_cost(proposal), 6) < round(weighed_cost(other), 6)
 
 
 def candidates(screen: Screen, max_bound: Callable[[], float]) -> Iterator[ScreenedDesign]:

@@ -40,9 +40,8 @@ from .cluster_figures import (
     table_and_notes,
     tolerated_failure,
 )
-from .cluster_search import ClusterSearch, all_options, safe_options
+from .cluster_search import ClusterSearch, all_options, is_cheaper, safe_options
 from .proposal import MAX_PROPOSALS, PricedSearchResult, Proposal, SearchSummary
-from .search_options import weighed_cost
 
 if TYPE_CHECKING:
     from ..file.cluster_description import ClusterDescription
@@ -332,18 +331,12 @@ def explore(
     advice = search.advice()
     if advice is not None and advice.includes_fixes and search.current.cost is not None:
         # `optimize` tries more cache sizes, and the options of the verdict
-        other_proposal = advice.cheapest(ClusterSearch.of(design, None, None, {}, safe_options).best("cost"))
-        if _is_cheaper(other_proposal, proposal):
+        other_proposal = ClusterSearch.of(design, None, None, {}, safe_options).best_of_all("cost", advice)
+        if is_cheaper(other_proposal, proposal):
             best_row = None
             proposal = other_proposal
     summary = search.summary(proposal, advice, designs)
     return Exploration(rows, space, helped=remedy, current=search.current, _search_summary=summary, _best_row=best_row)
-
-
-def _is_cheaper(proposal: Proposal | None, other: Proposal | None) -> bool:
-    if proposal is None or not proposal.passes:
-        return False
-    return other is None or round(weighed_cost(proposal), 6) < round(weighed_cost(other), 6)
 
 
 def _any_feasible(rows: Iterable[Mapping[str, Any]]) -> bool:

@@ -274,10 +274,9 @@ def optimize(
         designs, rows = describe_designs(search, executor=executor, store=store)
         sizes = {design: row["nodes"] for design, row in zip(designs, rows, strict=True)}
     advice = search.advice(objective)
-    proposal = search.best(objective, sizes)
+    proposal = search.best_of_all(objective, advice, sizes)
     design_count = len(search.space) * len(search.space.nodes or [None])
     if advice is not None:
-        proposal = advice.cheapest(proposal)
         design_count += len(advice.fixes)
     if proposal is None:
         ranked_designs = sorted(

@@ -229,6 +229,11 @@ class SystemOptimum(SearchResult, SystemEvaluation):
     _search_summary: SearchSummary = field(default_factory=SearchSummary)
 
     @property
+    def found(self) -> bool:
+        """Whether the best design meets all targets, including the cost."""
+        return self._recommended is not None
+
+    @property
     def title(self) -> str:
         """The name of the plan, and whether its best design meets the targets."""
         return f"Best design for {super().title}"

@@ -1,0 +1,82 @@
+"""The options of a cluster that must meet its targets in a share of the scenarios of its uncertain inputs.
+
+The one search runs on a single adverse scenario. Each of its options is then confirmed on all scenarios.
+"""
+
+import math
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from functools import cached_property
+
+import numpy as np
+
+from ..._planner.fix import Fix, Search, confirmed, search_of
+from ..._planner.moves import Change, rank_of
+from ..._planner.rule import CHEAPEST, RECOMMENDED, roles_of
+from ..cluster_model.model import ClusterModel
+from ..file.cluster_description import ClusterDescription
+from .cluster_evaluation import Evaluation
+from .observations import search_with_context
+from .odds import DEFAULT_SCENARIO_COUNT, missed_targets
+from .scenarios import Scenarios
+
+SHARES_OF_RISK = (1.0, 0.5, 0.2, 0.0)
+"""The scenarios that are searched in turn, by the share of the allowed failures that are more adverse than they are."""
+
+
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class ScenarioEvaluation(Evaluation):
+    """The evaluation of a plan with uncertain inputs and `targets.confidence`."""
+
+    _plan: ClusterDescription
+    _evaluate: Callable[[ClusterDescription], Evaluation]
+    _shares: dict[str, float] = field(default_factory=dict)
+
+    @cached_property
+    def search(self) -> Search[ClusterModel]:
+        """The changes that reach the required confidence. Where nodes alone do not, the other moves are tried."""
+        node_search = super().search
+        scenarios = self._later_scenarios or self.scenarios
+        assert scenarios is not None
+        if (node_search.options and node_search.lasts_horizon) or (self.holds and scenarios.kept >= self._confidence):
+            return node_search
+        fixes = next(filter(None, map(self._confirmed_fixes, self._adverse_plans())), [])
+        if not fixes:
+            return node_search
+        roles = roles_of(fixes)
+        options = {id(fix): fix for role, fix in roles.items() if role != CHEAPEST}.values()
+        ranked_options = sorted(options, key=lambda fix: (fix is not roles[RECOMMENDED], rank_of(fix.disruption)))
+        return search_with_context(search_of(ranked_options, roles[CHEAPEST]), self._calibrated)
+
+    def _adverse_plans(self) -> Iterator[ClusterDescription]:
+        """Yield the plan in ever more adverse scenarios. With several inputs, other hardware ranks them otherwise."""
+        scenarios = Scenarios.of(self._plan, DEFAULT_SCENARIO_COUNT).at_horizon()
+        uses = np.array([*scenarios.uses(scenarios.designs()).values(), scenarios.disk(self._plan.design)])
+        order = np.argsort(np.where(np.isfinite(uses), uses, 0.0).max(axis=0), kind="stable")
+        ranks = (math.ceil((1 - share * (1 - self._confidence)) * len(order)) - 1 for share in SHARES_OF_RISK)
+        for rank in dict.fromkeys(ranks):
+            inputs = {key: float(values[order[rank]]) for key, values in scenarios.drawn.items()}
+            yield self._plan.with_values({key: int(x) if x.is_integer() else x for key, x in inputs.items()})
+
+    def _confirmed_fixes(self, adverse_plan: ClusterDescription) -> list[Fix[ClusterModel]]:
+        """Return the options of one scenario that reach the confidence, unless its recommended one falls short."""
+        fixes = [self._confirmed_fix(fix) for fix in self._evaluate(adverse_plan).search.options]
+        return list(filter(None, fixes)) if fixes and fixes[0] is not None else []
+
+    def _confirmed_fix(self, scenario_fix: Fix[ClusterModel]) -> Fix[ClusterModel] | None:
+        ahead = None if self._at_horizon is self.planned else self._grown
+        fix = confirmed(self.planned, scenario_fix.model, scenario_fix.remedies, self._rebuild, ahead)
+        if fix is None or not fix.change or not fix.is_within_budget:
+            return None
+        return fix if self._share_met(fix.change) >= self._confidence else None
+
+    def _share_met(self, change: Change) -> float:
+        """Return the share of the scenarios in which a change meets all targets, today or at the horizon if lower."""
+        if (key := repr(change)) not in self._shares:
+            today = Scenarios.of(self._plan.with_values(change), DEFAULT_SCENARIO_COUNT)
+            dates = (today, today.at_horizon()) if self._horizon else (today,)
+            self._shares[key] = min(float((missed_targets(scenarios) == "").mean()) for scenarios in dates)
+        return self._shares[key]
+
+    def _chance_of(self, fix: Fix[ClusterModel]) -> float | None:
+        return self._share_met(fix.change) if fix.remedies else super()._chance_of(fix)

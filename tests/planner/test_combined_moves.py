@@ -1,0 +1,57 @@
+"""Moves that searches combine: zones with a cache, and hardware with uncertain inputs."""
+
+import pytest
+
+from scalemodel.plan import Plan
+
+
+def uncertain_primary(**workload):
+    rate = {"p5": 3_000, "p50": 4_500, "p95": 7_000}
+    data = {"objects": 300_000_000, "object_bytes": "1.5 kB", "alpha": 0.75}
+    return Plan.of(
+        system="postgresql",
+        workload={"rate": rate, "peak": 1.8, "read_fraction": 0.8, **data, **workload},
+        cluster={"nodes": 3, "zones": 3, "machine": "r7i.4xlarge", "disk": "800 GB", "iops": 4_000},
+        targets={"utilisation": "70%", "tolerate": "zone", "confidence": 0.9},
+    )
+
+
+@pytest.mark.parametrize("workload", [{}, {"growth": "20%"}])
+def test_a_primary_with_uncertain_inputs_gets_hardware_for_the_confidence(workload):
+    plan = uncertain_primary(**workload)
+    evaluation = plan.evaluate()
+    assert not evaluation.holds
+    assert evaluation.recommended.disruption == "resize"
+    assert evaluation.recommended.change["cluster.iops"] > 15_000  # what the median needs
+    for option in evaluation.options:
+        changed = plan.replace(**option.change).evaluate()
+        assert changed.holds
+        assert 0.9 <= option.chance <= changed.scenarios.kept
+    assert evaluation.recommended.label in str(evaluation)
+
+
+def test_optimize_combines_more_zones_with_a_cache():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 150_000, "read_fraction": 0.98, "objects": 10**7, "object_bytes": 500, "alpha": 0.6},
+        cluster={"nodes": 12, "zones": 2, "capacity": 10_000, "price": 5_000},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+    best = plan.optimize()
+    assert best.change["cluster.zones"] == 3
+    assert "cache" in best.change
+    assert best.cost == pytest.approx(plan.replace(**{"cluster.zones": 3}).optimize().cost)
+    assert best.cost < min(option.cost for option in plan.evaluate().options)
+    assert plan.explore().cost == pytest.approx(best.cost)
+    assert plan.replace(**best.change).evaluate().holds
+
+
+@pytest.mark.parametrize(("budget", "is_found"), [(1_000_000, True), (1, False)])
+def test_the_best_design_of_a_system_says_whether_it_was_found(budget, is_found):
+    plan = Plan.of(
+        targets={"cost": budget},
+        requests={"GET /": {"rate": 500, "service": "api"}},
+        services={"api": {"nodes": 2, "workers": 1, "latency": "10 ms", "price": 1_000}},
+    )
+    best = plan.optimize()
+    assert best.found is best.to_dict()["found"] is is_found
