@@ -42,6 +42,7 @@ def test_optimize_combines_more_zones_with_a_cache():
     assert "cache" in best.change
     assert best.cost == pytest.approx(plan.replace(**{"cluster.zones": 3}).optimize().cost)
     assert best.cost < min(option.cost for option in plan.evaluate().options)
+    assert plan.pareto(objectives=("cost", "utilisation")).change == best.change
     assert plan.explore().cost == pytest.approx(best.cost)
     assert plan.replace(**best.change).evaluate().holds
 

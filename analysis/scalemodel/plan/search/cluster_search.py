@@ -36,7 +36,8 @@ from .proposal import (
     horizon_of,
     propose_for_horizon,
 )
-from .search_options import MIN_SHARE_SAVED_BY_CACHE, PlanAdvice, design_remedies, weighed_cost
+from .ranking import LAST_RANK, DesignRank, design_rank
+from .search_options import PlanAdvice, design_remedies, proposal_rank
 
 MAX_DESIGNS = 20_000
 """Combinations of choices other than node counts in one search. With an executor or a store there is no limit."""
@@ -132,10 +133,13 @@ class ClusterSearch:
         machines = [space.design.on_machine(name, space.prices) for name in space.machine or [space.design.machine]]
         return Screen(machines, self.workload, self.targets, layouts=layouts, objective=objective, allowed=space.nodes)
 
-    def weighed(self, design: Design, value: float) -> float:
-        """Return the objective by which designs are compared. A cache that nobody asked for must save a margin."""
-        is_new_cache = self.is_default and design.cache is not None and self.space.design.cache is None
-        return value / (1 - MIN_SHARE_SAVED_BY_CACHE) if is_new_cache else value
+    def rank(self, design: Design, value: float, *tie_breakers: float, is_over_budget: bool = False) -> DesignRank:
+        """Return the rank of a design whose objective has some value."""
+        return design_rank(value, *tie_breakers, is_over_budget=is_over_budget, adds_cache=self.adds_cache(design))
+
+    def adds_cache(self, design: Design) -> bool:
+        """Return whether a design has a cache that neither the plan nor the caller has asked for."""
+        return self.is_default and design.cache is not None and self.space.design.cache is None
 
     def best(self, objective: str, sizes: Mapping[Design, float] | None = None) -> Proposal | None:
         """Return the best design within the cost target, or else the best that meets the other targets.
@@ -144,32 +148,34 @@ class ClusterSearch:
         """
         screen = self.screen("nodes" if objective == "nodes" else "cost", limit=math.inf if sizes else MAX_DESIGNS)
         best = None
-        best_rank = (True, math.inf, (0, 0, 0))  # over budget, objective, tie breaker; lower is better
+        best_rank = LAST_RANK
         rejections = 0
 
         def max_bound() -> float:
-            over_budget, best_value, _ = best_rank
-            return math.inf if over_budget and objective == "nodes" else best_value
+            return math.inf if best_rank.is_over_budget and objective == "nodes" else best_rank.objective
 
         for screened in candidates(screen, max_bound):
             design = screened.design
             choices = {name: choice_value(design, name) for name in self.space.choices}
-            tie_breaker = changed_choices(choices, self.space), screened.layout, screened.machine
-            if (False, self.weighed(design, round(screened.bound, 6)), tie_breaker) > best_rank:
+            tie_breakers = changed_choices(choices, self.space), screened.layout, screened.machine
+            if self.rank(design, screened.bound, *tie_breakers) > best_rank:
                 continue
             if sizes is None or len(design.nodes_in) > 1:  # a total does not give the nodes of each region
                 sized_design = self.smallest(design)
             else:
                 sized_design = None if math.isnan(sizes[design]) else replace(design, nodes=int(sizes[design]))
-            if sized_design is None or (False, self._value(sized_design, objective), tie_breaker) > best_rank:
+            if (
+                sized_design is None
+                or self.rank(design, self.objective(sized_design, objective), *tie_breakers) > best_rank
+            ):
                 continue
             if (proposal := self.propose(sized_design)) is None:
                 rejections += 1
-            elif (
-                rank := (not proposal.passes, self._value(proposal.model.design, objective), tie_breaker)
-            ) < best_rank:
-                best = proposal
-                best_rank = rank
+            else:
+                value = self.objective(proposal.model.design, objective)
+                if (rank := self.rank(design, value, *tie_breakers, is_over_budget=not proposal.passes)) < best_rank:
+                    best = proposal
+                    best_rank = rank
             if rejections >= MAX_PROPOSALS:
                 break
         return best
@@ -182,14 +188,8 @@ class ClusterSearch:
         if advice is None:
             return proposal
         zone_counts = {fix.after.design.zones for fix in advice.fixes} - {self.space.design.zones}
-        for zones in sorted(zone_counts):
-            other_proposal = replace(self, space=replace(self.space, zones=[zones])).best(objective)
-            if is_cheaper(other_proposal, proposal):
-                proposal = other_proposal
-        return advice.cheapest(proposal)
-
-    def _value(self, design: Design, objective: str) -> float:
-        return self.weighed(design, round(self.objective(design, objective), 6))
+        searches = (replace(self, space=replace(self.space, zones=[zones])) for zones in sorted(zone_counts))
+        return advice.cheapest(min([proposal, *(search.best(objective) for search in searches)], key=proposal_rank))
 
     def advice(self, objective: str = "cost") -> PlanAdvice | None:
         """Return what the plan's verdict adds to the search. Its options compete only for the lowest cost."""
@@ -269,13 +269,6 @@ class ClusterSearch:
             notes=(*notes, *filter(None, default_notes), *notes_on_billing),
             find_options=partial(advice.options, for_medians=medians),
         )
-
-
-def is_cheaper(proposal: Proposal | None, other: Proposal | None) -> bool:
-    """Return whether a proposal meets all targets, and another does not or costs more."""
-    if proposal is None or not proposal.passes:
-        return False
-    return other is None or not other.passes or round(weighed_cost(proposal), 6) < round(weighed_cost(other), 6)
 
 
 def candidates(screen: Screen, max_bound: Callable[[], float]) -> Iterator[ScreenedDesign]:

@@ -40,8 +40,10 @@ from .cluster_figures import (
     table_and_notes,
     tolerated_failure,
 )
-from .cluster_search import ClusterSearch, all_options, is_cheaper, safe_options
+from .cluster_search import ClusterSearch, all_options, safe_options
 from .proposal import MAX_PROPOSALS, PricedSearchResult, Proposal, SearchSummary
+from .ranking import DesignRank, design_rank
+from .search_options import proposal_rank
 
 if TYPE_CHECKING:
     from ..file.cluster_description import ClusterDescription
@@ -275,10 +277,11 @@ def _choice_text(name: str, value: Any) -> str:
     return CHOICE_TEXTS.get(name, "{}").format(choice_label(name, value))
 
 
-def _rank(row: Mapping[str, Any], space: Space) -> tuple[bool, float, float, int]:
+def _rank(row: Mapping[str, Any], space: Space, *, adds_cache: bool = False) -> DesignRank:
     """Order feasible designs: those that meet all targets first, then by cost and by nodes."""
     cost = math.inf if math.isnan(row["cost"]) else row["cost"]
-    return row["broken"] != "", cost, row["nodes"], changed_choices(row, space)
+    tie_breakers = row["nodes"], changed_choices(row, space)
+    return design_rank(cost, *tie_breakers, is_over_budget=row["broken"] != "", adds_cache=adds_cache)
 
 
 def explore(
@@ -332,7 +335,7 @@ def explore(
     if advice is not None and advice.includes_fixes and search.current.cost is not None:
         # `optimize` tries more cache sizes, and the options of the verdict
         other_proposal = ClusterSearch.of(design, None, None, {}, safe_options).best_of_all("cost", advice)
-        if is_cheaper(other_proposal, proposal):
+        if other_proposal and other_proposal.passes and proposal_rank(other_proposal) < proposal_rank(proposal):
             best_row = None
             proposal = other_proposal
     summary = search.summary(proposal, advice, designs)
@@ -360,9 +363,8 @@ def _confirm_best(
     """Return the best row and its proposal. A row is corrected if the changed plan file gives another result."""
     proposals: dict[int, Proposal | None] = {}
 
-    def weighed_rank(index: int) -> tuple[bool, float, float, int]:
-        row = rows[index]
-        return _rank(row | {"cost": search.weighed(designs[index], row["cost"])}, search.space)
+    def weighed_rank(index: int) -> DesignRank:
+        return _rank(rows[index], search.space, adds_cache=search.adds_cache(designs[index]))
 
     while True:
         passing_indices = [index for index, row in enumerate(rows) if row["broken"] == ""]

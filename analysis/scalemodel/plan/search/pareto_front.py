@@ -254,8 +254,7 @@ def pareto(
 
     objective: Objective = "nodes" if search.current.cost is None else "cost"
     advice = search.advice(objective)
-    best = search.best(objective)
-    best = best if advice is None else advice.cheapest(best)
+    best = search.best_of_all(objective, advice)
     designs, notes = _cheapest_designs(search, objective)
     columns = shown_choices(search.space, [] if best is None else [best.model.design])
 
@@ -264,14 +263,14 @@ def pareto(
 
     candidates = [] if best is None else [candidate(best.model.design, lambda: best)]
     min_value = 0.0 if best is None or not best.passes else search.objective(best.model.design, objective)
+
+    def saves_too_little(design: Design) -> bool:
+        value = search.objective(design, objective)
+        return search.adds_cache(design) and value < min_value <= search.rank(design, value).objective
+
     for design in steps(designs, "Sizing designs"):
-        candidates += [
-            candidate(size, partial(search.propose, size))
-            for size in _sizes(search, design)
-            if not search.objective(size, objective)
-            < min_value
-            <= search.weighed(size, search.objective(size, objective))
-        ]  # without new caches that are the cheapest by too little
+        sizes = (size for size in _sizes(search, design) if not saves_too_little(size))
+        candidates += [candidate(size, partial(search.propose, size)) for size in sizes]
     for name in objectives:
         if any(math.isnan(candidate.row[name]) for candidate in candidates):
             raise ValueError(f"{name} is unknown: set {NEEDED_KEYS.get(name, '[latency]')}, or choose other objectives")

@@ -20,9 +20,7 @@ from ..evaluation.verdict import Verdict
 from ..file.editing import BaseDescription
 from ..values.as_toml import toml
 from .proposal import Proposal
-
-MIN_SHARE_SAVED_BY_CACHE = 0.05
-"""Share of the cost that a new cache must save, unless the search space lists it. It is another service to run."""
+from .ranking import LAST_RANK, DesignRank, design_rank
 
 MOVES_BY_KEY = {
     "machine": moves.MACHINE_FAMILY,
@@ -111,11 +109,16 @@ def adds_cache(before: Any, after: Any) -> bool:
     return isinstance(before, ClusterModel) and before.design.cache is None and after.design.cache is not None
 
 
-def weighed_cost(proposal: Proposal) -> float:
-    """Return the cost by which proposals are compared; without prices, the nodes. A new cache must save a margin."""
+def proposal_rank(proposal: Proposal | None) -> DesignRank:
+    """Return the rank of a proposal by its cost; without prices, by its nodes. No proposal ranks last."""
+    if proposal is None:
+        return LAST_RANK
     cost = proposal.model.cost
-    value = float(proposal.model.node_count if cost is None else cost)
-    return value / (1 - MIN_SHARE_SAVED_BY_CACHE) if adds_cache(proposal.before, proposal.after) else value
+    return design_rank(
+        proposal.model.node_count if cost is None else cost,
+        is_over_budget=not proposal.passes,
+        adds_cache=adds_cache(proposal.before, proposal.after),
+    )
 
 
 @dataclass(frozen=True, eq=False)
@@ -156,8 +159,7 @@ class PlanAdvice:
 
     def cheapest(self, proposal: Proposal | None) -> Proposal | None:
         """Return the best design of the search, or a change of the verdict if that is cheaper or alone in passing."""
-        candidates = [proposal, *self.fixes] if proposal is not None and proposal.passes else self.fixes
-        return min(candidates, key=lambda candidate: round(weighed_cost(candidate), 6), default=proposal)
+        return min([proposal, *self.fixes], key=proposal_rank)
 
     def is_fix(self, proposal: Proposal | None) -> bool:
         """Return whether a proposal comes from the verdict, and not from the search's own space."""

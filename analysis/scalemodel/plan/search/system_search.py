@@ -18,6 +18,7 @@ from ..forecasting.outlook import at_horizon
 from ..system_model.model import SystemModel
 from ..system_model.sizes import file_key
 from .proposal import SHORT_LIVED_TEXT, Proposal, SearchSummary, propose_for_horizon
+from .ranking import DesignRank, design_rank
 from .search_options import PlanAdvice, key_remedies
 
 Differences = Mapping[Hashable, str | None]
@@ -211,12 +212,12 @@ class SystemSearch:
         ]
         minimises_cost = objective == "cost" and all(model.cost is not None for _, model in feasible_models)
 
-        def rank(entry: tuple[Combination, SystemModel]) -> tuple[bool, float, float, int]:
+        def rank(entry: tuple[Combination, SystemModel]) -> DesignRank:
             combination, model = entry
             over_budget = model.priced_cost > (self.system.cost or math.inf)
             figures = model.priced_cost, float(nodes_of(model.system))
             objective_value, tie_breaker = figures if minimises_cost else figures[::-1]
-            return over_budget, objective_value, tie_breaker, len(combination.change)
+            return design_rank(objective_value, tie_breaker, len(combination.change), is_over_budget=over_budget)
 
         proposals = (
             self.propose(combination, model.system) for combination, model in sorted(feasible_models, key=rank)
