@@ -56,3 +56,20 @@ def test_the_best_design_of_a_system_says_whether_it_was_found(budget, is_found)
     )
     best = plan.optimize()
     assert best.found is best.to_dict()["found"] is is_found
+
+
+def test_a_faster_volume_competes_with_nodes_under_uncertain_inputs():
+    rate = {"p5": 15_000, "p50": 22_000, "p95": 30_000}
+    data = {"objects": 800_000_000, "object_bytes": "1.5 kB", "alpha": 0.65}
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": rate, "peak": 1.8, "read_fraction": 0.65, **data},
+        cluster={"nodes": 12, "zones": 3, "machine": "m7i.4xlarge", "disk": "800 GB", "iops": 4_000},
+        targets={"utilisation": "70%", "tolerate": "zone", "confidence": 0.9},
+    )
+    evaluation = plan.evaluate()
+    nodes_alone = next(option for option in evaluation.options if option.change == evaluation.fix.change)
+    assert list(nodes_alone.change) == ["cluster.nodes"]
+    assert evaluation.recommended.cost < 0.7 * nodes_alone.cost
+    assert evaluation.recommended.chance >= 0.9
+    assert plan.replace(**evaluation.recommended.change).evaluate().holds

@@ -5,7 +5,7 @@ The one search runs on a single adverse scenario. Each of its options is then co
 
 import math
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 import numpy as np
@@ -13,6 +13,7 @@ import numpy as np
 from ..._planner.fix import Fix, Search, confirmed, search_of
 from ..._planner.moves import Change, rank_of
 from ..._planner.rule import CHEAPEST, RECOMMENDED, roles_of
+from ..cluster_model.machines import can_change_machine
 from ..cluster_model.model import ClusterModel
 from ..file.cluster_description import ClusterDescription
 from .cluster_evaluation import Evaluation
@@ -34,15 +35,18 @@ class ScenarioEvaluation(Evaluation):
 
     @cached_property
     def search(self) -> Search[ClusterModel]:
-        """The changes that reach the required confidence. Where nodes alone do not, the other moves are tried."""
+        """The changes that reach the required confidence. Without a machine, nodes are preferred if they do."""
         node_search = super().search
         scenarios = self._later_scenarios or self.scenarios
         assert scenarios is not None
-        if (node_search.options and node_search.lasts_horizon) or (self.holds and scenarios.kept >= self._confidence):
+        node_fixes = node_search.options if node_search.lasts_horizon else ()
+        lasts_horizon = self.holds and scenarios.kept >= self._confidence
+        if lasts_horizon or (node_fixes and not can_change_machine(self.model.design)):
             return node_search
-        fixes = next(filter(None, map(self._confirmed_fixes, self._adverse_plans())), [])
+        fixes = next((fixes for fixes in map(self._confirmed_fixes, self._adverse_plans()) if fixes is not None), [])
         if not fixes:
             return node_search
+        fixes += [replace(fix, grown_model=self._grown(fix.model)) for fix in node_fixes]
         roles = roles_of(fixes)
         options = {id(fix): fix for role, fix in roles.items() if role != CHEAPEST}.values()
         ranked_options = sorted(options, key=lambda fix: (fix is not roles[RECOMMENDED], rank_of(fix.disruption)))
@@ -58,10 +62,16 @@ class ScenarioEvaluation(Evaluation):
             inputs = {key: float(values[order[rank]]) for key, values in scenarios.drawn.items()}
             yield self._plan.with_values({key: int(x) if x.is_integer() else x for key, x in inputs.items()})
 
-    def _confirmed_fixes(self, adverse_plan: ClusterDescription) -> list[Fix[ClusterModel]]:
-        """Return the options of one scenario that reach the confidence, unless its recommended one falls short."""
-        fixes = [self._confirmed_fix(fix) for fix in self._evaluate(adverse_plan).search.options]
-        return list(filter(None, fixes)) if fixes and fixes[0] is not None else []
+    def _confirmed_fixes(self, adverse_plan: ClusterDescription) -> list[Fix[ClusterModel]] | None:
+        """Return the options of one scenario that change more than the nodes, and reach the confidence.
+
+        The result is None if the scenario is too mild: it needs no change, or the first of these options falls short.
+        """
+        evaluation = self._evaluate(adverse_plan)
+        if evaluation.holds and evaluation._lasts_horizon:
+            return None
+        fixes = [self._confirmed_fix(fix) for fix in evaluation.search.options if fix.remedies]
+        return None if fixes and fixes[0] is None else list(filter(None, fixes))
 
     def _confirmed_fix(self, scenario_fix: Fix[ClusterModel]) -> Fix[ClusterModel] | None:
         ahead = None if self._at_horizon is self.planned else self._grown
