@@ -50,3 +50,15 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
     max_rate = max(1_350 / hottest, linear_rate)
     assert 10_000 * alone.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
     assert 10_000 * system.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
+
+
+def test_a_store_gets_its_best_fix_within_the_budget_of_the_system():
+    """Four nodes of r7g.4xlarge tie with six of r7g.2xlarge, but only the six are within the budget."""
+    store = {"system": "memorydb", "nodes": 4, "zones": 3, "machine": "r7g.xlarge", "object_bytes": 4_000}
+    store |= {"objects": 17_000_000, "alpha": 0.5}
+    plan = behind_a_service(store, {"rate": 205_000}, utilisation="70%", tolerate="zone")
+    plan = plan.replace(**{"services.api.capacity": 100_000})
+    unlimited = plan.evaluate().recommended
+    assert unlimited.label == "r7g.4xlarge for db"
+    limited = plan.replace(**{"targets.cost": unlimited.cost - 1}).evaluate().recommended
+    assert limited.label == "r7g.2xlarge for db, 6 nodes for db"

@@ -329,12 +329,22 @@ class FixSearch(Generic[M]):
         return next(filter(None, map(self._fixes_of, self.model.relieved_members())), {})
 
     def _fixes_of(self, members: Mapping[str, CapacityModel]) -> dict[str, Fix[M]]:
-        """Return for each role the fix in which every member makes its change of that role, or its recommended one."""
+        """Return the fixes from the options of the members. If the recommended one is over budget, from all theirs."""
         choice = replace(self.choice, suggestions=())
-        roles_by_member: dict[str, dict[str, Fix[Any]]] = {}
-        for name, member in members.items():
-            if (choice.shrink or not holds(member)) and (roles := FixSearch(member, choice).roles):
-                roles_by_member[name] = roles
+        searches = {
+            name: FixSearch(member, choice) for name, member in members.items() if choice.shrink or not holds(member)
+        }
+        roles_by_member = {name: roles for name, search in searches.items() if (roles := search.roles)}
+        fixes_by_role = self._combined(roles_by_member)
+        if RECOMMENDED not in fixes_by_role or fixes_by_role[RECOMMENDED].is_within_budget:
+            return fixes_by_role
+        for name, roles in roles_by_member.items():
+            other_fixes = [fix for fix in searches[name].fixes if all(fix is not shown for shown in roles.values())]
+            roles |= {f"fix {number} of {name}": fix for number, fix in enumerate(other_fixes)}
+        return self._combined(roles_by_member)
+
+    def _combined(self, roles_by_member: Mapping[str, Mapping[str, Fix[Any]]]) -> dict[str, Fix[M]]:
+        """Return for each role the fix in which every member makes its change of that role, or its recommended one."""
         fixes_by_start: dict[tuple[tuple[str, int], ...], list[Fix[M]]] = {}
         fixes_by_role = {}
         for role in dict.fromkeys(role for roles in roles_by_member.values() for role in roles):
