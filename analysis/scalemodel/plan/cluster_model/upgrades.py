@@ -40,7 +40,7 @@ from .moves import (
     volume_remedy,
 )
 from .node import Node
-from .resources import stored_bytes
+from .resources import CPU_CREDITS, stored_bytes
 from .screen import MAX_DISK, MAX_SPEEDUP, Screen
 from .state import Model
 from .targets import Targets
@@ -284,11 +284,22 @@ class HardwareSearch:
             return [machine for machine in named_machines if machine.offered]
         usual_names = set(candidate_machines(["*"], design, current, price_list))
         family = family_of(current.name)
-        return [
+        machines = [
             machine
             for name, machine in system_machines(system, price_list, current.name).items()
             if (name in usual_names or family_of(name) == family) and not objection_to(machine, design.placing.system)
         ]
+        steady_machines = [machine for machine in machines if machine.baseline is None]
+        return steady_machines if steady_machines and self._leaves_burstable_machines else machines
+
+    @property
+    def _leaves_burstable_machines(self) -> bool:
+        """Whether the mean load uses up the CPU credits, and the cluster may move to a family that needs none."""
+        cluster = self.cluster
+        if cluster.design.node.sustained_vcpu is None or not self.choice.allows(MACHINE_FAMILY):
+            return False
+        credit_use = cluster.model.under(cluster.workload.load.peak()).resources.get(CPU_CREDITS, 0.0)
+        return credit_use > (cluster.stated_targets.utilisation or 1.0)
 
     def _can_hold_the_data(self, design: Design) -> bool:
         """Return whether a machine's disks are no smaller than today's, and of today's kind if the data is unknown."""

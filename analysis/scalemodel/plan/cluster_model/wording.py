@@ -20,6 +20,7 @@ from .connection_wording import connection_warnings, limit_failure, pool_failure
 from .connections import CONNECTIONS, POOL
 from .costs import currency_of
 from .design import Design
+from .growth_notes import cold_nodes_note, hot_key_note
 from .machine_wording import link_cause, machine_warnings
 from .measurements import SURVIVAL_TARGET
 from .model import ClusterModel, fewest_nodes
@@ -220,6 +221,11 @@ class ClusterWording:
         return growth_text(self.cluster.design, fixed.design)
 
     def about(self, fixed: ClusterModel) -> str:
+        """Say what is to be known about the new nodes of a fix, or return an empty text."""
+        current = self.cluster.design
+        return joined(self._about_size(fixed), cold_nodes_note(current, fixed.design), hot_key_note(current, fixed))
+
+    def _about_size(self, fixed: ClusterModel) -> str:
         """Say where a first replica belongs, or why a smaller size is not the fix. Otherwise return an empty text."""
         design = fixed.design
         is_first_replica = self.cluster.design.nodes == 1 and design.replicas > 1

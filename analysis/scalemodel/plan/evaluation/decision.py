@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Generic, cast
 
-from ..._planner.checks import Check, checks, first_failure, holds, uncovered
+from ..._planner.checks import Check, checks, first_failure, holds, missed_checks, uncovered
 from ..._planner.fix import Fix, Lookahead, Rebuild, Search, find_fixes
 from ..._planner.headroom import LoadLimit, headroom
 from ..._planner.interface import M
@@ -224,7 +224,9 @@ class Decision(Shown, Generic[M]):
         notes = []
         if (fix := search.recommended) is not None:
             notes = wording.option_notes(self.words, cast(BilledModel, self.planned), fix, self._node_price)
+            notes.append(wording.migration_text(search, self.words.currency))
             notes.append(wording.horizon_text(search, self._period(horizon)))
+            notes.append(self._event_text(fix))
         return Options(
             (self._option(fix, is_recommended=fix is search.recommended) for fix in search.options),
             moves=self._move_names(choice),
@@ -233,6 +235,12 @@ class Decision(Shown, Generic[M]):
             notes=list(filter(None, notes)),
             counts_nodes=self._counts_nodes,
         )
+
+    def _event_text(self, fix: Fix[M]) -> str:
+        """Return the note on a change that only events need, today and at the horizon."""
+        if not self.planned.demand.events:
+            return ""
+        return wording.event_text([*self.missed, *missed_checks(self._at_horizon)], fix)
 
     def _option(self, fix: Fix[M], *, is_recommended: bool) -> Option:
         limit = self.limit if fix.model is self.planned else headroom(fix.model)

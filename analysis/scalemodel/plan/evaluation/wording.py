@@ -8,6 +8,8 @@ from ..._planner.checks import Check, Target
 from ..._planner.fix import Attempt, Fix, Search
 from ..._planner.headroom import LoadLimit
 from ..._planner.interface import CapacityModel, Change
+from ..._planner.moves import MACHINE_SIZE, NODES
+from ..._planner.rule import MIN_AMOUNT_SAVED_BY_MIGRATION, best_of
 from ..._planner.situations import Situation
 from ..cluster_model.bill import Bill, BilledModel
 from ..cluster_model.bill_wording import unpriced_text, with_caveats
@@ -118,6 +120,32 @@ def horizon_text(search: Search[Any], period: str) -> str:
         return f"Sized for {period} of growth."
     scope = "within the cost target " if search.over_budget else ""
     return f"No change {scope}lasts for {period} of growth. This one lasts longest."
+
+
+def migration_text(search: Search[Any], currency: str) -> str:
+    """Say why a migration is recommended although a resize is enough, and when to choose the resize."""
+    migration = search.recommended
+    resizes = [option for option in search.options if option.disruption == "resize"]
+    if migration is None or migration.disruption != "migrate" or not resizes:
+        return ""
+    resize = best_of(resizes)
+    saving = (resize.hardware_cost or 0.0) - (migration.hardware_cost or 0.0)
+    if saving < MIN_AMOUNT_SAVED_BY_MIGRATION or resize.model.cost is None or migration.model.cost is None:
+        return ""
+    saving_text = per_year(resize.model.cost - migration.model.cost, currency)
+    return (
+        f"The migration is recommended because it saves {saving_text} against {resize.label}. "
+        "Choose that resize if there is no time for a test."
+    )
+
+
+def event_text(missed: Sequence[Check], recommended: Fix[Any]) -> str:
+    """Say that only events need a change, if it can be undone after them."""
+    events = dict.fromkeys(check.situation.event for check in missed)
+    is_reversible = all(move in (NODES, MACHINE_SIZE) for move in recommended.moves)
+    if not events or "" in events or not recommended.change or not is_reversible:
+        return ""
+    return f"The change is needed only for {listed(events)}, and can be undone afterwards."
 
 
 def option_notes(words: Wording, model: BilledModel, recommended: Fix[Any], node_price: float | None) -> list[str]:

@@ -1,0 +1,61 @@
+"""What an operator is told beside the recommended option."""
+
+from scalemodel.plan import Plan
+
+TARGETS = {"utilisation": "70%", "tolerate": "node"}
+
+
+def notes_of(plan):
+    return " ".join(plan.evaluate().options.notes)
+
+
+def test_a_migration_that_replaces_a_resize_names_its_saving_and_that_resize():
+    plan = Plan.of(
+        system="kafka",
+        workload={"ingest": "77 MB/s", "object_bytes": "1 kB", "peak": 1.8, "groups": 4, "retention": "3 days"},
+        cluster={"nodes": 9, "zones": 3, "machine": "m6i.2xlarge", "disk": "7 TB", "disk_bandwidth": "250 MB/s"},
+        targets=TARGETS,
+    )
+    migration, resize, *_ = plan.evaluate().options
+    assert (migration.disruption, resize.disruption) == ("migrate", "resize")
+    assert f"saves ${round(resize.cost - migration.cost, -2):,.0f}/year against {resize.label}." in notes_of(plan)
+
+
+def test_a_change_for_an_event_can_be_undone_unless_the_peak_needs_it_too():
+    plan = Plan.of(
+        workload={"rate": 10_000},
+        cluster={"nodes": 6, "capacity": 10_000},
+        targets=TARGETS,
+        events={"Black Friday": 4},
+    )
+    assert "needed only for Black Friday, and can be undone" in notes_of(plan)
+    assert "undone" not in notes_of(plan.replace(rate=30_000))
+
+
+def test_new_memcached_servers_start_empty():
+    """Consistent hashing gives the new servers their share of the keys."""
+    plan = Plan.of(
+        system="memcached", workload={"rate": 400_000}, cluster={"nodes": 4, "capacity": 100_000}, targets=TARGETS
+    )
+    nodes = plan.evaluate().recommended.nodes
+    assert f"start empty and take {1 - 4 / nodes:.0%} of the keys" in notes_of(plan)
+    assert "empty" not in notes_of(plan.replace(system="cassandra"))
+
+
+def test_nodes_for_a_hot_key_say_that_further_nodes_help_little():
+    workload = {"rate": 100_000, "objects": 10**7, "alpha": 0, "hot_keys": {"flags": "50%"}}
+    plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 6, "capacity": 80_000}, targets=TARGETS)
+    assert "further nodes help little" in notes_of(plan)
+
+
+def test_a_primary_without_cpu_credits_leaves_the_burstable_classes():
+    plan = Plan.of(
+        system="rds mysql",
+        workload={"rate": 650, "peak": 2, "read_fraction": 0.9},
+        cluster={"nodes": 2, "zones": 2, "machine": "db.t3.large", "disk": "200 GB"},
+        observed={"rate": 1_300, "nodes": 2, "machine": "db.t3.large", "cpu": "56%"},
+        targets=TARGETS,
+    )
+    machines = [option.change["cluster.machine"] for option in plan.evaluate().options]
+    assert machines
+    assert not any(machine.startswith("db.t") for machine in machines)
