@@ -72,6 +72,8 @@ def test_a_single_node_gets_replicas_in_other_zones(system, nodes, zones, target
     fixed_plan = plan.replace(**evaluation.recommended.change)
     assert (fixed_plan.design.nodes, fixed_plan.design.zones) == (nodes, zones)
     assert fixed_plan.evaluate().holds
+    assert "does not help" not in evaluation.finding
+    assert "More shards" not in evaluation.finding
 
 
 @pytest.mark.parametrize("system", ["postgresql", "elasticache"])
@@ -140,6 +142,12 @@ def test_a_store_in_a_system_gets_the_same_room():
         stores={"db": store},
     )
     assert plan.evaluate().recommended.change == {"stores.db.nodes": 12}
+
+
+def test_a_fix_for_data_that_does_not_grow_names_the_advised_fill():
+    cluster = {"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB"}
+    plan = Plan.of(system="cassandra", workload={"rate": 1_000, "data": "1.7 TB"}, cluster=cluster)
+    assert 'set targets.disk = "55%"' in " ".join(plan.evaluate().options.notes)
 
 
 def test_a_plan_that_fails_only_at_a_dated_event_says_when_the_change_is_needed():
@@ -281,6 +289,18 @@ def test_a_system_lists_a_pooler_beside_smaller_pools():
     )
     changes = [option.change for option in plan.evaluate().options]
     assert changes == [{"services.app.pool": 10}, {"stores.db.pooler": {"nodes": 2, "pool": 20}}]
+
+
+def test_a_pooler_is_also_listed_where_the_store_needs_a_larger_volume():
+    store = {"system": "postgresql", "nodes": 2, "machine": "r6i.2xlarge", "disk": "100 GB", "data": "95 GB"}
+    plan = Plan.of(
+        requests={"get": {"rate": 200, "service": "app", "calls": ["db"]}},
+        services={"app": {"nodes": 30, "capacity": 100, "latency": "20 ms", "pool": 40, "price": 100}},
+        stores={"db": store | {"max_connections": 500}},
+    )
+    keys = [set(option.change) for option in plan.evaluate().options]
+    assert keys[0] == {"stores.db.disk", "services.app.pool"}
+    assert {"stores.db.disk", "stores.db.pooler"} in keys
 
 
 def test_observed_connections_in_a_system_get_one_pooler():

@@ -8,7 +8,19 @@ from typing import Any, Generic, NamedTuple
 
 from .checks import holds, uncovered, without_cost
 from .interface import CapacityModel, Change, M, Remedy, SizeMove
-from .moves import ALL_MOVES, NODES, Disruption, KeyChange, Move, MoveChoice, highest_disruption, rank_of
+from .moves import (
+    ALL_MOVES,
+    CONNECTION_SETTINGS,
+    NODES,
+    POOLER_MOVE,
+    QUOTA,
+    Disruption,
+    KeyChange,
+    Move,
+    MoveChoice,
+    highest_disruption,
+    rank_of,
+)
 from .repair import Attempt as Attempt
 from .repair import repair, with_remedies
 from .rule import CHEAPEST, RECOMMENDED, best_of, roles_of
@@ -55,6 +67,13 @@ class Fix(Generic[M]):
     def moves(self) -> tuple[Move, ...]:
         """The moves that the change combines."""
         return *(remedy.move for remedy in self.remedies), *(size.move for size in self.sizes)
+
+    @property
+    def only_resizes(self) -> bool:
+        """Whether nothing but sizes change, apart from the zones and the quota that new nodes need."""
+        return not self.remedies or (
+            bool(self.sizes) and all(remedy.move in (NODES, QUOTA) for remedy in self.remedies)
+        )
 
     @property
     def disruption(self) -> Disruption:
@@ -194,7 +213,7 @@ def alternative_remedies(model: M, fixed: M) -> list[Remedy[M]]:
 
 def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
     """Return the result of a search with some options, the recommended one first."""
-    fix = next((option for option in options if not option.remedies and option.change), options[0])
+    fix = next((option for option in options if option.only_resizes and option.change), options[0])
     if not options[0].change:
         return Search(options=tuple(options), cheapest=cheapest or fix)
     alternatives = tuple(option for option in options if option is not fix and option.change)
@@ -300,12 +319,12 @@ class FixSearch(Generic[M]):
 
     def _starts(self, plain_fix: Fix[M] | None) -> Iterator[Sequence[Remedy[M]]]:
         yield from ([self._suggested(suggestion)] for suggestion in self.choice.suggestions)
-        if plain_fix is not None and not plain_fix.change and not self.choice.shrink:
+        if plain_fix is not None and set(plain_fix.moves) <= {QUOTA} and not self.choice.shrink:
             return
         is_resize = plain_fix is not None and rank_of(plain_fix.disruption) <= rank_of("resize")
         resize_cost = plain_fix.hardware_cost if plain_fix is not None and is_resize else None
         yield from self.model.upgrades(self.choice, resize_cost or math.inf)
-        if plain_fix is not None and (is_resize or not plain_fix.remedies):
+        if plain_fix is not None and (is_resize or plain_fix.only_resizes):
             savings = self.model.savings(self.plain_attempt.model)
             yield from ([remedy] for remedy in savings if self.choice.allows(remedy.move))
 
@@ -356,7 +375,17 @@ class FixSearch(Generic[M]):
                 fixes_by_start[start_key] = self._fixes_with_upgrades(list(self._adopted(picks)))
             if fixes := fixes_by_start[start_key]:
                 fixes_by_role[role] = fixes[0] if role == NODES.name else best_of(fixes)
+        if RECOMMENDED in fixes_by_role and (pooled_fix := self._with_poolers(fixes_by_role[RECOMMENDED])):
+            fixes_by_role[POOLER_MOVE.name] = pooled_fix
         return fixes_by_role
+
+    def _with_poolers(self, fix: Fix[M]) -> Fix[M] | None:
+        """Return a fix with poolers instead of its smaller pools or higher limits, or None if it has none."""
+        if CONNECTION_SETTINGS not in fix.moves or not self.choice.allows(POOLER_MOVE):
+            return None
+        poolers = [remedy for remedy in self.model.savings(fix.sized_for) if remedy.move == POOLER_MOVE]
+        other_remedies = [remedy for remedy in fix.remedies if remedy.move not in (CONNECTION_SETTINGS, QUOTA)]
+        return self._fix_from([*other_remedies, *poolers]) if poolers else None
 
     def _fixes_with_upgrades(self, start: Sequence[Remedy[M]]) -> list[Fix[M]]:
         """Return the fix from the remedies of the members, and then those with other hardware for the rest."""

@@ -10,6 +10,7 @@ from .moves import (
     HOT_KEY_CACHE,
     NODES,
     POOLER_MOVE,
+    QUOTA,
     UNEVEN_ZONES,
     Disruption,
     Move,
@@ -129,7 +130,7 @@ def _makes(candidate: Rated, move: Move) -> bool:
 
 
 def _changes_only_nodes(candidate: Rated) -> bool:
-    return all(move.name == NODES.name for move in candidate.moves)
+    return all(move.name in (NODES.name, QUOTA.name) for move in candidate.moves)
 
 
 def _pays_for_migration(resize: Rated, migration: Rated) -> bool:

@@ -25,7 +25,7 @@ from .machine_wording import link_cause, machine_warnings
 from .measurements import SURVIVAL_TARGET
 from .model import ClusterModel, fewest_nodes
 from .moves import MIN_ZONES
-from .notes import crowded_zone, fill_warnings, quota_warnings
+from .notes import advised_fill_note, crowded_zone, fill_warnings, quota_warnings
 from .resources import CPU, PER_NODE_QUOTAS
 from .situations import ClusterSituation, cannot_lose
 from .sizes import (
@@ -226,7 +226,7 @@ class ClusterWording:
         return joined(self._about_size(fixed), cold_nodes_note(current, fixed.design), hot_key_note(current, fixed))
 
     def _about_size(self, fixed: ClusterModel) -> str:
-        """Say where a first replica belongs, or why a smaller size is not the fix. Otherwise return an empty text."""
+        """Say where a first replica belongs, how full the disks stay, or why a smaller size is not the fix."""
         design = fixed.design
         is_first_replica = self.cluster.design.nodes == 1 and design.replicas > 1
         if is_first_replica and design.zones == 1 and len(design.regions) <= 1 and not design.placing.hosted:
@@ -235,6 +235,8 @@ class ClusterWording:
                 f"also set cluster.zones = {min(design.nodes, MIN_ZONES)}."
             )
         targets = fixed.stated_targets
+        if note := advised_fill_note(self.cluster, fixed):
+            return note
         fewer_nodes = design.nodes - design.step
         if design.tables.majority != "leaders" or fewer_nodes <= self.cluster.design.nodes:
             return ""
@@ -262,6 +264,8 @@ class ClusterWording:
         design = self.cluster.design
         placing = self.cluster.design.placing
         if cannot_lose(design, cluster.stated_targets) or cluster.relayout_is_enough or self._lacks_connections:
+            return ""
+        if design.nodes == 1 and not holds(cluster, [cluster.target("availability")]):  # it needs a replica
             return ""
         share, when = hottest_key(cluster)
         limit = (cluster.limits.utilisation or 1.0) * design.speed

@@ -278,7 +278,7 @@ class Evaluation(Verdict[ClusterModel]):
     def change(self) -> Advice:
         """The `fix` as a design and as plan keys."""
         sized_fix = self.fix or self.search.over_budget
-        by_nodes = not self.holds and sized_fix is not None and not sized_fix.remedies
+        by_nodes = not self.holds and sized_fix is not None and sized_fix.only_resizes
         if self.fix is None:
             return Advice(
                 words=self.advice, design=self.model.design if self.holds else None, change={}, by_nodes=by_nodes

@@ -10,7 +10,7 @@ from typing import Generic, cast
 from ..._planner.checks import Check, checks, first_failure, holds, missed_checks, uncovered
 from ..._planner.fix import Fix, Lookahead, Rebuild, Search, find_fixes
 from ..._planner.headroom import LoadLimit, headroom
-from ..._planner.interface import M
+from ..._planner.interface import M, needs_quota
 from ..._planner.moves import ALL_MOVES, MoveChoice
 from ..._planner.situations import Situation
 from ..._progress import Stage
@@ -309,7 +309,7 @@ class Decision(Shown, Generic[M]):
 
     @cached_property
     def _lasts_horizon(self) -> bool:
-        return self._at_horizon is self.planned or holds(self._at_horizon)
+        return (self._at_horizon is self.planned or holds(self._at_horizon)) and not needs_quota(self._at_horizon)
 
     # ---- what the decision rests on
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from ..._planner.checks import Check, Target
 from ..._planner.fix import Fix
-from ..._planner.interface import M
+from ..._planner.interface import M, needs_quota
 from ..._planner.situations import Situation
 from ..._terminal import WIDTH, bullet, table_text, wrap
 from ...display import html_text
@@ -206,7 +206,8 @@ class Verdict(Decision[M]):
         if self._lasts_horizon or (search.options and search.lasts_horizon and not search.fix):
             return [self._advice_if_met]
         if search.fix is not None:
-            paragraphs = wording.fix_paragraphs(self.words, self.planned, search, f"Needed within {period}")
+            head = "Needed now" if needs_quota(self.planned) else f"Needed within {period}"
+            paragraphs = wording.fix_paragraphs(self.words, self.planned, search, head)
             return [joined(*paragraphs, "" if search.lasts_horizon else wording.horizon_text(search, period))]
         if search.over_budget is not None:
             return [wording.over_budget_text(self.words, search.over_budget, f"After {period} of growth, no change")]

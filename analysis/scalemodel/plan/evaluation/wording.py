@@ -98,7 +98,7 @@ def headroom_text(words: Wording, limit: LoadLimit) -> str:
 def failure_text(words: Wording, failure: Check, search: Search[Any]) -> str:
     """Say what fails first and why, and why nodes do not help if they do not."""
     change = search.fix or search.over_budget
-    nodes_help = failure.met is None or (change is not None and not change.remedies)
+    nodes_help = failure.met is None or (change is not None and change.only_resizes)
     return joined(words.failure(failure), "" if nodes_help else words.why_nodes_do_not_help)
 
 

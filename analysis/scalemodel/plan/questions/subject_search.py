@@ -53,7 +53,7 @@ def suggested_fix(
 
 def nodes_alone(evaluation: Verdict[Any]) -> Fix[Any] | None:
     """Return the verdict's option that only adds nodes, if it has one."""
-    return next((fix for fix in evaluation.search.options if fix.change and not fix.remedies), None)
+    return next((fix for fix in evaluation.search.options if fix.change and fix.only_resizes), None)
 
 
 def ranked_fixes(evaluation: Verdict[Any], own_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:

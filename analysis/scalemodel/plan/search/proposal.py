@@ -138,7 +138,7 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Proposal | Non
         proposal = Proposal(change=dict(change), model=model, before=plan._model, after=verdict.planned)
         if not proposal.passes or verdict.holds:
             return _with_context(proposal, plan)
-        if verdict.fix is None or verdict.fix.remedies:
+        if verdict.fix is None or not verdict.fix.only_resizes:
             return None
         change = {**change, **verdict.fix.change}  # the confidence or the lead time needs more nodes
     return None
