@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from ..._planner.headroom import LoadLimit, headroom
+from ..._planner.headroom import MAX_FACTOR, LoadLimit, headroom
 from ..._planner.interface import needs_quota
 from ...display import format_bytes, format_count
 from ..cluster_model.bill import ON_DEMAND
@@ -20,7 +20,6 @@ from .causes import RunOutCause
 from .demand import FIRST_EVENT, PEAK
 from .outlook import DEFAULT_MONTHS, EARLY_PROBABILITY, LATE_PROBABILITY, MEDIAN_PROBABILITY, Outlook, Step
 from .reservation import Reservation
-from .schedule import UNLIMITED
 from .step_wording import changes, nodes, order, order_subject, reason, result, tradeoffs
 
 
@@ -334,12 +333,13 @@ def _max_peak(outlook: Outlook) -> float | None:
     """Return the highest peak at which today's size meets all targets; None if it is 0 or unlimited."""
     model = outlook.model
     today = outlook.schedule.today
-    if not 0 < today.limits[PEAK, 0] < UNLIMITED / 2:
+    if not today.limits[PEAK, 0] > 0:
         return None
     factors = [limit.factor for limit in (today.first[PEAK], *today.first[FIRST_EVENT:]) if limit is not None]
     if model.budget is not None or model.data_follows_load or model.retained:
         factors.append(headroom(model.at(1.0, 1.0, {})).factor)
-    return min(factors) * model.demand.peak * model.rate or None
+    factor = min(factors, default=0.0)
+    return factor * model.demand.peak * model.rate if 0 < factor < MAX_FACTOR else None
 
 
 def numbers(outlook: Outlook) -> Mapping[str, Any]:
