@@ -11,6 +11,7 @@ from scalemodel._planner.interface import needs_quota
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.search.comparison import compare
+from scalemodel.plan.search.system_designs import NO_SIZE_TEXT
 from scalemodel.units import years
 
 SYSTEM_QUESTIONS = ("tail-latency", "headroom", "recovery", "forecast")
@@ -82,16 +83,22 @@ class PlanAnswers:
 
     @cached_property
     def optimum(self):
-        return self.plan.optimize()
+        """The result of `optimize`, or None for a system that no design fixes, for which it raises an error."""
+        try:
+            return self.plan.optimize()
+        except ValueError as error:
+            if self.is_cluster or not str(error).startswith(NO_SIZE_TEXT):
+                raise
+            return None
 
     @cached_property
     def optimum_json(self):
-        return self.optimum.to_dict()
+        return {"found": False} if self.optimum is None else self.optimum.to_dict()
 
     @cached_property
     def searches(self):
         """The results of the searches by command. `pareto` may refuse a plan that has too few objectives."""
-        results = {"optimize": self.optimum}
+        results = {} if self.optimum is None else {"optimize": self.optimum}
         if self.is_thorough or random.Random(self.path.read_text()).random() < SHARE_EXPLORED:
             results["explore"] = self.plan.explore(progress=False)
             results |= _unless_refused({"pareto": self.plan.pareto})

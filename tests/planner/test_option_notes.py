@@ -59,3 +59,14 @@ def test_a_primary_without_cpu_credits_leaves_the_burstable_classes():
     machines = [option.change["cluster.machine"] for option in plan.evaluate().options]
     assert machines
     assert not any(machine.startswith("db.t") for machine in machines)
+
+
+def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
+    data = {"objects": 17_000_000, "object_bytes": 4_000, "alpha": 0.5}
+    plan = Plan.of(
+        system="memorydb",
+        workload={"rate": 70_000, "peak": 2.5, "read_fraction": 0.95, **data},
+        cluster={"nodes": 4, "zones": 3, "machine": "db.r7g.xlarge"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+    assert [option.label for option in plan.evaluate().options] == ["db.r7g.4xlarge", "12 nodes"]

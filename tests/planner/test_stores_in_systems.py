@@ -1,6 +1,7 @@
 """Fixes of a store that are the same inside a system as alone."""
 
 import pytest
+from plan_variants import as_only_store
 
 from scalemodel.plan import Plan
 
@@ -54,11 +55,18 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
 
 def test_a_store_gets_its_best_fix_within_the_budget_of_the_system():
     """Four nodes of r7g.4xlarge tie with six of r7g.2xlarge, but only the six are within the budget."""
-    store = {"system": "memorydb", "nodes": 4, "zones": 3, "machine": "r7g.xlarge", "object_bytes": 4_000}
-    store |= {"objects": 17_000_000, "alpha": 0.5}
-    plan = behind_a_service(store, {"rate": 205_000}, utilisation="70%", tolerate="zone")
-    plan = plan.replace(**{"services.api.capacity": 100_000})
-    unlimited = plan.evaluate().recommended
-    assert unlimited.label == "r7g.4xlarge for db"
-    limited = plan.replace(**{"targets.cost": unlimited.cost - 1}).evaluate().recommended
-    assert limited.label == "r7g.2xlarge for db, 6 nodes for db"
+    data = {"objects": 17_000_000, "object_bytes": 4_000, "alpha": 0.5}
+    plan = Plan.of(
+        system="memorydb",
+        workload={"rate": 70_000, "peak": 2.5, "read_fraction": 0.95, **data},
+        cluster={"nodes": 4, "zones": 3, "machine": "db.r7g.xlarge"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+    best = plan.evaluate().recommended
+    assert best.label == "db.r7g.4xlarge"
+    plan = plan.replace(**{"targets.cost": best.cost - 100})
+    assert plan.evaluate().recommended.label == "db.r7g.2xlarge, 6 nodes"
+    assert as_only_store(plan).evaluate().recommended.change == {
+        "stores.db.machine": "db.r7g.2xlarge",
+        "stores.db.nodes": 6,
+    }

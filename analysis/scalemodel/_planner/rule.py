@@ -14,6 +14,7 @@ from .moves import (
     UNEVEN_ZONES,
     Disruption,
     Move,
+    rank_of,
 )
 
 TIE_COST_RATIO = 1.1
@@ -73,7 +74,9 @@ def roles_of(candidates: Sequence[R]) -> dict[str, R]:
         recommended = migration
     roles = dict(best_by_class)
     if plain_candidates := [candidate for candidate in candidates if _changes_only_nodes(candidate)]:
-        roles[NODES.name] = best_of(plain_candidates)
+        plain = best_of(plain_candidates)
+        roles = {role: best for role, best in roles.items() if _is_worth_listing(best, recommended, plain)}
+        roles[NODES.name] = plain
     if cached_candidates := [candidate for candidate in candidates if _makes(candidate, HOT_KEY_CACHE)]:
         cached = best_of(cached_candidates)
         if cached.nodes < roles.get(NODES.name, recommended).nodes:
@@ -83,7 +86,7 @@ def roles_of(candidates: Sequence[R]) -> dict[str, R]:
     pooled_candidates = [candidate for candidate in candidates if POOLER_MOVE in candidate.moves]
     if pooled_candidates and CONNECTION_SETTINGS in recommended.moves:
         roles[POOLER_MOVE.name] = best_of(pooled_candidates)
-    if uneven_candidates:
+    if uneven_candidates and recommended.disruption != "migrate":
         roles[UNEVEN_ZONES.name] = uneven_candidates[0]
     return {RECOMMENDED: recommended, **roles, CHEAPEST: min(candidates, key=_expense)}
 
@@ -108,6 +111,11 @@ def _best_by_class(candidates: Sequence[R]) -> dict[str, R]:
         if members and all(saves(best_of(members), milder) for milder in best_by_class.values()):
             best_by_class[disruption] = best_of(members)
     return best_by_class
+
+
+def _is_worth_listing(best: Rated, recommended: Rated, plain: Rated) -> bool:
+    """Return False for the best of a class that is more disruptive than nodes alone, and saves nothing against them."""
+    return best is recommended or rank_of(_class_of(best)) <= rank_of(_class_of(plain)) or saves(best, plain)
 
 
 def _class_of(candidate: Rated) -> Disruption:
