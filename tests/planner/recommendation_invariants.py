@@ -197,24 +197,11 @@ def plain_resize(answers, max_cost=math.inf):
             plan = changed(grown_plan, change)
             if plan is None or (plan.evaluate().planned.hardware_cost or 0.0) >= max_cost:
                 continue
-            if passes(plan) and passes(answers.applied(change)) and _leaves_advised_room(answers, plan):
+            if passes(plan) and passes(answers.applied(change)):
                 return change
             if answers.plan.value("targets.cost") is None:
                 break  # smaller volumes fail too
     return None
-
-
-def _leaves_advised_room(answers, resized_plan):
-    """Return whether each store that outgrows its default disk limit gets no fuller than its vendor advises."""
-    if not answers.plan.value("workload.growth") or answers.plan.value("targets.disk") is not None:
-        return True
-    models = [plan.evaluate().planned for plan in (answers.at_horizon(answers.plan), resized_plan)]
-    for store, resized_store in zip(*(list(model.members.values()) or [model] for model in models), strict=True):
-        placing = store.design.placing
-        is_too_full = placing.advised_fill and (store.model.fullest_disk or 0.0) > placing.max_fill
-        if is_too_full and resized_store.model.fullest_disk > placing.advised_fill:
-            return False
-    return True
 
 
 def all_commands_recommend_the_same_fix(answers):

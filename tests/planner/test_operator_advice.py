@@ -116,35 +116,7 @@ def test_optimize_lists_no_standby_in_the_same_zone():
     assert [option.change for option in optimum.options] == [optimum.change]
 
 
-@pytest.mark.parametrize(
-    ("system", "cluster", "data", "advised_fill"),
-    [
-        ("cassandra", {"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB"}, "1.7 TB", 0.55),
-        ("cassandra", {"nodes": 6, "zones": 3, "machine": "m6i.2xlarge", "disk": "1 TB"}, "1.7 TB", 0.55),
-        ("redis-sentinel", {"nodes": 3, "zones": 3, "machine": "r6g.large"}, "27 GB", 0.75),
-    ],
-)
-def test_a_fix_for_a_full_node_leaves_the_room_that_the_vendor_advises(system, cluster, data, advised_fill):
-    plan = Plan.of(system=system, workload={"rate": 1_000, "data": data, "growth": "10%"}, cluster=cluster)
-    options = plan.evaluate().options
-    assert options
-    for option in options:
-        assert plan.replace(**option.change).evaluate().model.fullest_disk * 1.1 <= advised_fill
-
-
-def test_a_store_in_a_system_gets_the_same_room():
-    """In a year, three replicas take 5.61 TB, which is 55% of more than 10 disks."""
-    store = {"system": "cassandra", "nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB", "data": "1.7 TB"}
-    plan = Plan.of(
-        workload={"growth": "10%"},
-        requests={"get": {"rate": 1_000, "service": "app", "calls": ["db"]}},
-        services={"app": {"nodes": 3, "capacity": 1_000, "latency": "1 ms"}},
-        stores={"db": store},
-    )
-    assert plan.evaluate().recommended.change == {"stores.db.nodes": 12}
-
-
-def test_a_fix_for_data_that_does_not_grow_names_the_advised_fill():
+def test_a_fix_for_full_disks_names_the_advised_fill():
     cluster = {"nodes": 6, "zones": 3, "capacity": 20_000, "disk": "1 TB"}
     plan = Plan.of(system="cassandra", workload={"rate": 1_000, "data": "1.7 TB"}, cluster=cluster)
     assert 'set targets.disk = "55%"' in " ".join(plan.evaluate().options.notes)

@@ -9,7 +9,6 @@ from .design import Design
 from .machine_choice import may_be_named
 from .resources import io_resources
 from .search_space import Space
-from .sizes import outgrows_disks
 from .state import Model
 from .targets import Targets
 
@@ -30,12 +29,11 @@ def has_known_limits(design: Design, workload: Workload) -> bool:
 
 
 def within_advised_fill(model: Model, targets: Targets) -> Targets:
-    """Return the targets for other disks: as full as the vendor advises, or as now unless data outgrows them."""
+    """Return the targets for other machines: their disks get no fuller than the vendor advises, or than they are."""
     advised_fill = model.design.placing.advised_fill
     if advised_fill is None or not targets.has_default_disk:
         return targets
-    accepted_fill = 0.0 if outgrows_disks(model, targets) else model.fullest_disk or 0.0
-    limit = min(targets.least.disk or 1.0, max(advised_fill, accepted_fill))
+    limit = min(targets.least.disk or 1.0, max(advised_fill, model.fullest_disk or 0.0))
     return replace(targets, disk=None, default_disk=limit)
 
 

@@ -37,7 +37,7 @@ def candidate_sizes(cluster: MeasuredCluster, allowed: Sequence[int] | None = No
         return ()
     if failovers_exceed_target(cluster) or (placing.everywhere and _full_copies_cannot_help(cluster)):
         return ()
-    min_nodes = max(least_nodes(design, cluster.workload, cluster.limits), min_nodes_for_advised_fill(cluster))
+    min_nodes = max(least_nodes(design, cluster.workload, cluster.limits), _min_nodes_for_advised_fill(cluster))
     max_nodes = min(placing.most_nodes or MOST_TIMES * max(min_nodes, design.nodes), max(MAX_NODES, design.nodes))
     max_nodes = min(max_nodes, placing.max_cluster_nodes or max_nodes, max_useful_nodes(design) or max_nodes)
     if placing.everywhere and placing.reads_from == "first":  # more replicas only keep a majority
@@ -99,26 +99,14 @@ def _sizes_with_quorum(cluster: MeasuredCluster, sizes: Sequence[int]) -> list[i
     return sizes_with_quorum
 
 
-def outgrows_disks(model: Model, targets: Targets) -> bool:
-    """Return whether data exceeds the limit of the disks and keeps growing, so that a fix must leave room."""
-    return model.workload.data_after(1.0) > 1 and (model.fullest_disk or 0.0) > (targets.least.disk or 1.0)
-
-
-def min_nodes_for_advised_fill(cluster: MeasuredCluster) -> int:
-    """Return the size at which the disks are as full as the vendor advises.
-
-    A cluster does not shrink below it, and grows to it only if growing data exceeds the limit of its disks.
-    """
+def _min_nodes_for_advised_fill(cluster: MeasuredCluster) -> int:
+    """Return the size below which a cluster must not shrink, as its disks would be fuller than the vendor advises."""
     design = cluster.design
     fill = cluster.model.fullest_disk
     advised_fill = cluster.design.placing.advised_fill
     if fill is None or advised_fill is None or design.placing.everywhere or not cluster.stated_targets.has_default_disk:
         return 0
-    max_nodes = design.nodes
-    if outgrows_disks(cluster.model, cluster.stated_targets):
-        max_nodes = min(design.placing.most_nodes or MAX_NODES, design.placing.max_cluster_nodes or MAX_NODES)
-        max_nodes -= max_nodes % design.step
-    nodes = min(design.nodes * fill / advised_fill * (1 - 1e-9), max_nodes)
+    nodes = min(design.nodes * fill / advised_fill * (1 - 1e-9), design.nodes)
     return math.ceil(nodes / design.step) * design.step
 
 

@@ -190,17 +190,14 @@ class GrowingCluster(ClusterModel):
 
 
 def scaled_workload(workload: Workload, load: float, data: float) -> Workload:
-    """Return a workload with multiples of the load and of the objects, and with nothing ahead.
-
-    Data that has grown counts as still growing, which only decides how much room a fix leaves on the disks.
-    """
+    """Return a workload that no longer grows, with multiples of the load and of the objects."""
     popularity = workload.popularity
     return replace(
         workload,
         rate=workload.rate if load == 1 else workload.load.grown(load - 1, 1),
         popularity=popularity if popularity is None or data == 1 else popularity.grown(data),
         growth=0.0,
-        storage_growth=data - 1 if data > 1 else None,
+        storage_growth=None,
         once=(),
         ahead=0.0,
     )

@@ -33,7 +33,7 @@ from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves import DesignRemedy, size_moves, zones_for_standbys
 from ..cluster_model.quota_remedies import has_raisable_quotas, raised_defaults
 from ..cluster_model.search_space import choose
-from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, min_nodes_for_advised_fill, resized
+from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, resized
 from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
@@ -306,8 +306,7 @@ class SystemModel(MeasuredSystem):
         """Propose each size that has grown, down to that of another model. New partitions are then rounded up."""
         for size_name, size in changed_sizes(floor.system, self.system).items():
             step = self.system.parts[size_name].step if size_name in self.system.parts else 1
-            min_size = max(size_value(floor.system, size_name), floor._nodes_for_advised_fill(size_name))
-            smaller_sizes = range(size - step, min_size - 1, -step)[::-1]
+            smaller_sizes = range(size - step, size_value(floor.system, size_name) - 1, -step)[::-1]
             while smaller_sizes and self._is_wiped_out(size_name, smaller_sizes[0]):
                 smaller_sizes = smaller_sizes[1:]
             yield Knob(partial(type(self).with_size, where=size_name), smaller_sizes, likely=size)
@@ -322,13 +321,6 @@ class SystemModel(MeasuredSystem):
         counts = () if queue.partitions == old_partitions else even_partition_counts(self.system, queue)
         models = (self.with_size(count, partitions_of(queue)) for count in counts)
         return next((model for model in models if holds(model, without_cost(model))), self)
-
-    def _nodes_for_advised_fill(self, name: str) -> int:
-        """Return the nodes that a store needs for the room that its vendor advises; 0 for any other size."""
-        rules = getattr(self.system.parts.get(name), "rules", None)
-        if not isinstance(rules, StoreRules) or rules.design.placing.advised_fill is None:
-            return 0
-        return min_nodes_for_advised_fill(store_cluster(self.system, name))
 
     def _is_wiped_out(self, name: str, nodes: int) -> bool:
         """Return whether a tolerated failure leaves a busy component no node. Much faster than a check."""
