@@ -70,3 +70,25 @@ def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
     assert [option.label for option in plan.evaluate().options] == ["db.r7g.4xlarge", "12 nodes"]
+
+
+def test_a_cost_that_is_mostly_traffic_says_so():
+    plan = Plan.of(
+        system="memcached",
+        workload={"rate": 30_000, "read_fraction": 0.95, "objects": 10**6, "object_bytes": "14 kB"},
+        cluster={"nodes": 3, "zones": 3, "machine": "r5.large"},
+        targets=TARGETS,
+    )
+    assert f"(${round(plan.evaluate().bill.parts['traffic'], -3):,.0f} for network traffic)" in notes_of(plan)
+
+
+def test_more_replicas_of_an_index_name_its_own_setting():
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 1_000, "read_fraction": 1},
+        cluster={"nodes": 6, "zones": 3, "capacity": 500},
+        placement={"partitions": 3},
+        targets=TARGETS,
+    )
+    option = plan.evaluate().recommended
+    assert f"number_of_replicas: {option.change['placement.replicas'] - 1})" in option.label

@@ -478,7 +478,10 @@ def _replicas(design: Design) -> Iterator[DesignRemedy]:
             tradeoff = ""
         if not design.replicas_in:
             apply = partial(choose, replicas=total)
-            yield design_remedy(move, f"{total} replicas", {"placement.replicas": total}, apply, tradeoff)
+            summary = f"{total} replicas"
+            if placing.searched_shards:  # the store's own setting does not count the primary
+                summary += f" (number_of_replicas: {total - 1})"
+            yield design_remedy(move, summary, {"placement.replicas": total}, apply, tradeoff)
             continue
         replicas_by_region = {region: copies + extra for region, copies in design.held.items()}
         summary = " and ".join(f"{copies} replicas in {region}" for region, copies in replicas_by_region.items())

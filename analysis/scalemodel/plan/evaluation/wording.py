@@ -26,6 +26,9 @@ MAX_NODE_SHARE_ITEMISED = 0.5
 
 MIN_SHARE_ITEMISED = 0.05
 
+MIN_TRAFFIC_SHARE_NAMED = 0.5
+"""Share of the cost above which the table of options names the traffic, which no hardware changes."""
+
 COST_LABELS = {"io": "I/O", "traffic": "network traffic", "cache": "the cache"}
 
 
@@ -156,7 +159,10 @@ def option_notes(words: Wording, model: BilledModel, recommended: Fix[Any], node
     if model.cost is not None:
         price_text = "" if node_price is None else money(node_price, words.currency)
         total_text = f"Cost now: {per_year(model.cost, words.currency)}"
-        cost_now = f"{with_caveats(total_text, model.bill, node_price=price_text)}."
+        traffic_cost = model.bill.parts.get("traffic", 0.0)
+        is_mostly_traffic = traffic_cost > MIN_TRAFFIC_SHARE_NAMED * model.cost
+        remarks = [f"{money(traffic_cost, words.currency)} for network traffic"] if is_mostly_traffic else []
+        cost_now = f"{with_caveats(total_text, model.bill, *remarks, node_price=price_text)}."
     return [joined(keys_sentence(change), context_text(recommended)), words.about(recommended.model), cost_now]
 
 
