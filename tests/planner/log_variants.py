@@ -15,7 +15,7 @@ def with_keys_of_a_queue(plan):
     workload = plan.workload
     if not is_kafka(plan.value("system") or "") or workload.retention is None or plan.design.regions:
         return None
-    if plan.value("workload.read_fraction") is not None or plan.design.nodes % plan.design.zones:
+    if plan.value("workload.read_fraction") is not None:
         return None
     cluster = {key: value for key, value in plan.value("cluster").items() if key in KEYS_OF_A_QUEUE}
     if "machine" not in cluster or "nodes" not in cluster:

@@ -4,6 +4,7 @@ import pytest
 from log_variants import as_only_queue
 
 from scalemodel.plan import Plan
+from scalemodel.stores.kafka import Kafka
 
 
 def log(system, machine, rate, retention="6 hours", growth=0.0, **cluster):
@@ -17,7 +18,7 @@ def log(system, machine, rate, retention="6 hours", growth=0.0, **cluster):
 
 
 def queue_keys(change):
-    return {key.replace("cluster.", "queues.log."): value for key, value in change.items()}
+    return {f"queues.log.{key.partition('.')[2]}": value for key, value in change.items()}
 
 
 @pytest.mark.parametrize(
@@ -44,6 +45,74 @@ def test_a_short_retention_holds_the_peak_in_both_forms():
     system = as_only_queue(plan).evaluate().planned
     assert plan.evaluate().planned.judged_disk == pytest.approx(0.432)
     assert system.queue_disk("log", system.demand.at_peak) == pytest.approx(0.432)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "zones", "share"), [(4, 3, 1), (5, 3, 1), (6, 3, 1 / 2), (8, 3, 1 / 2), (10, 3, 1 / 3), (9, 3, 1 / 3)]
+)
+def test_the_brokers_of_the_smallest_zone_share_one_replica_of_every_partition(nodes, zones, share):
+    """20 MB/s at peak for 6 hours are 432 GB in each replica."""
+    plan = log("kafka", "m6i.2xlarge", 10_000, disk="1 TB", nodes=nodes, zones=zones)
+    system = as_only_queue(plan).evaluate().planned
+    assert plan.evaluate().planned.judged_disk == pytest.approx(0.432 * share)
+    assert system.queue_disk("log", system.demand.at_peak) == pytest.approx(0.432 * share)
+
+
+def test_the_only_broker_of_a_zone_writes_every_message():
+    """Of 50 MB/s, it writes all and leads a quarter. Without the zone of two, it leads half, with one follower."""
+    queue = Kafka(nodes=4, partitions=100, bandwidth=100e6, disk_bandwidth=200e6, capacity=1e5, max_partitions=1_000)
+    assert queue.through(50_000) == pytest.approx(
+        {
+            "inbound bandwidth": 50 / 100,
+            "outbound bandwidth": 50 / 4 * 3 / 100,
+            "disk bandwidth": 50 / 200,
+            "capacity": 50_000 * (1 + 1 / 4) / (4 * 1e5),
+        }
+    )
+    assert queue.through(50_000, ["zone"])["outbound bandwidth"] == pytest.approx(50 / 2 * 2 / 100)
+    assert queue.kept(50_000)["partition limit"] == pytest.approx(100 / 1_000)
+
+
+@pytest.mark.parametrize(("nodes", "replicas", "rate"), [(4, 3, 20_000), (4, 2, 33_000)])
+def test_uneven_zones_fail_and_get_the_same_fix_in_both_forms(nodes, replicas, rate):
+    """The mean disk is 65% or 71% full, and the fullest over 80%."""
+    plan = log("kafka", "m6i.2xlarge", rate, disk="1 TB", nodes=nodes).replace(**{"placement.replicas": replicas})
+    alone = plan.evaluate()
+    evaluation = as_only_queue(plan).evaluate()
+    system = evaluation.planned
+    assert system.queue_disk("log", system.demand.at_peak) == pytest.approx(alone.planned.judged_disk)
+    assert not evaluation.holds
+    assert evaluation.recommended.change == queue_keys(alone.recommended.change)
+
+
+@pytest.mark.parametrize(("nodes", "regions"), [(6, 2), (8, 2), (12, 3)])
+def test_the_brokers_of_several_regions_get_larger_volumes(nodes, regions):
+    """Each region takes 40 MB/s at peak for 6 hours, so the only broker of a zone holds 864 GB."""
+    plan = log("kafka", "m6i.2xlarge", 20_000 * regions, disk="1 TB", nodes=nodes)
+    system = as_only_queue(plan, regions=regions)
+    evaluation = system.evaluate()
+    assert evaluation.planned.queue_disk("log", evaluation.planned.demand.at_peak) == pytest.approx(0.864)
+    assert evaluation.recommended.change == {"queues.log.disk": 1.2e12}
+    fixed = system.replace(**evaluation.recommended.change).evaluate()
+    assert fixed.holds
+    assert fixed.cost == pytest.approx(evaluation.recommended.cost)
+
+
+def test_the_brokers_of_several_regions_get_faster_volumes():
+    """Each broker writes its region's 100 MB/s at peak, which needs 143 MB/s at 70%."""
+    plan = log("kafka", "m6i.2xlarge", 100_000, disk="4 TB", disk_bandwidth="125 MB/s", nodes=6)
+    system = as_only_queue(plan, regions=2)
+    change = system.evaluate().recommended.change
+    assert change == {"queues.log.disk_bandwidth": 175e6}
+    assert system.replace(**change).evaluate().holds
+
+
+@pytest.mark.parametrize("nodes", [3, 4])
+def test_the_forecast_of_a_full_queue_names_the_data_that_fits(nodes):
+    """Three replicas of 800 GB are 2.18 TiB, also where a fourth broker shares one of them."""
+    plan = log("kafka", "m6i.2xlarge", 25_000, growth=0.3, disk="1 TB", nodes=nodes)
+    text = " ".join(str(as_only_queue(plan).forecast()).split())
+    assert "At 2.18 TiB of retained data, the fullest disk of log exceeds 80%." in text
 
 
 def test_a_measured_capacity_grows_with_the_cores_of_another_machine():

@@ -85,9 +85,13 @@ class QueueRules:
             lost = [level for level in lost if level != "region"]
         return _without_disk(self._smallest_cluster.through(rate, lost))
 
+    def retention_use(self, mean: float) -> dict[str, float]:
+        """Return the used share of the retention limits at a mean rate. The clusters share messages and partitions."""
+        return {limit: share / self.clusters for limit, share in self._smallest_cluster.kept(mean).items()}
+
     def used(self, rate: float, mean: float, lost: Sequence[Level]) -> Mapping[str, float]:
         """Return the utilisation of all limits except disk space, at a rate and a mean rate."""
-        return {**_without_disk(self.queue.kept(mean)), **self.through(rate, lost)}
+        return {**_without_disk(self.retention_use(mean)), **self.through(rate, lost)}
 
     def amounts(self, rate: float) -> dict[str, float]:
         """Return what counts against the quotas of one cluster."""
@@ -104,17 +108,19 @@ class QueueRules:
         return max(uses, key=lambda use: use.share, default=None)
 
     def disk_use(self, rate: float, mean: float) -> float | None:
-        """Return the share of its disk that a broker fills at a rate and a mean rate, or None if that is unknown."""
+        """Return the used share of the fullest disk at a rate and a mean rate, or None if that is unknown."""
         if not isinstance(self.queue, Brokers) or self.queue.disk is None:
             return None
-        return {**self.queue.kept(self.retained_ratio * mean), **self.queue.through(self.retained_ratio * rate)}.get(
-            DISK
-        )
+        shares_at_rate = self._smallest_cluster.through(self.retained_ratio * rate / self.clusters)
+        return {**self.retention_use(self.retained_ratio * mean), **shares_at_rate}.get(DISK)
 
     @property
     def disk_space(self) -> float:
-        """The bytes of the disks of all brokers; 0 if they are unknown."""
-        return self.queue.nodes * (self.queue.disk or 0.0) if isinstance(self.queue, Brokers) else 0.0
+        """The bytes on all brokers when the fullest disk is full; 0 if the disks are unknown."""
+        cluster = self._smallest_cluster
+        if not isinstance(cluster, Brokers) or cluster.disk is None:
+            return 0.0
+        return self.clusters * cluster.replicas * cluster.disk / cluster.busiest_share
 
     def with_nodes(self, nodes: int) -> "QueueRules":
         """Return the queue with another number of nodes or shards."""
@@ -173,6 +179,6 @@ def retention_headroom(part: Part, mean: float) -> float:
     """Return the multiple of the mean rate at which retained messages fill a queue's disks; infinite if none."""
     if not isinstance(part.rules, QueueRules):
         return math.inf
-    shares = part.rules.queue.kept(mean)
-    shares_at_double_rate = part.rules.queue.kept(2 * mean)
+    shares = part.rules.retention_use(mean)
+    shares_at_double_rate = part.rules.retention_use(2 * mean)
     return min((1 / share for limit, share in shares.items() if shares_at_double_rate[limit] > share), default=math.inf)

@@ -19,6 +19,7 @@ from .exporter import Exporter, LatencyHistogram, ServerLatency
 from .machine_classes import MinMachine
 from .queues import Brokers, UsedShares
 from .quotas import Quota
+from .rack_assignment import replica_shares
 from .resources import CpuCost, cpu_rule
 from .rules import ASSUMED, Rule, Store
 
@@ -158,7 +159,7 @@ class Kafka(Brokers):
     --------
     100 MB/s with 3 replicas for 2 consumer groups: 300 MB/s come in, and 400 go out.
 
-    >>> log = Kafka(nodes=4, partitions=100, groups=2, bandwidth=100e6)
+    >>> log = Kafka(nodes=4, zones=4, partitions=100, groups=2, bandwidth=100e6)
     >>> log.through(100_000)
     {'inbound bandwidth': 0.75, 'outbound bandwidth': 1.0}
     """
@@ -190,24 +191,39 @@ class Kafka(Brokers):
         """The remedy for a partition with too few in-sync replicas."""
         return "spread more replicas over more zones, or lower min_in_sync"
 
+    @property
+    def _replica_shares(self) -> tuple[float, float]:
+        """The share of the partitions on a broker of the largest zone, and on one of the smallest."""
+        return replica_shares(self.nodes, self.replicas, (self.regions, self.zones))
+
+    @property
+    def busiest_share(self) -> float:
+        """The share of the messages that a broker of the smallest zone stores."""
+        return self._replica_shares[1]
+
     def through(self, rate: float, lost: Sequence[str] = ()) -> UsedShares:
-        """Return the utilisation of the brokers that are up, which lead all partitions, at a message rate."""
+        """Return the utilisation of the busiest broker at a message rate.
+
+        The brokers that are up lead equal shares of the partitions. Failures hit the largest zones.
+        """
         if self.replicas_left(lost) < self.least_in_sync:
             return {"replicas in sync": math.inf}
         live_brokers = self.nodes_left(lost)
         byte_rate = rate * self.message
-        followers_per_partition = max(self.replicas * live_brokers / self.nodes - 1, 0.0)
+        lowest_share, busiest_share = self._replica_shares
+        followers_per_partition = max(self.replicas - (self.nodes - live_brokers) * lowest_share - 1, 0.0)
         shares = {
-            "inbound bandwidth": byte_rate * self.replicas / self.nodes / self.bandwidth,
+            "inbound bandwidth": byte_rate * busiest_share / self.bandwidth,
             "outbound bandwidth": byte_rate * (self.groups + followers_per_partition) / live_brokers / self.bandwidth,
         }
         if self.capacity is not None:
-            shares["capacity"] = rate / live_brokers / self.capacity
+            share_of_operations = (self.groups / live_brokers + busiest_share) / (self.groups + self.replicas)
+            shares["capacity"] = rate * max(1 / live_brokers, share_of_operations) / self.capacity
         elif self.vcpu is not None:
             read, write = CpuCost(**CPU.value).at(self.message)
-            shares["CPU"] = rate * (self.groups * read / live_brokers + self.replicas * write / self.nodes) / self.vcpu
+            shares["CPU"] = rate * (self.groups * read / live_brokers + busiest_share * write) / self.vcpu
         if self.disk_bandwidth is not None:
-            shares["disk bandwidth"] = byte_rate * self.replicas / self.nodes / self.disk_bandwidth
+            shares["disk bandwidth"] = byte_rate * busiest_share / self.disk_bandwidth
         return shares | super().through(rate, lost)
 
     def kept(self, rate: float) -> UsedShares:
@@ -215,7 +231,7 @@ class Kafka(Brokers):
         recommended_limit = next(
             limit for vcpu, limit in MAX_PARTITIONS_BY_VCPU.items() if (self.vcpu or math.inf) >= vcpu
         )
-        replicas_per_broker = self.partitions * self.replicas / self.nodes
+        replicas_per_broker = self.partitions * self.busiest_share
         return super().kept(rate) | {
             "partition limit": replicas_per_broker / (self.max_partitions or recommended_limit)
         }

@@ -163,6 +163,11 @@ class Brokers(VendorQueue):
         """One node for each replica."""
         return self.replicas
 
+    @property
+    def busiest_share(self) -> float:
+        """The share of the messages that the fullest node stores."""
+        return self.replicas / self.nodes
+
     def amounts(self, in_flight: float) -> dict[str, float]:
         """Return the size of a message, too."""
         return super().amounts(in_flight) | {"max_message": self.message}
@@ -189,10 +194,10 @@ class Brokers(VendorQueue):
         return {DISK: self._disk_share(rate)} if self.retention is not None and self.retention >= days else {}
 
     def _disk_share(self, rate: float) -> float:
-        """Return the used share of the disks. The replicas of a failed node are not rebuilt elsewhere."""
+        """Return the used share of the fullest disk. The replicas of a failed node are not rebuilt elsewhere."""
         if self.disk is None or self.retention is None:
             return 0.0
-        return rate * self.message * self.retention * self.replicas / self.nodes / self.disk
+        return rate * self.message * self.retention * self.busiest_share / self.disk
 
 
 @dataclass(frozen=True, kw_only=True)

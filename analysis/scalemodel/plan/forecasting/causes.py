@@ -63,6 +63,10 @@ def cause_of(schedule: Schedule, size: Size, month: int) -> RunOutCause | None:
         (PEAK, DATA, RETAINED, *event_kinds),
         key=lambda kind: (exceeded_shares[kind], round(float(used_shares[kind]), 6), -kind),
     )
+    if kind == DATA and not levels[DATA] and 0 < levels[RETAINED] < 1:  # less of the other data would not help
+        kind = RETAINED
+    elif kind == RETAINED and not levels[RETAINED] and 0 < levels[DATA] < 1:
+        kind = DATA
     limit = first_limits[kind]
     level = float(levels[kind])
     if limit is None or level > UNLIMITED / 2:

@@ -82,7 +82,8 @@ def limit(outlook: Outlook, cause: RunOutCause | None) -> str:
         return f"at a peak of {format_count(cause.level)} requests/s, the cost is above {_budget_text(outlook)}"
     limit_clause = (cause.model or outlook.model).reached(cause.limit)
     if cause.of_data and not cause.level:
-        return f"at any size of the data, {limit_clause}"
+        is_disk = cause.limit.target.metric.name == "disk"
+        return f"with today's data, {limit_clause}" if is_disk else f"at any size of the data, {limit_clause}"
     if cause.of_retained:
         return f"at {format_bytes(cause.level * outlook.model.retained)} of retained data, {limit_clause}"
     if cause.of_data:

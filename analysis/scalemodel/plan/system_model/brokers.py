@@ -166,7 +166,21 @@ def broker_cluster(system: System, name: str) -> BrokerCluster:
         object_size=queue.message,
     )
     targets = Targets(utilisation=system.utilisation, disk=system.disk or queue.max_fill)
-    return BrokerCluster(Model(_design_of(rules), workload), targets, rules, rate, situations)
+    model = Model(_design_of(rules), workload)
+    if messages is not None and rules.clusters * queue.regions > 1:
+        model = _with_fullest_disk(model, messages, rules.disk_use(highest_load * rate, rate))
+    return BrokerCluster(model, targets, rules, rate, situations)
+
+
+def _with_fullest_disk(model: Model, messages: int, disk_use: float | None) -> Model:
+    """Return a cluster with as many messages as make its fullest disk that of a queue in several regions.
+
+    The cluster spreads a message over the zones of all regions, so it is more even than each region's own brokers.
+    """
+    if not disk_use or not model.fullest_disk:
+        return model
+    popularity = Uniform(max(round(messages * disk_use / model.fullest_disk), 1))
+    return Model(model.design, replace(model.workload, popularity=popularity))
 
 
 def _operations_per_message(rules: PricedQueue) -> int:

@@ -148,7 +148,8 @@ class SystemWording:
         name = limit.target.subject
         if target.metric != UTILISATION:
             verb = "falls below" if target.metric.at_least else "exceeds"
-            return f"{name_of(target)} {verb} {self._limit(target)}"
+            article = "the " if target.metric.name == "disk" else ""
+            return f"{article}{name_of(target)} {verb} {self._limit(target)}"
         if not (resource := self._resource(limit)):
             return f"{name} has no node left"
         return f"{name} uses {format_share(min(target.limit or 1.0, 1.0))} of its {resource}"
