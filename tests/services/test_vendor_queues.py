@@ -43,7 +43,7 @@ def test_a_shard_of_kinesis_takes_1_mb_and_1000_records():
 
 def test_kafka_bandwidth_counts_replicas_and_consumer_groups():
     """100 MB/s with 3 replicas for 2 consumer groups: 300 MB/s come in and 400 go out."""
-    used = Kafka(nodes=10, partitions=100, groups=2, bandwidth=100e6).through(100_000)
+    used = Kafka(nodes=10, zones=5, partitions=100, groups=2, bandwidth=100e6).through(100_000)
     assert used == pytest.approx({"inbound bandwidth": 0.3, "outbound bandwidth": 0.4})
 
 
@@ -82,7 +82,7 @@ def test_a_default_bandwidth_is_noted():
 def test_partitions_are_a_limit():
     found = plan(10, system="kafka", nodes=3, partitions=6_000).evaluate()
     assert found.failure.measured[:2] == (1.5, "partition limit")
-    assert found.change == {"queues.events.nodes": 5}
+    assert found.change == {"queues.events.nodes": 6}  # of 5, the only broker of a zone would hold all partitions
 
 
 def test_retained_data_do_not_limit_throughput():
