@@ -157,3 +157,23 @@ def test_new_partitions_divide_among_the_consumers_and_have_a_margin():
     assert first_line.endswith(",")
     assert "108 partitions for events" in last_line
     assert len(first_line) < len(last_line) == len(head) <= 80
+
+
+def test_a_stretched_log_gets_volumes_for_the_only_broker_of_a_region():
+    """Of 4 brokers in 3 regions, two hold a whole replica: 864 GB."""
+    plan = log("kafka", "m6i.2xlarge", 20_000, disk="1 TB", nodes=4)
+    keys = {"regions": ["us-east-1", "us-east-2", "us-west-2"], "queues.log.span": "stretched"}
+    evaluation = as_only_queue(plan).replace(**keys).evaluate()
+    assert evaluation.planned.queue_disk("log", evaluation.planned.demand.at_peak) == pytest.approx(0.864)
+    assert evaluation.recommended.change == {"queues.log.disk": 1.2e12}
+
+
+@pytest.mark.parametrize(
+    ("queue_disk", "sentence"),
+    [("1 TB", "of stored data, the fullest disk of db exceeds"), ("100 GB", "With today's data, the fullest disk of")],
+)
+def test_the_forecast_of_a_full_store_beside_a_queue_names_its_data(queue_disk, sentence):
+    store = {"system": "cassandra", "nodes": 3, "capacity": 1e5, "disk": "100 GB", "objects": 1e8, "object_bytes": 2000}
+    system = as_only_queue(log("kafka", "m6i.2xlarge", 10_000, growth=0.3, disk=queue_disk))
+    system = system.replace(**{"stores.db": store, "services.worker.calls": ["db"]})
+    assert sentence in " ".join(str(system.forecast()).split())
