@@ -54,16 +54,17 @@ def _advised_nodes(part):
 
 
 def a_fix_has_no_spare_nodes(answers):
-    """16. With one step fewer nodes, a fix does not last. Partitions have a margin."""
+    """16. With one step fewer nodes or partitions, a fix does not last."""
     fix = answers.evaluation.fix
     if answers.evaluation.holds or fix is None or not answers.evaluation.search.lasts_horizon:
         return
     plan = answers.plan
     fixed_plan = answers.applied(fix.change)
     for key, number in fix.change.items():
-        if key.endswith(".nodes") and "observed" not in key:
+        is_reindex = answers.is_cluster and key.endswith(".partitions")
+        if key.endswith((".nodes", ".partitions")) and "observed" not in key and not is_reindex:
             owner = fixed_plan.design if answers.is_cluster else fixed_plan.system.parts[key.split(".")[1]]
-            fewer = number - owner.step
+            fewer = number - (owner.step if key.endswith(".nodes") else 1)
             current = plan.design.nodes if answers.is_cluster else plan.value(key) or 1
             if fewer >= current and answers.lasts(changed(fixed_plan, {key: fewer})):
                 yield f"{key} = {fewer} is enough, and the fix is {fix.change}"

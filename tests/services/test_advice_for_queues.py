@@ -26,27 +26,25 @@ def tracking(tolerate="zone", **events):
 def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
     """At 70%, by hand.
 
-    The 10.4 TB of each zone take 4 disks at 80%; 60 busy workers take 86, each with a partition, on 11 nodes that are
-    left of 17; and 60,000 requests/s take 29 nodes that are left of 44. With a margin, each of the 88 workers that are
-    left reads two partitions.
+    31.1 TB take 10 disks at 80%; 60 busy workers take 86, each with a partition, on 11 nodes that are left
+    of 17; and 60,000 requests/s take 29 nodes that are left of 44.
     """
     plan = tracking()
     found = plan.evaluate()
     assert found.change == {
         "services.web.nodes": 44,
         "services.indexer.nodes": 17,
-        "queues.events.partitions": 176,
-        "queues.events.nodes": 12,
+        "queues.events.partitions": 86,
+        "queues.events.nodes": 10,
     }
     assert plan.with_values(found.change).evaluate().holds
     for key, number in found.change.items():
-        smaller_size = 85 if key.endswith("partitions") else number - 1
-        assert not plan.with_values(found.change | {key: smaller_size}).evaluate().holds
+        assert not plan.with_values(found.change | {key: number - 1}).evaluate().holds
 
 
 def test_explore_reports_the_partitions_that_the_minimum_size_needs():
     told = str(tracking().explore())
-    assert "events 12. Other changes: 176 partitions for events (now 48)." in " ".join(told.split())
+    assert "events 10. Other changes: 86 partitions for events (now 48)." in " ".join(told.split())
 
 
 def test_more_replicas_are_combined_with_sizes():

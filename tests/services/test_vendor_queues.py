@@ -43,7 +43,7 @@ def test_a_shard_of_kinesis_takes_1_mb_and_1000_records():
 
 def test_kafka_bandwidth_counts_replicas_and_consumer_groups():
     """100 MB/s with 3 replicas for 2 consumer groups: 300 MB/s come in and 400 go out."""
-    used = Kafka(nodes=10, zones=5, partitions=100, groups=2, bandwidth=100e6).through(100_000)
+    used = Kafka(nodes=10, partitions=100, groups=2, bandwidth=100e6).through(100_000)
     assert used == pytest.approx({"inbound bandwidth": 0.3, "outbound bandwidth": 0.4})
 
 
@@ -82,7 +82,7 @@ def test_a_default_bandwidth_is_noted():
 def test_partitions_are_a_limit():
     found = plan(10, system="kafka", nodes=3, partitions=6_000).evaluate()
     assert found.failure.measured[:2] == (1.5, "partition limit")
-    assert found.change == {"queues.events.nodes": 6}  # of 5, the only broker of a zone would hold all partitions
+    assert found.change == {"queues.events.nodes": 5}
 
 
 def test_retained_data_do_not_limit_throughput():
@@ -127,18 +127,14 @@ def test_the_fix_changes_other_keys_if_nodes_do_not_raise_a_limit(queue, peak, c
 
 
 @pytest.mark.parametrize(
-    ("queue", "key", "count"),
-    [({"system": "kinesis"}, "shards", 4), ({"system": "kafka", "nodes": 3}, "partitions", 10)],
+    ("queue", "key"), [({"system": "kinesis"}, "shards"), ({"system": "kafka", "nodes": 3}, "partitions")]
 )
-def test_a_consumer_needs_partitions_and_not_nodes(queue, key, count):
-    """600 messages/s of 5 ms keep 3 workers busy; at most 80% busy, that takes 4, and each reads one partition.
-
-    Partitions cost nothing and cannot be lowered, so each of the 10 nodes gets one.
-    """
+def test_a_consumer_needs_partitions_and_not_nodes(queue, key):
+    """600 messages/s of 5 ms keep 3 workers busy; at most 80% busy, that takes 4, and each reads one partition."""
     consumer, targets = {"nodes": 10, "workers": 1, "latency": "5 ms"}, {"utilisation": 0.8}
     few = plan(600, consumer, targets, **queue, **{key: 2}).evaluate()
     assert failure(few) == overloaded("worker", "today", 1.5)
-    assert few.change == {f"queues.events.{key}": count}
+    assert few.change == {f"queues.events.{key}": 4}
     assert f"Each {key[:-1]} is read by only one" in few.advice
     assert plan(600, consumer, targets, **queue, **{key: 4}).evaluate().holds
     assert not plan(600, consumer, targets, **queue, **{key: 3}).evaluate().holds

@@ -7,7 +7,7 @@ from functools import cached_property, partial
 from itertools import chain
 from typing import Any, Self
 
-from ..._planner.checks import Check, Target, holds, missed_checks, without_cost
+from ..._planner.checks import Check, Target, missed_checks
 from ..._planner.fix import alternative_remedies
 from ..._planner.interface import Change, Knob, Remedy, SizeMove
 from ..._planner.moves import (
@@ -38,7 +38,7 @@ from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, TIMES, MeasuredSystem, of_request
-from .partition_counts import PARTITIONS_TRADEOFF, even_partition_counts
+from .partition_counts import PARTITIONS_TRADEOFF
 from .remedies import ComponentRemedy, remedies, store_remedy
 from .sizes import (
     NODES_TO_SURVIVE_FAILURE,
@@ -303,24 +303,13 @@ class SystemModel(MeasuredSystem):
         return self.having(with_sizes(self.system, {partitions_of(queue): partitions, consumer.name: nodes}))
 
     def spare(self, floor: Self) -> Iterator[Knob[Self]]:
-        """Propose each size that has grown, down to that of another model. New partitions are then rounded up."""
+        """Propose each size that has grown, down to that of another model."""
         for size_name, size in changed_sizes(floor.system, self.system).items():
             step = self.system.parts[size_name].step if size_name in self.system.parts else 1
             smaller_sizes = range(size - step, size_value(floor.system, size_name) - 1, -step)[::-1]
             while smaller_sizes and self._is_wiped_out(size_name, smaller_sizes[0]):
                 smaller_sizes = smaller_sizes[1:]
             yield Knob(partial(type(self).with_size, where=size_name), smaller_sizes, likely=size)
-        for name, part in self.system.parts.items():
-            old_partitions = floor.system.parts[name].partitions
-            if part.counted != "shards" and old_partitions is not None and part.partitions != old_partitions:
-                yield Knob(partial(type(self)._with_even_partitions, name=name), [old_partitions])
-
-    def _with_even_partitions(self, old_partitions: int, name: str) -> Self:
-        """Return the model with a count of partitions that is worth ordering, if a queue needs more than it had."""
-        queue = self.system.parts[name]
-        counts = () if queue.partitions == old_partitions else even_partition_counts(self.system, queue)
-        models = (self.with_size(count, partitions_of(queue)) for count in counts)
-        return next((model for model in models if holds(model, without_cost(model))), self)
 
     def _is_wiped_out(self, name: str, nodes: int) -> bool:
         """Return whether a tolerated failure leaves a busy component no node. Much faster than a check."""

@@ -1,10 +1,13 @@
-"""The partitions to order for a log that needs more. Their number cannot be lowered again, so it has a margin."""
+"""The partitions to suggest for a log that needs more. Their number cannot be lowered again, so it has a margin."""
 
 import math
 from collections.abc import Iterator
 
+from ..._planner.checks import holds, without_cost
 from ...services.components import Part, System
 from ...services.losses import nodes_left
+from .measurements import MeasuredSystem
+from .sizes import partitions_of, with_sizes
 
 PARTITION_MARGIN = 1.5
 """The multiple of the needed partitions that leaves room for more consumers."""
@@ -16,7 +19,23 @@ MAX_COUNTS_TRIED = 24
 PARTITIONS_TRADEOFF = "keys move to other partitions, which breaks their order once"
 
 
-def even_partition_counts(system: System, queue: Part) -> Iterator[int]:
+def roomy_partition_count(model: MeasuredSystem, queue: Part) -> int | None:
+    """Return an even count above the partitions of a queue that meets the targets, and makes no consumer busier."""
+    assert queue.consumer is not None
+    consumer = queue.consumer.to
+    situations = [situation for situation in model.demand.situations if situation.binding]
+
+    def highest_use(measured: MeasuredSystem) -> float:
+        return max(measured.utilisation(consumer, situation) for situation in situations)
+
+    for count in _even_counts(model.system, queue):
+        changed = MeasuredSystem(with_sizes(model.system, {partitions_of(queue): count}))
+        if highest_use(changed) <= highest_use(model) * (1 + 1e-9) and holds(changed, without_cost(changed)):
+            return None if count == queue.partitions else count
+    return None
+
+
+def _even_counts(system: System, queue: Part) -> Iterator[int]:
     """Yield counts above the partitions of a queue that its consumer shares evenly, the preferred ones first.
 
     These are multiples of its nodes, and then a multiple of the workers that are left after the tolerated failure.

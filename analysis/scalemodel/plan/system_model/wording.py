@@ -32,6 +32,7 @@ from .figures import name_of, overuse_text, utilisation_text, value_text
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, LATENCIES, QUOTA, TIMES, UTILISATION
 from .model import SystemModel
 from .notes import cold_risk, retry_risk
+from .partition_counts import roomy_partition_count
 from .polling import polling_hint
 from .sizes import changed_sizes, partitions_of, size_text
 from .store_component import StoreRules
@@ -197,7 +198,9 @@ class SystemWording:
             if queue.consumer is None or not queue.partitions or partitions_of(queue) not in new_sizes:
                 continue
             if queue.counted != "shards":
-                return f"Each partition is read by only one worker of {queue.consumer.to}."
+                count = roomy_partition_count(fixed, fixed.system.parts[queue.name])
+                margin = f"This is the minimum: {count:,} leave a margin, and divide evenly." if count else ""
+                return joined(f"Each partition is read by only one worker of {queue.consumer.to}.", margin)
             if any(check.target.subject == queue.consumer.to for check in missed_checks(self.model)):
                 return f"Each shard is read by only one worker of {queue.consumer.to}."
         return ""
