@@ -60,7 +60,15 @@ def test_the_brokers_of_the_smallest_zone_share_one_replica_of_every_partition(n
 
 def test_the_only_broker_of_a_zone_writes_every_message():
     """Of 50 MB/s, it writes all and leads a quarter. Without the zone of two, it leads half, with one follower."""
-    queue = Kafka(nodes=4, partitions=100, bandwidth=100e6, disk_bandwidth=200e6, capacity=1e5, max_partitions=1_000)
+    queue = Kafka(
+        nodes=4,
+        partitions=100,
+        bandwidth=100e6,
+        disk_bandwidth=200e6,
+        capacity=1e5,
+        max_partitions=1_000,
+        rack_aware=True,
+    )
     assert queue.through(50_000) == pytest.approx(
         {
             "inbound bandwidth": 50 / 100,
@@ -138,7 +146,7 @@ def test_rabbitmq_gets_larger_volumes_and_keeps_its_machine():
     assert plan.evaluate().recommended.change == {"queues.jobs.disk": 200e9}
 
 
-def test_new_partitions_divide_among_the_consumers_and_have_a_margin():
+def test_a_note_suggests_partitions_that_divide_among_the_consumers_and_have_a_margin():
     """35 busy workers need 50 at 70%. 8 of 12 nodes have 56, which read 2 of 108 partitions at most: 1 in 54."""
     plan = Plan.of(
         targets={"utilisation": "70%", "tolerate": "zone"},
@@ -150,12 +158,13 @@ def test_new_partitions_divide_among_the_consumers_and_have_a_margin():
         queues={"events": {"system": "kafka", "nodes": 3, "partitions": 24, "consumer": "writer"}},
     )
     evaluation = plan.evaluate()
-    assert (evaluation.change["services.writer.nodes"], evaluation.change["queues.events.partitions"]) == (12, 108)
-    assert plan.replace(**evaluation.change).evaluate().holds
+    assert (evaluation.change["services.writer.nodes"], evaluation.change["queues.events.partitions"]) == (12, 50)
+    assert "This is the minimum: 108 leave a margin" in " ".join(evaluation.options.notes)
+    assert plan.replace(**evaluation.change | {"queues.events.partitions": 108}).evaluate().holds
     assert "breaks their order once" in evaluation.recommended.tradeoffs[0]
     head, first_line, last_line, *_ = str(evaluation.options).splitlines()
     assert first_line.endswith(",")
-    assert "108 partitions for events" in last_line
+    assert "50 partitions for events" in last_line
     assert len(first_line) < len(last_line) == len(head) <= 80
 
 

@@ -154,12 +154,14 @@ class Kafka(Brokers):
         The hardware threads of a broker. They determine its CPU limit if `capacity` is not set.
     max_partitions : int, optional
         The maximum number of partition replicas per broker. The default is AWS's recommendation for the vCPU count.
+    rack_aware : bool
+        Whether the zones decide how many replicas a broker holds. Otherwise all brokers hold equally many.
 
     Examples
     --------
     100 MB/s with 3 replicas for 2 consumer groups: 300 MB/s come in, and 400 go out.
 
-    >>> log = Kafka(nodes=4, zones=4, partitions=100, groups=2, bandwidth=100e6)
+    >>> log = Kafka(nodes=4, partitions=100, groups=2, bandwidth=100e6)
     >>> log.through(100_000)
     {'inbound bandwidth': 0.75, 'outbound bandwidth': 1.0}
     """
@@ -180,6 +182,7 @@ class Kafka(Brokers):
     disk_bandwidth: float | None = None
     vcpu: float | None = None
     max_partitions: int | None = None
+    rack_aware: bool = False
 
     @property
     def least_in_sync(self) -> int:
@@ -194,7 +197,7 @@ class Kafka(Brokers):
     @property
     def _replica_shares(self) -> tuple[float, float]:
         """The share of the partitions on a broker of the largest zone, and on one of the smallest."""
-        return replica_shares(self.nodes, self.replicas, (self.regions, self.zones))
+        return replica_shares(self.nodes, self.replicas, (self.regions, self.zones) if self.rack_aware else ())
 
     @property
     def busiest_share(self) -> float:

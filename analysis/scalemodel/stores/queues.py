@@ -60,7 +60,8 @@ class VendorQueue(ABC):
     def __post_init__(self) -> None:
         for field in fields(self):
             value = getattr(self, field.name)
-            if value is not None and (value, field.name) != (0, "polling_interval"):
+            is_amount = value is not None and not isinstance(field.default, bool)
+            if is_amount and (value, field.name) != (0, "polling_interval"):
                 _check.positive(value, field.name, f" of {self.title}")
 
     @abstractmethod

@@ -157,7 +157,7 @@ class VendorQueueTable(CallersTable):
         }
         for key in stated_values:
             if key not in vendor_fields:
-                hint = f"choose from {', '.join(vendor_fields)}"
+                hint = f"choose from {', '.join(name for name in vendor_fields if name != 'rack_aware')}"
                 raise ValueError(f"{table_key}.{key} is not a key of {vendor.title}: {hint}")
         for key, field in vendor_fields.items():
             if key not in stated_values and field.default is MISSING:
@@ -169,6 +169,8 @@ class VendorQueueTable(CallersTable):
             if vendor.hosted:
                 raise ValueError(f'{table_key}.span must be "per_region", because {vendor.title} is a regional service')
             stated_values = {**stated_values, "regions": self.regions}
+        if issubclass(vendor, Kafka) and (self.machine or {"zones", "regions"} & stated_values.keys()):
+            stated_values = {**stated_values, "rack_aware": True}
         try:
             return vendor(**{**limits, **stated_values})
         except ValueError as error:
