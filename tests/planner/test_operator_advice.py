@@ -33,6 +33,13 @@ def test_a_dead_end_within_the_horizon_names_its_cause():
     assert "Split the hottest key into 2 parts" in evaluation.advice
 
 
+def test_a_hot_key_is_split_for_a_year_of_growth():
+    """The hottest item gets 1,800 writes/s today and 2,340 in a year. A partition takes 1,000."""
+    workload = {"rate": 18_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}
+    evaluation = Plan.of(system="dynamodb", workload=workload | {"growth": "30%"}).evaluate()
+    assert "into 3 parts for a year of growth, of which today's load needs 2" in evaluation.advice
+
+
 def single_node(system, targets=None):
     return Plan.of(
         system=system,

@@ -413,14 +413,18 @@ class ClusterWording:
         pieces = math.ceil(share - 1e-9)
         if pieces <= 1:
             return "split the data over several clusters"
+        later_pieces = math.ceil(share * (1 + self.cluster.workload.growth) - 1e-9)
+        parts = f"{pieces:,} parts"
+        if later_pieces > pieces:
+            parts = f"{later_pieces:,} parts for a year of growth, of which today's load needs {pieces:,}"
         if popularity is not None and not self.cluster.design.hot_keys:
             groups = popularity.groups()
             hot_key_count = int(
                 groups.counts[groups.probabilities * share > groups.probabilities.max() * (1 + 1e-9)].sum()
             )
             if hot_key_count > 1:
-                return f"split the {hot_key_count:,} hottest keys (the hottest into {pieces:,} parts)"
-        return f"split the hottest key into {pieces:,} parts"
+                return f"split the {hot_key_count:,} hottest keys (the hottest into {parts})"
+        return f"split the hottest key into {parts}"
 
     @property
     def risks(self) -> list[str]:
