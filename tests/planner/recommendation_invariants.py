@@ -165,7 +165,7 @@ def no_plain_resize_is_better(answers):
     costs = {option.label: _hardware_cost(answers, answers.applied(option.change)) for option in fixes}
     resize_costs = [costs[option.label] for option in fixes if option.disruption == "resize"]
     if fixes:
-        yield from _rule_violations(fixes, costs)
+        yield from _rule_violations(answers, fixes, costs)
     if None in resize_costs:
         return
     max_cost = min(resize_costs, default=math.inf) / TIE / VOLUME_MARGIN
@@ -173,7 +173,7 @@ def no_plain_resize_is_better(answers):
         yield f"{change} beats {answers.recommended or 'no fix'}"
 
 
-def _rule_violations(fixes, costs):
+def _rule_violations(answers, fixes, costs):
     recommended = fixes[0]
     mildest = min(fixes, key=lambda option: CLASSES.index(option.disruption))
     if recommended.disruption == mildest.disruption:
@@ -181,8 +181,17 @@ def _rule_violations(fixes, costs):
     if recommended.disruption == "redesign":
         if "hottest keys" not in recommended.label or (recommended.chance or 0) < 0.9:
             yield f"the redesign {recommended.label} is recommended over {mildest.label}"
-    elif costs[mildest.label] - costs[recommended.label] < max(costs[mildest.label] / 2, 10_000):
+        return
+    replaced_cost = _cost_of_moved_stores(answers, mildest, recommended) or costs[mildest.label]
+    if costs[mildest.label] - costs[recommended.label] < max(replaced_cost / 2, 10_000):
         yield f"the migration {recommended.label} saves too little over {mildest.label}"
+
+
+def _cost_of_moved_stores(answers, resize, migration):
+    """Return the hardware cost with a resize of the stores that a migration moves. Each decides as it would alone."""
+    members = answers.at_horizon(answers.applied(resize.change)).evaluate().planned.members
+    moved_names = {key.split(".")[1] for key in migration.change if key.endswith(".machine")}
+    return sum(member.hardware_cost for name, member in members.items() if name in moved_names)
 
 
 def _hardware_cost(answers, plan):
