@@ -59,3 +59,16 @@ def test_a_layout_without_a_quorum_is_discarded_on_all_machines():
     targets = {"tolerate": "zone"}
     plan = Plan.of(system="cassandra", workload=WORKLOAD, cluster=cluster, placement={"replicas": 2}, targets=targets)
     assert len(list(Screen(list(Space(plan.design, machine=["*"])), plan.workload, plan.targets))) <= 1
+
+
+def test_replicas_that_serve_reads_leave_no_machine_for_too_many_writes():
+    """Every node applies all writes, so neither machine needs to be sized."""
+    plan = Plan.of(
+        system="redis-sentinel",
+        workload={"rate": 2_000_000, "read_fraction": 0.5},
+        cluster={"nodes": 3, "zones": 3, "machine": "m6g.2xlarge"},
+        placement={"reads_from": "any"},
+    )
+    machines = [plan.design.on_machine(name) for name in ("m6g.2xlarge", "m7g.4xlarge")]
+    assert Screen(machines, plan.workload, plan.targets).pop() is None
+    assert Screen(machines, plan.replace(rate=20_000).workload, plan.targets).pop() is not None

@@ -22,7 +22,7 @@ from .measurements import MeasuredCluster
 from .node import Node
 from .resources import stored_bytes
 from .sizes import MAX_NODES, candidate_sizes, least_nodes, min_valid_size
-from .state import Model
+from .state import Model, State
 from .targets import Targets
 
 Objective = Literal["cost", "hardware", "nodes"]
@@ -375,11 +375,11 @@ class _Layout:
         use = np.maximum(disk_use, np.max([loads.utilisation(state, confidence) for state in states], axis=0) / limit)
         placing = design.placing
         if placing.everywhere:
-            # Every node has all data, and a primary that serves the reads only gets busier with more replicas.
-            lasting_use = disk_use
-            if design.tables.reads.to == "leader":
-                peak_state = cluster.state(cluster.demand.at_peak)
-                lasting_use = np.maximum(disk_use, loads.utilisation(peak_state, confidence) / limit)
+            # Every node has all data and all writes, and a primary only gets busier with more replicas.
+            peak_state = cluster.state(cluster.demand.at_peak)
+            if design.tables.reads.to != "leader":
+                peak_state = _without_reads(peak_state)
+            lasting_use = np.maximum(disk_use, loads.utilisation(peak_state, confidence) / limit)
             is_first_open = self.sizes[self.first_open[machines]] >= nodes
             min_nodes[is_first_open & (lasting_use > NOISE_MARGIN)] = math.inf
         elif self._speaks_for_smaller_sizes(nodes):
@@ -424,6 +424,13 @@ class _Layout:
             return replace(design, nodes=nodes)
         except ValueError:  # such as a part of a shard
             return None
+
+
+def _without_reads(state: State) -> State:
+    """Return a state with only the writes of another."""
+    workload = state.model.workload
+    writes = Model(state.model.design, replace(workload, read_fraction=0.0))
+    return writes.under(state.rate * (1 - workload.read_fraction))
 
 
 def _hardest_situations(cluster: MeasuredCluster) -> list[Situation]:
