@@ -128,4 +128,4 @@ for budget in budgets.BUDGETS:
     print(type(read_plan(path)).__name__)
 """
     ended = run(code)
-    assert ended.stdout.split() == ["Plan"] * 5 + ["SystemPlan"], ended.stderr
+    assert ended.stdout.split() == ["Plan"] * 6 + ["SystemPlan"], ended.stderr
