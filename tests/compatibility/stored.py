@@ -1,6 +1,7 @@
 """What users keep on disk, and how to ask it whether it is whole; `write.py` writes it, the tests open it."""
 
 import datetime
+import gzip
 import json
 import re
 import shutil
@@ -9,6 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+import pandas as pd
 import pytest
 import yaml
 from click.testing import CliRunner
@@ -19,7 +21,7 @@ from scalemodel.placement import Placement
 from scalemodel.plan import explore, optimize, read_plan
 from scalemodel.sweep import sweep
 
-RELEASES = [Path(__file__).parent / commit for commit in ("e893b32", "8dd3e1c", "22a28420")]
+RELEASES = [Path(__file__).parent / commit for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88")]
 """Folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""
 
 
@@ -54,7 +56,17 @@ def sweeps() -> dict[str, Callable[..., Any]]:
             plan.options, plan.workload, plan.promises, store=store, progress=False
         ).to_frame(),
     }
-    return studies | _sweeps_of_plans() if Path("plan_study.py").exists() else studies
+    if Path("plan_study.py").exists():
+        studies |= _sweeps_of_plans()
+    if Path("provisioned.toml").exists():
+        studies["measured"] = partial(_optimize, "measured.toml")
+        studies["provisioned"] = partial(_optimize, "provisioned.toml", cache=[0, 1000])
+    return studies
+
+
+def _optimize(plan: str, store: Path, **choices: Any) -> pd.DataFrame:
+    """Return whether a search finds a design. Its figures are evaluated again, and may be corrected."""
+    return pd.DataFrame({"found": [optimize(read_plan(plan), store=store, **choices).found]})
 
 
 def _sweeps_of_plans() -> dict[str, Callable[..., Any]]:
@@ -107,6 +119,8 @@ def copy_release(release: Path, folder: Path) -> None:
     for earlier in RELEASES[: RELEASES.index(release)]:
         shutil.copytree(earlier, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("sweeps", "notebooks"))
     shutil.copytree(release, folder, dirs_exist_ok=True)
+    for history in folder.glob("*.csv.gz"):
+        history.with_suffix("").write_bytes(gzip.decompress(history.read_bytes()))
     write_requests(folder)
     write_metrics(folder)
 

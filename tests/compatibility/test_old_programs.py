@@ -93,8 +93,11 @@ def test_plans_have_their_keys(release):
             contents[name] = small | contents.get(name, {})
         if "machine" in contents["cluster"] and "operations_per_vcpu" in contents["cluster"]:
             del contents["cluster"]["capacity"]
-        if "cpu" in contents["cluster"]:
+        observed = contents.get("observed", {})
+        if "cpu" in contents["cluster"] or "cpu" in observed:
             del contents["cluster"]["capacity"]
+        if contents["workload"].keys() & {"data", "retention"} or "disk" in observed:
+            del contents["workload"]["objects"]
         if "history" in contents["workload"]:
             del contents["workload"]["rate"]
         try:

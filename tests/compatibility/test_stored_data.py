@@ -2,17 +2,21 @@
 
 import json
 import sqlite3
+import tomllib
 
 import fakeredis
 import pandas as pd
 import pytest
+from click.testing import CliRunner
 from compatibility import stored
 from compatibility.stored import releases_with
 
-from scalemodel import datasets
+from scalemodel import datasets, measured
+from scalemodel.cli import main
 from scalemodel.placement import CrushMap, Tablets, restore
-from scalemodel.plan import read_plan
+from scalemodel.plan import Plan, read_plan
 from scalemodel.resilience import IdempotencyStore
+from scalemodel.units import GB, TB, GiB, MiB, TiB, days
 
 
 def load(path):
@@ -82,6 +86,159 @@ def test_histories_traces_and_resources_are_read_as_they_were_meant(release):
     assert growing.growth == pytest.approx(0.5, abs=0.1)
     assert read_plan("traced.toml").workload.popularity.n == len(set(pd.read_csv("keys.csv")["key"]))
     assert read_plan("every_key.toml").design.nodes == 24
+
+
+def evaluated(plan):
+    """Return what ``scalemodel evaluate --json`` prints for a plan."""
+    result = CliRunner().invoke(main, ["evaluate", "--json", plan], catch_exceptions=False)
+    (answer,) = json.loads(result.stdout)
+    return answer
+
+
+@releases_with("measured.toml")
+def test_observations_are_read_as_they_were_meant(release):
+    rows = evaluated("measured.toml")["calibration"]
+    assert {row["resource"]: row["observed"] for row in rows} == pytest.approx(
+        {
+            "cpu": 0.45,
+            "iops": 900,
+            "disk_bandwidth": 20e6,
+            "network": 8e6,
+            "disk": 300 * GB,
+            "connections": 120,
+            "read_p99": 0.012,
+            "write_p99": 0.018,
+        }
+    )
+    plan = read_plan("measured.toml")
+    then = plan.design.node.calibration.design
+    assert (then.nodes, then.machine.name) == (2, "r6i.xlarge")
+    assert (plan.design.nodes, plan.design.zones, plan.design.machine) == (3, 3, "r6i.2xlarge")
+
+
+@releases_with("brokers.toml")
+def test_data_ingest_and_retention_are_read_as_they_were_meant(release):
+    database, brokers, indices = (read_plan(f"{name}.toml").workload for name in ("slow_volume", "brokers", "indices"))
+    assert database.data_bytes == pytest.approx(400 * GB)
+    assert (brokers.write_rate, brokers.read_rate, brokers.retention) == pytest.approx((5000, 10_000, 2 * days))
+    assert (indices.write_rate, indices.read_rate, indices.retention) == pytest.approx((1000, 20, 10 * days))
+
+
+@releases_with("pooled.toml")
+def test_pools_and_limits_are_read_as_they_were_meant(release):
+    connections = read_plan("pooled.toml").design.connections
+    assert connections.limit == 150
+    assert (connections.clients.processes, connections.clients.size) == (30, 10)
+    assert (connections.pooler.processes, connections.pooler.size) == (2, 100)
+    placing = read_plan("indices.toml").design.placing
+    assert (placing.index_overhead, placing.max_node_shards, placing.rebuilds) == (0.2, 800, True)
+    assert read_plan("slow_volume.toml").design.risks.failovers_per_year == 6
+
+
+@releases_with("connected.toml")
+def test_components_are_read_as_they_were_meant(release):
+    parts = read_plan("connected.toml").system.parts
+    assert parts["web"].pools == {"db": 40, "sessions": 5}
+    assert parts["web"].capacity == pytest.approx(300 / 3 / 0.5), "from its observation"
+    assert (parts["sessions"].nodes, parts["sessions"].server.limit) == (6, 1000)
+    assert (parts["api"].nodes, parts["api"].scale.max_replicas) == (3, 9)
+    worker = parts["worker"]
+    assert (worker.nodes, worker.scale.max_replicas, worker.scale.lag_threshold) == (2, 6, 50)
+    assert (parts["orders"].nodes, parts["orders"].partitions) == (3, 12)
+
+
+def design_from(file, resource, **keys):
+    return Plan.of(workload={"rate": 100}, cluster={"from": {"file": file, "resource": resource}}, **keys).design
+
+
+@pytest.mark.parametrize(
+    ("resource", "nodes", "machine", "stated"),
+    [
+        ("aws_elasticache_replication_group.sessions", 6, "cache.r7g.large", {"replicas": 2}),
+        ("aws_memorydb_cluster.carts", 6, "db.r7g.large", {"replicas": 3}),
+        ("aws_rds_cluster.ledger", 2, "db.r6g.large", {}),
+        ("aws_msk_cluster.events", 3, "kafka.m7g.large", {"zones": 3, "disk": 1000 * GiB}),
+        ("aws_opensearch_domain.search", 4, "r6g.large.search", {"zones": 2, "disk": 200 * GiB}),
+    ],
+)
+@releases_with("terraform_state.json")
+def test_terraform_states_are_read_as_they_were_meant(release, resource, nodes, machine, stated):
+    design = design_from("terraform_state.json", resource)
+    assert (design.nodes, design.machine) == (nodes, machine)
+    assert {name: getattr(design, name) for name in stated} == stated
+
+
+@releases_with("terraform_plan.json")
+def test_terraform_plans_are_read_as_they_will_be_applied(release):
+    design = read_plan("provisioned.toml").design
+    assert (design.nodes, design.placing.standbys, design.machine) == (3, 1, "db.r6g.xlarge")
+    assert (design.disk, design.node.iops, design.node.disk_bandwidth) == (500 * GiB, 15_000, 600 * MiB)
+
+
+@pytest.mark.parametrize(
+    ("resource", "keys", "stated"),
+    [
+        ("shop/StatefulSet/ring", {"system": "cassandra"}, (5, 3.5, 16 * GiB, 200 * GiB)),
+        ("shop/Kafka/events", {}, (3, 4, 8 * GiB, 500 * GiB)),
+        ("KafkaTopic/orders", {}, (3, 4, 8 * GiB, 500 * GiB)),
+        ("Cluster/ledger", {}, (3, 2, 8 * GiB, 100 * GiB)),
+        ("K8ssandraCluster/profiles", {}, (6, 8, 32 * GiB, TiB)),
+        ("Elasticsearch/search", {}, (4, 4, 16 * GiB, 300 * GiB)),
+    ],
+    ids=["StatefulSet", "Kafka", "KafkaTopic", "CloudNativePG", "K8ssandra", "ECK"],
+)
+@releases_with("manifests.yaml")
+def test_manifests_are_read_as_they_were_meant(release, resource, keys, stated):
+    design = design_from("manifests.yaml", resource, **keys)
+    assert (design.nodes, design.node.vcpu, design.node.memory, design.disk) == stated
+
+
+@pytest.mark.parametrize(
+    ("name", "writes", "reads", "stated"),
+    [
+        ("postgresql", 1200, 4800, {"nodes": 3, "machine": "r6g.2xlarge", "disk": 2 * TB}),
+        ("redis", 5000, 20_000, {"nodes": 6, "machine": "r6g.xlarge"}),
+        ("kafka", 30_000, 60_000, {"nodes": 6, "machine": "m7g.xlarge", "disk": 8 * TB}),
+        ("dynamodb", 1200, 4800, {}),
+        ("terraform", 200, 800, {"nodes": 3, "machine": "db.r6g.xlarge"}),
+        ("kubernetes", 200, 800, {"nodes": 5, "disk": 200 * GiB}),
+    ],
+)
+@releases_with("started_postgresql.toml")
+def test_first_plans_are_read_as_they_were_meant(release, name, writes, reads, stated):
+    plan = read_plan(f"started_{name}.toml")
+    assert (plan.workload.write_rate, plan.workload.read_rate) == pytest.approx((writes, reads))
+    assert {name: getattr(plan.design, name) for name in stated} == stated
+
+
+@releases_with("scraped.toml")
+def test_a_plan_and_its_histories_from_prometheus_are_read_as_they_were_meant(release):
+    answer = evaluated("scraped.toml")
+    observed = {row["resource"]: row["observed"] for row in answer["calibration"]}
+    assert observed == pytest.approx({"cpu": 0.4, "iops": 700, "disk": 290 * GB, "connections": 80})
+    load, data = answer["files"]
+    last_28_days = pd.read_csv("scraped_load.csv").iloc[-28 * 288 :, 1]
+    assert (load["value"], load["value_unit"]) == (pytest.approx(last_28_days.mean(), rel=0.01), "requests/s")
+    assert (data["value"], data["value_unit"]) == (pytest.approx(290 * GB, rel=0.01), "bytes")
+    assert not load["assumed"]
+    assert not data["assumed"]
+    assert read_plan("scraped.toml").workload.data_bytes == pytest.approx(290 * GB, rel=0.01), "one copy of three"
+
+
+@releases_with("by_node.csv")
+def test_the_series_of_a_history_are_added(release):
+    history = {"file": "by_node.csv", "sum": True}
+    plan = Plan.of(workload={"history": history}, cluster={"nodes": 3, "capacity": 5000})
+    assert plan.workload.load.mean() == pytest.approx(1000, rel=0.01)
+
+
+@releases_with("sysbench.txt")
+def test_results_of_sysbench_are_read_as_they_were_meant(release):
+    result = measured.read("sysbench.txt")
+    assert (result.requests, result.duration) == pytest.approx((5000, 10))
+    fitted = tomllib.loads(CliRunner().invoke(main, ["fit", "sysbench.txt"], catch_exceptions=False).stdout)
+    assert (fitted["workload"]["rate"], fitted["workload"]["read_fraction"]) == (500, 0)
+    assert fitted["latency"]["write"]["p95"] == "15 ms"
 
 
 @pytest.mark.parametrize("target", stored.EXPORTS)

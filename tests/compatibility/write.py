@@ -4,19 +4,23 @@
 
 CHECKOUT is that of the release, whose examples and notebooks are read. FOLDER is listed in `stored.RELEASES`, and holds
 what is new in the release: plans, and the keys of ``answers.json`` and ``commands.json``, whose values are written,
-and the calls in ``returned.txt`` and ``tables.txt``. The calls of earlier folders are made again. What an earlier
-folder has already is left out, so that no test runs twice. With ``--tables``, only ``tables.json`` is written.
+the calls in ``returned.txt`` and ``tables.txt``, and the arguments of ``scalemodel init`` in ``init.txt``. The calls of
+earlier folders are made again. What an earlier folder has already is left out, so that no test runs twice. With
+``--tables``, only ``tables.json`` is written.
 """
 
+import gzip
 import json
 import os
 import re
+import shlex
 import shutil
 import sqlite3
 import sys
 import tempfile
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import fakeredis
 import nbformat
@@ -24,6 +28,7 @@ import pandas as pd
 from click.testing import CliRunner
 
 from scalemodel.cli import main
+from scalemodel.measured import PrometheusServer
 
 HERE = Path(__file__).resolve().parent
 YEARS = 1e9
@@ -37,6 +42,10 @@ def write(folder: Path, project: Path) -> None:
     """Write all files; the working directory is a copy of the folder."""
     from compatibility import answers, public_names, returned, stored
 
+    _write_notebooks(project / "notebooks", folder / "notebooks")
+    shutil.copytree(folder / "notebooks", "notebooks", dirs_exist_ok=True)  # earlier calls read their plans
+    if (folder / "init.txt").exists():
+        _write_first_plans(folder)
     if Path("traces.json").exists():
         fitted_system = CliRunner().invoke(main, ["fit", "traces.json"], catch_exceptions=False).stdout
         for place in (folder, Path()):
@@ -67,7 +76,6 @@ def write(folder: Path, project: Path) -> None:
             folder / "sweeps" / f"{name}.json",
             json.loads(table.to_json(orient="split", index=False, double_precision=15)),
         )
-    _write_notebooks(project / "notebooks", folder / "notebooks")
     for earlier in stored.RELEASES[: stored.RELEASES.index(folder)]:
         _leave_out(folder, earlier)
 
@@ -77,6 +85,25 @@ def write_tables(folder: Path) -> None:
     from compatibility import tables
 
     _write(folder / "tables.json", tables.describe(_calls(folder, "returned.txt", "tables.txt")))
+
+
+def _write_first_plans(folder: Path) -> None:
+    """Keep the plans and histories that `init` writes. The module ``exporter`` answers in place of Prometheus."""
+    import exporter
+
+    for line in (folder / "init.txt").read_text(encoding="utf-8").splitlines():
+        arguments = shlex.split(line)
+        plan = Path(arguments[0])
+        histories = [Path(f"{plan.stem}_{figure}.csv") for figure in ("load", "data")]
+        for path in (plan, *histories):
+            path.unlink(missing_ok=True)  # from an earlier attempt; `init` overwrites nothing
+        with mock.patch.object(PrometheusServer, "query_range", exporter.query_range):
+            result = CliRunner().invoke(main, ["init", *arguments], catch_exceptions=False)
+        if result.exit_code:
+            raise RuntimeError(f"scalemodel init {line}: {result.output}")
+        shutil.copy(plan, folder)
+        for history in filter(Path.exists, histories):  # `stored.copy_release` unpacks them
+            (folder / f"{history}.gz").write_bytes(gzip.compress(history.read_bytes(), mtime=0))
 
 
 def _calls(folder: Path, *names: str) -> list[str]:
