@@ -19,6 +19,34 @@ from . import _check, units
 from ._lazy import Axes, pd
 from ._progress import Stage, current_screen, watch_members
 
+__all__ = [
+    "DASHES",
+    "PALETTE",
+    "Answer",
+    "Shown",
+    "axes",
+    "band",
+    "counting",
+    "format_bytes",
+    "format_count",
+    "format_frequency",
+    "format_nines",
+    "format_quantity",
+    "format_share",
+    "format_time",
+    "html_table",
+    "html_text",
+    "nines",
+    "no_bar",
+    "notebook_style",
+    "plot_text",
+    "significant",
+    "small",
+    "style",
+    "text_of",
+    "text_table",
+]
+
 PALETTE = ("#0173b2", "#de8f05", "#029e73", "#d55e00", "#cc78bc", "#ca9161", "#949494", "#56b4e9")
 """Colours that colour-blind readers can distinguish: seaborn's "colorblind"."""
 
@@ -57,6 +85,8 @@ _COUNT_PREFIXES = ((1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, ""))
 
 MAX_TITLE_WIDTH = 56
 """Maximum characters per line in the title of a chart."""
+
+TITLE = MAX_TITLE_WIDTH  # its former name
 
 MOST_ROWS = 100
 """Maximum rows of a table in a terminal."""

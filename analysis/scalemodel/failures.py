@@ -10,6 +10,19 @@ from ._mapping import FrozenMapping
 from .topology import Topology
 from .units import years
 
+__all__ = [
+    "Dependency",
+    "Failures",
+    "Maintenance",
+    "as_failures",
+    "by_domain",
+    "chance",
+    "chance_of_service",
+    "down_from_afr",
+    "down_from_mtbf",
+    "down_from_sla",
+]
+
 Chance = float | str
 """A probability of being down, or an SLA such as ``"99.95%"``."""
 

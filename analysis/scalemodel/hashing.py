@@ -18,6 +18,8 @@ from ._kernels import few_hashes  # noqa: F401 - takes over where there are few 
 from ._kernels import hashing as kernels
 from ._lazy import pa, pd
 
+__all__ = ["ALGORITHMS", "Algorithm", "Prepared", "hash_keys", "key_bytes", "prepare"]
+
 Keys: TypeAlias = (
     "Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series[Any] | pd.Index[Any] | pa.Array"
 )
@@ -38,6 +40,10 @@ MAX_KEYS_WITHOUT_ARROW = 100_000
 """Lists of up to this many strings are joined in Python, which is faster than importing Arrow and pandas."""
 
 KEY_TYPES_MESSAGE = "keys must be a list, array or column of integers, str or bytes"
+
+# Their former names.
+FEW = MAX_KEYS_WITHOUT_ARROW
+WANTED = KEY_TYPES_MESSAGE
 
 
 @dataclass(frozen=True)

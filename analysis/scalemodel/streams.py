@@ -12,11 +12,15 @@ from numpy.typing import NDArray
 from ._arrays import Floats, Words
 from ._check import whole
 
+__all__ = ["chunks", "random_keys", "stream", "uniforms"]
+
 CHUNK = 2**16
 """Draws per chunk. A constant, never a function of the number of workers."""
 
 MAX_DRAWS = 2**31
 """Maximum draws in one call (16 GiB)."""
+
+MOST_DRAWS = MAX_DRAWS  # its former name
 
 
 def stream(seed: int, chunk: int = 0) -> np.random.Generator:

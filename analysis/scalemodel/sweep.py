@@ -22,10 +22,13 @@ from ._lazy import pa, pd
 from ._progress import Stage, steps
 from ._sweep_store import SCALAR_TYPES, Store, describe
 
+__all__ = ["PointFailed", "rows_of", "seeds_of", "sweep"]
+
 TASKS = 2000
 """Without `block`, a sweep is split into at most this many blocks, regardless of the number of workers."""
 
 MAX_SEEDS = 10**6
+MOST_SEEDS = MAX_SEEDS  # its former name
 
 Combine: TypeAlias = Callable[..., Iterable[tuple[Any, ...]]]
 Row: TypeAlias = Mapping[str, Any]

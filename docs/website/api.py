@@ -17,6 +17,8 @@ from typing import Any
 import matplotlib
 from matplotlib import pyplot
 
+from scalemodel.display import Shown
+
 from .aliases import ALIASES
 from .pages import toctree, write
 
@@ -157,7 +159,8 @@ def _docstring_page(task: Task, name_by_id: dict[int, str]) -> str:
 
 def _class_directive(name: str, member: type, name_by_id: dict[int, str]) -> str:
     """Document a class with the members that it inherits, but link to a base class that has its own entry."""
-    documented_bases = [base for base in member.__mro__[1:] if id(base) in name_by_id]
+    # Nearly every result is a `Shown`, and overrides all of its public members.
+    documented_bases = [base for base in member.__mro__[1:] if id(base) in name_by_id and base is not Shown]
     foreign_bases = [base for base in member.__mro__ if not base.__module__.startswith("scalemodel")]
     skipped_names = ", ".join(base.__name__ for base in (*documented_bases, *foreign_bases))
     directive = f".. autoclass:: {name}\n   :members:\n   :inherited-members: {skipped_names}\n"

@@ -2,12 +2,15 @@
 
 import inspect
 import json
+import re
 import tomllib
+from importlib import import_module
 
 import pytest
 from compatibility import answers, promises, returned, tables
-from compatibility.stored import releases_with
+from compatibility.stored import RELEASES, releases_with
 
+from scalemodel import display, hashing, streams, sweep
 from scalemodel.plan import Plan
 
 SMALL = {
@@ -27,6 +30,15 @@ FIX_FOR_TODAY = (
 FREE_FALSE_FAILOVERS = ("configuration.toml').failover()", "configuration.toml').failover(disruption=0)")
 """An answer with a change, and so with a cost. A shorter timeout only pays if false failovers disrupt nobody."""
 
+UNLISTED = {
+    "display": "MAX_TITLE_WIDTH MOST_ROWS TITLE",
+    "failures": "Chance FAILOVERS_PER_YEAR LIKELY_UP USUAL_NODE USUAL_ZONE",
+    "hashing": "FEW Integers KEY_TYPES_MESSAGE KeyBytes Keys MAX_KEYS_WITHOUT_ARROW WANTED",
+    "streams": "CHUNK MAX_DRAWS MOST_DRAWS",
+    "sweep": "Combine Grid MAX_SEEDS MOST_SEEDS Row TASKS",
+}
+"""The limits, defaults, texts and type aliases of the modules that were released without an `__all__`."""
+
 
 @pytest.fixture(scope="module")
 def program():
@@ -39,6 +51,26 @@ def test_names_arguments_and_options_are_there(release):
     lines = (release / "names.txt").read_text(encoding="utf-8").splitlines()
     broken = [each for line in lines for each in promises.broken(line)]
     assert not broken, "\n".join(broken)
+
+
+@pytest.mark.parametrize("subject", UNLISTED)
+def test_a_module_lists_its_released_names_and_keeps_its_limits_unlisted(subject):
+    module = import_module(f"scalemodel.{subject}")
+    names = "".join((release / "names.txt").read_text(encoding="utf-8") for release in RELEASES)
+    recorded = set(re.findall(rf"^{subject}\.(\w+)", names, re.MULTILINE))
+    unlisted = set(UNLISTED[subject].split())
+    assert recorded
+    assert recorded <= set(module.__all__)
+    assert unlisted.isdisjoint(module.__all__)
+    assert unlisted.union(module.__all__) <= vars(module).keys()
+
+
+def test_renamed_constants_keep_their_former_names():
+    assert display.TITLE == display.MAX_TITLE_WIDTH
+    assert hashing.FEW == hashing.MAX_KEYS_WITHOUT_ARROW
+    assert hashing.WANTED == hashing.KEY_TYPES_MESSAGE
+    assert streams.MOST_DRAWS == streams.MAX_DRAWS
+    assert sweep.MOST_SEEDS == sweep.MAX_SEEDS
 
 
 @releases_with("answers.json")
