@@ -11,7 +11,8 @@ import run  # notebooks/run.py: which notebooks can be run here
 from forked_kernels import Kernels
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
-from quick_selection import quick_ids
+
+pytest_plugins = ["pytester", "tiers", "time_report"]
 
 ROOT = Path(__file__).parent
 LEFT_OUT: list[str] = []
@@ -35,17 +36,6 @@ if os.name == "posix":
     nbval.kernel.KernelManager = Kernels
 
 
-def pytest_addoption(parser):
-    parser.addoption("--quick", action="store_true", help="run the first case of each test, without the slow tests")
-
-
-def pytest_collection_modifyitems(config, items):
-    if config.getoption("quick"):
-        selected = quick_ids(item.nodeid for item in items)
-        config.hook.pytest_deselected(items=[item for item in items if item.nodeid not in selected])
-        items[:] = [item for item in items if item.nodeid in selected]
-
-
 def pytest_configure(config):
     """Keep Hypothesis from drawing constants out of our sources, except in a search.
 
@@ -61,9 +51,7 @@ def pytest_runtest_logfinish():
         sys.modules["matplotlib.pyplot"].close("all")
 
 
-def pytest_ignore_collect(collection_path, config):
-    if collection_path.suffix == ".ipynb" and config.getoption("quick"):
-        return True
+def pytest_ignore_collect(collection_path):
     if collection_path.suffix == ".ipynb" and run.missing(collection_path):
         LEFT_OUT.append(f"{collection_path.name} needs the data set {', '.join(run.missing(collection_path))}")
         return True

@@ -48,6 +48,7 @@ print(described({"race": "lru", "failed": "exit status -6"}))
     assert lines[2].split() == ["31", "s", "≤", "45", "s", "first", "answer"]
 
 
+@pytest.mark.slow
 def test_two_threads_read_the_peers_trace():
     pytest.importorskip("libcachesim")
     code = """
@@ -74,6 +75,7 @@ def test_a_table_replaces_only_its_own_block(tmp_path):
         table.publish("c", page=page)
 
 
+@pytest.mark.slow
 def test_names_select_commands_and_inputs():
     code = """
 import sys
@@ -117,6 +119,7 @@ print(race.run()["ratio"])
     assert float(run(code).stdout) == pytest.approx((6 / 2) / (1 / 4))
 
 
+@pytest.mark.slow
 def test_every_script_imports_and_every_generated_plan_is_valid(tmp_path):
     code = f"""
 from pathlib import Path

@@ -92,6 +92,7 @@ def test_a_name_that_does_not_exist_is_refused():
         sliders(lambda nodes=3: nodes, zones=[1, 2])
 
 
+@pytest.mark.slow
 def test_a_slider_replaces_the_outputs_below_it():
     book = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(MOVED)])
     NotebookClient(book, timeout=120, kernel_name="python3").execute()

@@ -59,12 +59,14 @@ def test_init_writes_a_plan_and_never_over_one(tmp_path):
     assert run("evaluate", path).output.startswith("My orders: misses its targets")
 
 
+@pytest.mark.slow
 def test_a_plan_may_come_from_standard_input():
     plan = EXAMPLE.read_text("utf-8")
     assert run("evaluate", "-", input=plan).output == run("evaluate", EXAMPLE).output
     assert "did you mean 'rate'?" in refusal("evaluate", "-", input=plan.replace("\nrate", "\nraet"))
 
 
+@pytest.mark.slow
 def test_output_works_on_a_code_page_without_check_marks():
     command = [sys.executable, "-m", "scalemodel", "evaluate", str(EXAMPLE)]
     shown = subprocess.run(command, capture_output=True, env=os.environ | {"PYTHONIOENCODING": "cp1252"}, check=True)
@@ -93,6 +95,7 @@ def test_help_lists_commands_in_the_order_of_use():
     assert listed.index("evaluate") < listed.index("explore") < listed.index("report") < listed.index("balance")
 
 
+@pytest.mark.slow
 def test_evaluate_imports_nothing_heavy():
     code = "import sys, scalemodel.cli as cli; cli.main(sys.argv[1:], standalone_mode=False); print(*sys.modules)"
     output = subprocess.check_output([sys.executable, "-c", code, "evaluate", ROOT / "notebooks" / "orders.toml"])
@@ -113,6 +116,7 @@ def balance_of(path, *more, **options):
     return json.loads(result.stdout)
 
 
+@pytest.mark.slow
 def test_every_format_gives_the_same_balance(tmp_path, keys):
     names = keys.read_text().splitlines()
     frame = pd.DataFrame({"when": range(1000), "key": names})
@@ -245,6 +249,7 @@ def test_invalid_miss_ratio_is_rejected_before_the_trace_is_read():
     assert "--miss must be between 0 and 1 (got 1.3)" in refusal("mrc", "there is no such trace", "--miss", "130 %")
 
 
+@pytest.mark.slow
 def test_plot_is_saved_under_the_given_name(tmp_path, keys):
     assert "is a directory" in refusal("mrc", keys, "--plot", tmp_path)
     assert run("mrc", keys, "--plot", tmp_path / "curve").exit_code == 0
@@ -267,6 +272,7 @@ def test_a_missing_file_and_a_missing_column_are_named(tmp_path, keys):
     assert "did you mean 'object_id'?" in sentence
 
 
+@pytest.mark.slow
 def test_evaluate_prints_the_summary_and_its_json():
     result = run("evaluate", EXAMPLE)
     assert result.exit_code == 0, result.output
@@ -279,6 +285,7 @@ def test_evaluate_prints_the_summary_and_its_json():
     assert values["peak request rate"] == pytest.approx(88_000)
 
 
+@pytest.mark.slow
 def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     broken = run("check", EXAMPLE)
     assert broken.exit_code == 1
@@ -311,6 +318,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     ]
 
 
+@pytest.mark.slow
 def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())
@@ -331,6 +339,7 @@ def test_designs_are_explored_from_the_command_line(tmp_path):
     assert "Session store: misses its targets" in page.read_text()
 
 
+@pytest.mark.slow
 def test_the_exit_status_reaches_the_shell(tmp_path):
     command = [sys.executable, "-m", "scalemodel.cli", "balance", "--nodes", "3", "--keys", str(tmp_path / "no.txt")]
     result = subprocess.run(command, capture_output=True, text=True)
@@ -380,6 +389,7 @@ def test_an_option_of_the_wrong_kind_is_refused_in_one_sentence(tmp_path, keys, 
     assert says in sentence
 
 
+@pytest.mark.slow
 def test_an_uncertain_plan_is_checked_across_scenarios(tmp_path):
     """Its medians would do: 3 nodes of 1,000 operations for 400 writes on three copies, but not for twice as many."""
     plan = tmp_path / "plan.toml"
@@ -397,6 +407,7 @@ def test_an_uncertain_plan_is_checked_across_scenarios(tmp_path):
     assert run("check", plan).exit_code == 0
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_prints_no_error(keys):
     command = [sys.executable, "-m", "scalemodel.cli", "mrc", str(keys)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:

@@ -67,6 +67,7 @@ def sources():
         yield path, "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
 
 
+@pytest.mark.slow
 def test_no_computed_floats_are_compared_by_equality():
     found = [
         f"{path.relative_to(ROOT)}:{line}"

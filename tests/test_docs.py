@@ -92,6 +92,7 @@ def folder(tmp_path_factory):
     return folder
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", fences("console"))
 def test_a_command_prints_what_the_page_says(text, folder):
     """Lines of dots stand for what the page leaves out."""
@@ -119,6 +120,7 @@ def numbers(text):
     return [float(number) for number in NUMBER.findall(re.sub(r"± \S+", "", text))]
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("text", fences("python"))
 def test_a_program_runs(text, folder):
     with chdir(folder):

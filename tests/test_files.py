@@ -5,6 +5,7 @@ import pytest
 from scalemodel._files import read_toml
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("data", "says"),
     [

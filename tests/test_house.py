@@ -122,6 +122,7 @@ def trees():
     return {path.relative_to(LIBRARY): ast.parse(path.read_text(encoding="utf-8")) for path in paths}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("finder", "example", "allowed"),
     [
@@ -140,12 +141,14 @@ def test_code_stays_plain(trees, finder, example, allowed):
     assert len(places) <= allowed, "\n".join(places)
 
 
+@pytest.mark.slow
 def test_a_class_name_means_one_thing(trees):
     planning = [tree for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES]
     names = Counter(node.name for tree in planning for node in ast.walk(tree) if isinstance(node, ast.ClassDef))
     assert {name: count for name, count in names.items() if count > 1} == {"Targets": 2}  # two subjects export it
 
 
+@pytest.mark.slow
 def test_no_file_of_the_planner_is_too_long(trees):
     lengths = {path: tree.body[-1].end_lineno for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES}
     assert {path: length for path, length in lengths.items() if length > MAX_LINES} == {}

@@ -71,6 +71,7 @@ def test_only_9x_notebooks_need_data_sets(path):
     assert bool(asks) == path.name.startswith("9")
 
 
+@pytest.mark.slow
 def test_a_changed_digit_in_a_stored_output_fails(tmp_path):
     book = nbformat.v4.new_notebook(metadata={"kernelspec": {"name": "python3", "display_name": "Python 3"}})
     for count, stored in enumerate(["1.15", "1.95"], 1):

@@ -47,6 +47,7 @@ def test_a_command_refuses_in_one_sentence(tmp_path, monkeypatch, arguments, tex
     assert len(result.stderr) < 160
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("services", "message"),
     [

@@ -1,11 +1,10 @@
 """A notebook holds for the reader's cluster: its first cell is changed, and it still runs, answers and marks the plan.
 
-With ``SCALEMODEL_ALL_NOTEBOOKS=1``, as in the weekly workflow, there are more plans, and sliders move to both ends.
+Each notebook takes two plans in the slow tier. The weekly tier has all plans, and moves each slider to both ends.
 """
 
 import ast
 import inspect
-import os
 import re
 
 import matplotlib as mpl
@@ -27,20 +26,24 @@ PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
 
 UNKNOWN = re.compile(r"\b(nan|inf|None)\b")
 PLANS = sorted((ROOT / "tests" / "questions" / "plans").glob("*.toml"))
-IS_WEEKLY = bool(os.environ.get("SCALEMODEL_ALL_NOTEBOOKS"))
-OTHER_STORES = sorted((ROOT / "tests" / "notebook_plans").glob("**/*.toml" if IS_WEEKLY else "*.toml"))
-"""Plans whose figures are not laid out, except in the weekly run."""
-
+OTHER_STORES = sorted((ROOT / "tests" / "notebook_plans").glob("*.toml"))
 SYSTEMS = sorted((ROOT / "data" / "systems").glob("*.toml"))
-ASKED = [
-    (path, plan) for path in PLANNERS for plan in (SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES)
-]
 EXAMPLES_RUN = set()
-"""Notebooks that have run to their end with their example. The rest is the same for every plan."""
+"""Notebooks that have run to their end with their example, which is the same for every plan."""
 
 MANY_SEARCHES = {"00", "08", "15", "17"}
 """Notebooks that size the cluster many times over, which is slow for 300 nodes. None of them draws single nodes."""
 each_notebook = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.name)
+
+
+def notebook_cases():
+    """Yield each notebook with its plans, and whether its sliders move."""
+    for number, path in enumerate(PLANNERS):
+        first, *others = SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES
+        for plan in (first, others[number % len(others)]):
+            yield pytest.param(path, plan, False, id=f"{path.stem}-{plan.stem}", marks=pytest.mark.slow)
+        for plan in (first, *others):
+            yield pytest.param(path, plan, True, id=f"{path.stem}-{plan.stem}-sliders", marks=pytest.mark.weekly)
 
 
 def code(path):
@@ -69,7 +72,7 @@ def run(source, names):
 
 
 @pytest.fixture
-def marks(monkeypatch):
+def marks(monkeypatch, moves_sliders):
     """Record the axes and the position of each mark that is drawn while the sliders are at their start."""
     recorded, draw_mark = [], charts.mark
 
@@ -81,7 +84,7 @@ def marks(monkeypatch):
         assert all(isinstance(choice, charts.Slider) for choice in choices.values()), "a slider has no label"
         shown = draw()
         mark_count = len(recorded)
-        for name, slider in choices.items() if IS_WEEKLY else ():
+        for name, slider in choices.items() if moves_sliders else ():
             options = slider.options(inspect.signature(draw).parameters[name].default)
             for _, value in (options[0], options[-1]):
                 assert not UNKNOWN.search(repr(draw(**{name: value}) or ""))
@@ -93,8 +96,8 @@ def marks(monkeypatch):
     return recorded
 
 
-@pytest.mark.parametrize(("path", "plan"), ASKED, ids=lambda path: path.stem)
-def test_answers_for_any_plan(path, plan, marks, monkeypatch, tmp_path):
+@pytest.mark.parametrize(("path", "plan", "moves_sliders"), list(notebook_cases()))
+def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp_path):
     if plan.stem == "three_regions" and path.name[:2] in MANY_SEARCHES:
         plan = scaled_down(plan, tmp_path)
     monkeypatch.chdir(path.parent)
@@ -119,7 +122,7 @@ def test_answers_for_any_plan(path, plan, marks, monkeypatch, tmp_path):
                 assert lesson.is_example or lesson.answer is answer
                 assert lesson.answer.applies
                 assert ("describes an example instead" in repr(lesson)) == lesson.is_example
-                if lesson.is_example and path in EXAMPLES_RUN:
+                if lesson.is_example and (path, moves_sliders) in EXAMPLES_RUN:
                     return
                 continue
             if isinstance(shown, Answer):
@@ -129,13 +132,13 @@ def test_answers_for_any_plan(path, plan, marks, monkeypatch, tmp_path):
                 assert getattr(answer, "applies", True), "a cell follows `does not apply` without a lesson"
             elif lesson.is_example:
                 speaks_of_the_example(shown, figures)
-            for figure in figures if IS_WEEKLY or plan not in OTHER_STORES else ():
+            for figure in figures:
                 drawn_in_full(figure)
             plt.close("all")
     expected = MARKS[path.name[:2]](*((lesson.plan, lesson.answer) if lesson else (read_plan(plan), answer)))
     marked_as_expected(marks, list(expected))
     if lesson and lesson.is_example:
-        EXAMPLES_RUN.add(path)
+        EXAMPLES_RUN.add((path, moves_sliders))
 
 
 def speaks_of_the_example(shown, figures):
@@ -188,6 +191,7 @@ def test_begins_with_the_readers_numbers(path):
         ast.literal_eval(line.value)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
 def test_imports_only_public_names(path):
     """Readers copy these cells, and module paths below a subject may change."""

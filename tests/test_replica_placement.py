@@ -41,6 +41,7 @@ def zones_along_the_ring(ring, replicas):
         yield zones
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("nodes", "replicas"), [(18, 5), (36, 5), (36, 4), (36, 7)])
 @pytest.mark.parametrize(("allocation", "tokens"), [("random", 16), ("replicas", np.inf)])
 def test_keys_that_lose_their_quorum_with_a_zone_match_a_ring(nodes, replicas, allocation, tokens):

@@ -86,11 +86,13 @@ print(*(name for name, module in sys.modules.items() if module), file=sys.stderr
     return ran.stdout, {canonicalize_name(owner) for name in ran.stderr.split() for owner in owners.get(name, ())}
 
 
+@pytest.mark.slow
 def test_the_first_answer_needs_no_more_than_is_declared():
     """Before `./dev run` shows the designs, it installs what `pyproject.toml` declares and nothing for notebooks."""
     run_with_only(declared("scalemodel"), "evaluate", ROOT / "data" / "designs" / "session_store.toml")
 
 
+@pytest.mark.slow
 def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
     steps = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text())["jobs"]["check"]["steps"]
     listed = re.findall(r'"([^"$]+)"', next(step["run"] for step in steps if "pip install" in step.get("run", "")))
@@ -139,6 +141,7 @@ def test_links_of_the_notebooks_lead_somewhere_from_the_report():
             assert not is_notebook or moved == link.replace(".ipynb", ".html")
 
 
+@pytest.mark.slow
 def test_the_readmes_examples_answer_as_printed(tmp_path):
     readme = (ROOT / "README.md").read_text()
     example = r"```toml\n(.*?)```.*?```console\n\$ scalemodel (.*?)\n(.*?)```"
@@ -180,6 +183,7 @@ def wheel(tmp_path_factory):
     return next(folder.glob("*.whl"))
 
 
+@pytest.mark.slow
 def test_the_wheel_holds_the_package_and_nothing_else(wheel):
     names = zipfile.ZipFile(wheel).namelist()
     assert {name.split("/")[0] for name in names} == {
@@ -193,6 +197,7 @@ def test_the_wheel_holds_the_package_and_nothing_else(wheel):
     assert {f"scalemodel/notebooks/{path.name}" for path in [*originals(), *originals(system=True)]} <= set(names)
 
 
+@pytest.mark.slow
 def test_the_wheel_has_the_examples_and_every_file_that_its_notebooks_name(wheel, tmp_path):
     zipfile.ZipFile(wheel).extractall(tmp_path / "site")
     package = tmp_path / "site" / "scalemodel"
@@ -209,6 +214,7 @@ def test_the_wheel_has_the_examples_and_every_file_that_its_notebooks_name(wheel
     assert read_plan(tmp_path / "shop.toml").title == "Shop"
 
 
+@pytest.mark.slow
 def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
     """With only the installed package: notebooks for the README's plan, one edit of the plan, and a new decision."""
     zipfile.ZipFile(wheel).extractall(tmp_path / "site")

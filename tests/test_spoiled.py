@@ -2,12 +2,14 @@
 
 import zlib
 
+import pytest
 import spoiled
 
 EACH = 100
 """Which cases are tried hangs on their text alone, so that they stay when an example elsewhere changes."""
 
 
+@pytest.mark.slow
 def test_invalid_arguments_get_a_clear_error():
     chosen = [
         c for module in spoiled.modules() for c in spoiled.cases(module) if not zlib.crc32(str(c).encode()) % EACH

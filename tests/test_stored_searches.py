@@ -46,6 +46,7 @@ def verdict(plan, seed):
     return {"holds": plan.evaluate().holds}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("search", [explore, optimize])
 def test_a_search_resumes_after_its_plan_was_evaluated(tmp_path, search):
     first_table = search(cluster_plan(), replicas=[3, 5], store=tmp_path).to_frame()
@@ -58,6 +59,7 @@ def test_a_search_resumes_after_its_plan_was_evaluated(tmp_path, search):
         search(cluster_plan(alpha=0.81), replicas=[3, 5], store=tmp_path)
 
 
+@pytest.mark.slow
 def test_a_sweep_of_a_system_resumes_after_the_system_was_evaluated(tmp_path):
     plan = system_plan()
     for _ in range(2):
@@ -104,6 +106,7 @@ def test_a_field_counts_even_if_a_base_class_computes_it():
     assert library_digest(MeasuredStudy(Zipf(100, 1.0), 0.1)) != library_digest(MeasuredStudy(Zipf(100, 1.0), 0.2))
 
 
+@pytest.mark.slow
 def test_the_digest_is_the_same_in_every_process():
     program = (
         "from scalemodel._value_digest import library_digest; from scalemodel.units import GB; "

@@ -136,6 +136,7 @@ def test_threads_give_the_same_bytes():
         same(sweep(simulate, GRID, 3, executor=pool, block=2), sweep(simulate, GRID, 3))
 
 
+@pytest.mark.slow
 def test_processes_give_the_same_bytes_and_name_the_failing_point():
     with ProcessPoolExecutor(2, mp_context=multiprocessing.get_context("spawn")) as pool:
         same(sweep(simulate, GRID, 3, executor=pool, block=5), sweep(simulate, GRID, 3))
@@ -148,6 +149,7 @@ def test_processes_give_the_same_bytes_and_name_the_failing_point():
             sweep(ratio, {"a": [threading.Lock()], "b": [1]}, executor=pool)
 
 
+@pytest.mark.slow
 def test_a_dask_client_gives_the_same_bytes():
     distributed = pytest.importorskip("distributed")
     with (
@@ -157,6 +159,7 @@ def test_a_dask_client_gives_the_same_bytes():
         same(sweep(simulate, GRID, 3, executor=client, block=4), sweep(simulate, GRID, 3))
 
 
+@pytest.mark.slow
 def test_loky_gives_the_same_bytes():
     loky = pytest.importorskip("loky")
     with loky.ProcessPoolExecutor(2) as pool:  # the reusable one warns when its workers were idle for long
@@ -284,6 +287,7 @@ def test_a_block_copied_over_another_is_computed_again(tmp_path):
         same(sweep(simulate, GRID, store=tmp_path / "here", block=2), first)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("change", "named"),
     [

@@ -50,6 +50,7 @@ def test_the_plan_of_the_readme_fits_24_lines():
     assert lines[-1].startswith("FAIL: 2 of 5 situations miss a target; requests fail in 1 more.")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", EXAMPLES, ids=lambda path: path.stem)
 def test_an_example_fits_40_lines_and_all_has_the_rest(path):
     evaluation = read_plan(path).evaluate()
@@ -158,6 +159,7 @@ def test_the_table_of_recovery_is_one_piece_with_a_short_header():
         assert cell == "none" or cell in one_line(table)
 
 
+@pytest.mark.slow
 def test_a_long_table_of_a_question_is_cut_to_40_lines():
     events = "events = { " + ", ".join(f'"Event {number}" = 1.{number:02}' for number in range(1, 46)) + " }"
     lines = run("ask", "tail-latency", plan=SMALL_PLAN + events).splitlines()

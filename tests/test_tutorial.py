@@ -19,6 +19,7 @@ def edited(text, diff):
     return text.replace(old, new)
 
 
+@pytest.mark.slow
 def test_the_tutorial(tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
     path, earlier = tmp_path / "orders.toml", []

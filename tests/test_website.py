@@ -35,14 +35,16 @@ class Page(HTMLParser):
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("site").resolve()
+def site():
+    """Build the site where ``./dev docs`` does, so that the workflow publishes it without building it again."""
+    folder = (ROOT / "build" / "docs").resolve()
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(socket.socket, "connect", None)
         assert build(folder) == 0
     return folder, {path: Page(path) for path in folder.rglob("*.html") if "_static" not in path.parts}
 
 
+@pytest.mark.slow
 def test_every_link_within_the_site_leads_somewhere(site):
     _, pages = site
     broken = set()
@@ -54,6 +56,7 @@ def test_every_link_within_the_site_leads_somewhere(site):
     assert broken == set()
 
 
+@pytest.mark.slow
 def test_each_public_object_is_documented_once_and_no_alias_is(site):
     _, pages = site
     names = [name for page in pages.values() for name in page.ids if re.fullmatch(r"scalemodel(\.\w+){2,3}", name)]
@@ -64,6 +67,7 @@ def test_each_public_object_is_documented_once_and_no_alias_is(site):
     assert [name for name in names if ".".join(name.split(".")[-2:]) in ALIASES] == []
 
 
+@pytest.mark.slow
 def test_the_gallery_has_a_thumbnail_for_each_notebook(site):
     folder, pages = site
     links = pages[folder / "notebooks.html"].links

@@ -60,6 +60,7 @@ def of_level(topology: Topology, level: str, p: float) -> list[tuple[frozenset[s
 # ---- published figures
 
 
+@pytest.mark.slow
 def test_aurora():
     six = in_zones(2, 2, 2)
     nodes = nodes_of(six)

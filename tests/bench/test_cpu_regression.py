@@ -40,6 +40,7 @@ def test_the_estimates_are_those_of_least_squares():
     assert len(result.plot().lines[0].get_xdata()) == len(cores)
 
 
+@pytest.mark.slow
 def test_the_interval_covers_the_true_cost_although_errors_persist(monkeypatch):
     monkeypatch.setattr(cpu_regression, "RESAMPLES", 100)
     fits = [fit_cpu(*node(noise=0.05, seed=seed, base=0.05)).cpu for seed in range(60)]

@@ -15,6 +15,8 @@ from scalemodel.plan import Plan
 PASSWORD = "lab-secret"
 MAX_SECONDS = 120
 
+pytestmark = pytest.mark.slow
+
 
 class Database:
     def __init__(self, servers):

@@ -29,6 +29,7 @@ from scalemodel.plan.values.quantity import quantity
 PASSWORD = "s3/cr@t-word"
 ENCODED = quote(PASSWORD, safe="")
 
+pytestmark = pytest.mark.slow
 linux = pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
 
 

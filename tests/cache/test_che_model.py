@@ -90,6 +90,7 @@ def mean_and_error(law, size, policy, seeds=4, **options):
     return np.mean(hits), np.std(hits, ddof=1) / np.sqrt(seeds)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("alpha", [0.6, 0.9, 1.2])
 @pytest.mark.parametrize(
     ("policy", "options", "error"),
@@ -116,6 +117,7 @@ def test_lfu_keeps_the_most_popular():
     assert by_bytes.hits.tolist() == [0, 1, 1, 1]
 
 
+@pytest.mark.slow
 def test_a_billion_objects_are_computed_in_groups():
     law = Zipf(2_000_000, 0.9)
     in_groups = che(law, 10_000)
@@ -153,6 +155,7 @@ def renewal_trace(p, scv, requests, seed):
     return Trace(keys[order][:requests])
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("policy", ["lru", "fifo"])
 def test_bursty_requests(policy):
     law = Zipf(2000, 0.8)
@@ -209,6 +212,7 @@ def replay_ttl(rate, ttl, reset, m, invalidate, seed, horizon):
     return hits / len(reads), stale / max(hits, 1), age / max(hits, 1)
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("reset", "m", "invalidate", "ttl"),
     [(False, 0.0, False, 2.0), (True, 0.0, False, 0.7), (False, 0.3, False, 2.0), (False, 0.3, True, 2.0),
@@ -296,6 +300,7 @@ def test_results_can_be_displayed():
     assert "stale" in ttl_cache(Uniform(3), 1, 1).title
 
 
+@pytest.mark.slow
 def test_che_agrees_with_the_curve_of_a_long_trace():
     law = Zipf(1000, 0.8)
     trace = irm_trace(law, 500_000)

@@ -12,6 +12,7 @@ from scalemodel.cache import STRATEGIES, Trace, compare_freshness, freshness, ir
 from scalemodel.workload import Zipf
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @settings(max_examples=60, deadline=None)
 @given(st.data())

@@ -96,6 +96,7 @@ def small_traces(draw):
     return keys, sizes, admit, capacity, draw(st.integers(0, 5))
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(("name", "options"), VARIANTS, ids=lambda value: str(value))
 @settings(max_examples=15, deadline=None)
 @given(small_traces())
@@ -166,6 +167,7 @@ def trace(request):
     return traces()[request.param]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_misses_match_libcachesim(trace, by):
     whole = trace.objects if by == "objects" else trace.footprint_bytes
@@ -190,6 +192,7 @@ def test_misses_match_libcachesim(trace, by):
             assert worse.min() >= -0.03, (name, ours, expected)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_belady_by_size_drops_what_never_returns_as_libcachesims(by):
     trace = traces()["zipf"]
@@ -201,6 +204,7 @@ def test_belady_by_size_drops_what_never_returns_as_libcachesims(by):
     assert ours[1] == pytest.approx(theirs[1], abs=10)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_the_catalogue_reports_the_difference_from_libcachesim(by):
     trace = irm_trace(Zipf(20_000, 0.7), 60_000, object_size=LogNormalSize(5000, 2.0), seed=5)

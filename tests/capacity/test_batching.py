@@ -55,6 +55,7 @@ def test_delay_has_an_accurate_tail_and_supports_sums():
     assert law.support == (0, 0.1)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("size", "linger", "per_batch", "per_request", "error"),
     [
@@ -99,6 +100,7 @@ def test_overloaded_server_reports_its_capacity():
     assert batches.to_frame()["p99_ms"].item() == math.inf
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("promise", [0.015, 0.025, 0.1])
 def test_best_linger_is_the_longest_that_meets_the_target(promise):
     batches = Batching(1000, 100, 0, 0.005, 0.0001)
@@ -110,6 +112,7 @@ def test_best_linger_is_the_longest_that_meets_the_target(promise):
     assert choice.plot().get_xlabel() == "linger (ms)"
 
 
+@pytest.mark.slow
 def test_best_linger_with_an_unreachable_target_or_overload():
     batches = Batching(1000, 100, 0, 0.005, 0.0001)
     choice = best_linger(batches, 0.005)

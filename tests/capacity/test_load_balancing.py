@@ -86,6 +86,7 @@ def test_nodes_are_drawn_by_weight():
 # --- jobs that stay ---------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_random_jobs_have_the_exact_maximum():
     result = quiet("random", 20, 60, seeds=3000)
     for most in (5, 6, 7, 8):
@@ -160,6 +161,7 @@ def test_hashed_jobs_are_where_their_keys_are():
 # --- jobs that leave --------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("policy", "weights"),
     [(policy, [1, 1]) for policy in POLICIES] + [(policy, [1, 3]) for policy in POLICIES if policy != "round_robin"],
@@ -179,6 +181,7 @@ def test_reference_markov_chain_matches_closed_forms():
     )
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("d", [1, 2, 3])
 def test_queues_of_many_nodes_are_the_fixed_point(d):
     """Mitzenmacher: utilisation^((d^k - 1)/(d - 1)); of 1000 nodes the distance is about their inverse."""

@@ -203,6 +203,7 @@ def simulated(cluster, law, read_fraction, rate, seed):
     return [answer.parts[part].percentile(0.99)[1] for part in ("read", "write")]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("workload", "options"),
     [

@@ -85,6 +85,7 @@ def test_fluid_queue_matches_discrete_requests_under_changing_capacity(limits, s
     assert np.abs(known - waited).mean() < 0.05
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("limits", [(INF, INF), (3000, INF), (INF, 4.0)])
 def test_equals_a_simulation_of_many_requests(limits):
     load = SpikeLoad(800.0, at=60, duration=60, factor=1.6, period=300)

@@ -27,6 +27,7 @@ def near(interval, value, widths=2):
     return middle - widths * (middle - low) <= value <= middle + widths * (high - middle)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("servers", "offered"), [(1, 0.8), (8, 7.2), (40, 36.0)])
 def test_m_m_c_is_as_erlang_says(servers, offered):
     mean, slower = reference.erlang(servers, offered)
@@ -39,6 +40,7 @@ def test_m_m_c_is_as_erlang_says(servers, offered):
     assert ours.waiting.mean() == pytest.approx(ours.mean()[1] - 0.008, rel=0.01)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("service", [Constant(1.0), Erlang(3, 1.0), LogNormal(0.5, 1.0)])
 def test_one_server_is_as_pollaczek_and_khinchine_say(service):
     ours = simulate(0.7, Station(service), seeds=3)
@@ -52,6 +54,7 @@ def test_inter_arrival_times_may_have_any_distribution():
     assert near(simulate(Constant(1.25), Station(Exponential(1.0))).mean(), 1 / (1 - sigma))
 
 
+@pytest.mark.slow
 def test_the_intervals_hold_the_truth_as_often_as_they_say():
     mean, slower = reference.erlang(2, 1.4)
     p90 = brentq(lambda t: slower(t) - 0.1, 0, 100)
@@ -60,6 +63,7 @@ def test_the_intervals_hold_the_truth_as_often_as_they_say():
         assert 0.9 <= np.mean([low <= truth <= high for low, _, high in intervals]) <= 0.985
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("abandon", [True, False])
 @pytest.mark.parametrize(("servers", "queue", "timeout"), [(1, 3, 2.5), (2, None, 1.5), (20, 0, 1.0), (3, 40, 9.0)])
 def test_stations_in_series_match_an_event_simulation(servers, queue, timeout, abandon):
@@ -83,6 +87,7 @@ def test_stations_in_series_match_an_event_simulation(servers, queue, timeout, a
     assert ours.timed_out == pytest.approx((lost.count(math.inf) + np.sum(~good)) / len(TIMES))
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(("queue", "timeout"), [(None, math.inf), (4, math.inf), (None, 3.0), (2, 4.0)])
 def test_cluster_matches_an_event_simulation(queue, timeout):
     holders, shares, speeds = [[0, 1, 2], [2, 3, 0], [4, 1, 3]], [5, 1, 2], [1, 2, 1, 1, 1.5]
@@ -139,6 +144,7 @@ def agree(ours, runs):
         assert its[name] == pytest.approx(np.mean(values), rel=0, abs=4 * error), name
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rate", "queue", "timeout"), [(1.5, None, math.inf), (2.5, 5, math.inf), (2.5, None, 2.0), (2.2, 8, 3.0)]
 )
@@ -148,6 +154,7 @@ def test_simpy_gives_the_same(rate, queue, timeout):
     agree(simulate(rate, Station(Exponential(1.0), 2, queue), timeout=timeout), runs)
 
 
+@pytest.mark.slow
 def test_ciw_gives_the_same():
     agree(simulate(2.5, Station(Exponential(1.0), 2, 5)), [elsewhere.in_ciw(2.5, 2, 3000, 5, s) for s in range(10)])
 
@@ -192,6 +199,7 @@ def test_result_has_a_title_table_and_plot():
     assert simulate(ConstantLoad(0.5), Station(Exponential(1.0)), 1e4).plot().lines
 
 
+@pytest.mark.slow(after=5)
 @pytest.mark.parametrize(
     ("call", "message"),
     [

@@ -49,6 +49,7 @@ def test_deleted_targets_fail():
     assert "no targets" in alone.stdout
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("old", "new", "weakened"),
     [

@@ -54,6 +54,7 @@ def test_an_unchanged_terraform_plan_passes():
     assert plan["notes"] == ["No input has changed since main."]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("absolute", [False, True])
 def test_shrinking_an_instance_in_terraform_fails_against_the_prior_state(absolute):
     if absolute:
@@ -141,6 +142,7 @@ def test_init_writes_plans_that_name_the_code_and_copy_no_value():
     assert not Path("d.toml").exists()
 
 
+@pytest.mark.slow
 def test_no_output_contains_a_secret():
     write(TERRAFORM, terraform_plan(*database(), prior=RUNNING))
     outputs = [check("--base", "main", "--output-format", form).output for form in ("text", "github", "markdown")]

@@ -35,6 +35,7 @@ def folder_review():
     return result.exit_code, {plan["plan"]: plan for plan in json.loads(result.stdout)}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("old", "new"), [("", "100%"), ("60%", "70%"), ("60%", "")])
 def test_a_raised_fill_limit_is_a_weakened_target(old, new):
     before, after = (FULL + (fill and f'placement.max_fill = "{fill}"') for fill in (old, new))
@@ -48,12 +49,14 @@ def test_a_raised_fill_limit_is_a_weakened_target(old, new):
     assert review()["passed"]
 
 
+@pytest.mark.slow
 def test_the_fill_limit_of_a_store_in_a_system():
     commit({PLAN: SYSTEM, "plans/stores/db.toml": FULL})
     Path("plans/stores/db.toml").write_text(FULL + 'placement.max_fill = "95%"')
     assert weaker(review()) == {"db disk"}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("old", "new", "weakened"),
     [
@@ -73,6 +76,7 @@ def test_a_removed_event_is_a_weakened_target(old, new, weakened):
     assert review("--allow-weaker-targets")["passed"]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("when", ["2024-03-01", '"46 days"'])
 @pytest.mark.parametrize(("as_of", "passed"), [("2024-03-01", False), ("2024-03-02", True)])
 def test_an_event_before_the_date_of_the_plan_may_go(when, as_of, passed):
@@ -81,6 +85,7 @@ def test_an_event_before_the_date_of_the_plan_may_go(when, as_of, passed):
     assert review()["passed"] == passed
 
 
+@pytest.mark.slow
 def test_an_event_before_the_end_of_the_history_may_go():
     days = [f"{datetime.date(2023, 1, 1) + datetime.timedelta(days=day)},1000\n" for day in range(500)]
     text = SMALL.replace("rate = 1000", 'history = "load.csv"')
@@ -112,6 +117,7 @@ def test_the_short_form_of_an_event_is_the_same_input():
     assert review()["base"]["inputs"] == [{"key": "events.Payday.times", "old": "2.3", "new": "2"}]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("age", "notes"), [(0, []), (100, ["out of date"]), (1000, ["overdue", "out of date"])])
 def test_an_old_plan_gets_notes_and_passes(age, notes):
     """Six nodes serve 21,000 requests/s at 70%, which 15,000 reach after 8.6 months at 60% per year."""
@@ -122,6 +128,7 @@ def test_an_old_plan_gets_notes_and_passes(age, notes):
     assert re.findall("overdue|out of date", " ".join(json.loads(result.stdout)[0]["notes"])) == notes
 
 
+@pytest.mark.slow
 def test_a_hook_in_a_linked_worktree_stops_a_weaker_target(tmp_path):
     git("worktree", "add", "-q", "linked")
     hook = Path(".git/hooks/pre-commit")
@@ -157,6 +164,7 @@ def test_a_base_that_cannot_be_compared_is_bad_input(base):
     assert base in result.stderr
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("remove", [PLAN.unlink, lambda: PLAN.write_text(""), lambda: shutil.rmtree("plans")])
 def test_a_deleted_plan_is_named_and_does_not_fail(remove):
     remove()
@@ -213,6 +221,7 @@ def test_a_link_to_another_folder_is_compared_with_its_old_target():
     assert weaker(folder_review()[1]["plans/team/a.toml"]) == {"utilisation"}
 
 
+@pytest.mark.slow
 def test_annotations_have_paths_from_the_root_and_the_changed_plan_first(monkeypatch):
     commit({f"plans/a{number}.toml": SMALL for number in range(13)})
     change(("nodes = 6", "nodes = 9"), text=SMALL)
@@ -230,6 +239,7 @@ def test_an_override_is_a_change_since_the_base():
     assert review("--set", "nodes=6")["base"]["inputs"] == []
 
 
+@pytest.mark.slow
 def test_a_smaller_machine_from_an_override_lowers_the_capacity():
     commit({PLAN: SMALL.replace("5000", '1200, machine = "m6i.2xlarge"')})
     plan = review("--set", "machine=m6i.large")

@@ -40,6 +40,7 @@ def edit(tmp_path, monkeypatch):
     return start
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("text", "old", "new", "lines"),
     [
@@ -60,6 +61,7 @@ def test_an_edit_that_moves_a_correction_fails_until_the_named_lines_are_added(e
     assert review()["problems"] == []
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("old", "new"),
     [

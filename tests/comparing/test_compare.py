@@ -40,6 +40,7 @@ def assert_equal_to_evaluate(option, path):
     assert [check["value"] for check in option["checks"]] == pytest.approx(values)
 
 
+@pytest.mark.slow
 def test_one_command_compares_the_alternatives_of_one_file(tmp_path):
     answer = json.loads(run("compare", written(tmp_path, SHOP), "--json").stdout)
     assert answer["best"] == "current"
@@ -105,6 +106,7 @@ def test_mistakes_are_named_and_do_not_affect_the_plan(tmp_path, more, options, 
     assert read_plan(path).design.nodes == 6
 
 
+@pytest.mark.slow
 def test_the_report_shows_the_alternatives_as_text(tmp_path):
     text = (
         'services.web = { nodes = 3, capacity = 900, latency = "1 ms" }\nrequests.get = { rate = 9, service = "web" }'

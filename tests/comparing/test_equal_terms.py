@@ -138,6 +138,7 @@ def test_a_size_that_passes_is_found_although_larger_ones_fail():
     assert "With 9 nodes it fails" in comparison.decision
 
 
+@pytest.mark.slow
 def test_an_option_that_no_size_fixes_names_the_remaining_cause_and_no_size():
     plan = cassandra(WORKLOAD | {"objects": 2.5e9}, cluster=CLUSTER | {"nodes": 6})
     comparison = plan.compare(sized=True, replicas=[3, 5])
@@ -147,6 +148,7 @@ def test_an_option_that_no_size_fixes_names_the_remaining_cause_and_no_size():
     assert comparison.to_dict()["options"][1]["nodes"] is None
 
 
+@pytest.mark.slow
 def test_four_options_with_long_values_fit_one_table():
     regions = [REGIONS[:1], REGIONS[:2], REGIONS, ["us-east-1", "eu-central-1"]]
     text = str(cassandra(cluster=CLUSTER | {"nodes": 18}).compare(**{"cluster.regions": regions}))

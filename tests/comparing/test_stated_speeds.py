@@ -153,6 +153,7 @@ def test_a_capacity_that_overrides_the_cpu_times_is_reported():
     assert note.replace("cluster.", "stores.part.") in system_with(stores={"part": store}).notes
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "machines", "table", "capacity"),
     [(WALLET, ("2xlarge", "large"), "cluster", 5500), (TICKETS, ("xlarge", "large"), "services.api", 1000)],
@@ -168,6 +169,7 @@ def test_check_fails_a_smaller_machine_with_the_old_capacity(tmp_path, monkeypat
     assert f"Write `capacity = {capacity}` in [{table}]" in " ".join(check("--base", "main").stdout.split())
 
 
+@pytest.mark.slow
 def test_check_accepts_a_new_measurement_and_a_machine_that_is_still_enough(tmp_path, monkeypatch):
     start_repository(tmp_path, monkeypatch, WALLET)
     change(("2xlarge", "large"), ("22_000", "21_000"), text=WALLET)
@@ -186,6 +188,7 @@ def test_check_fails_a_plan_that_passes_only_with_a_scaled_capacity(tmp_path, mo
     assert "`capacity = 44000`" in result["notes"][0]
 
 
+@pytest.mark.slow
 def test_check_names_the_file_of_a_store(tmp_path, monkeypatch):
     text = TICKETS.replace('service = "api"', 'service = "api", calls = [{ to = "db", times = 4 }]')
     start_repository(tmp_path, monkeypatch, text + 'stores.db = "wallet.toml"')

@@ -2,7 +2,6 @@
 
 import ast
 import json
-import os
 
 import matplotlib as mpl
 import matplotlib.pyplot as plt
@@ -13,14 +12,11 @@ from paths import ROOT
 NOTEBOOKS = [path for release in RELEASES for path in sorted((release / "notebooks").glob("*.ipynb"))]
 MINE = {"nodes": 12, "rate": 9_000, "peak": 1.8, "read_fraction": 0.8, "objects": 60_000_000, "alpha": 0.9}
 
-SLOW = ("22a28420/notebooks/00_*", "22a28420/notebooks/01_*", "22a28420/notebooks/04_*", "22a28420/notebooks/16_*")
-"""Notebooks that take over 3 s each; they run on request."""
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: f"{path.parts[-3]}-{path.stem}")
 def test_a_notebook_answers(path, monkeypatch):
-    if any(map(path.match, SLOW)) and not os.environ.get("SCALEMODEL_ALL_NOTEBOOKS"):
-        pytest.skip("slow: set SCALEMODEL_ALL_NOTEBOOKS=1")
     has_plans = any(path.parent.glob("*.toml"))
     monkeypatch.chdir(path.parent if has_plans else ROOT / "notebooks")  # beside the data that came with it
     first, *cells = ["".join(cell["source"]) for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]]

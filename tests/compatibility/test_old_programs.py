@@ -73,6 +73,7 @@ def test_renamed_constants_keep_their_former_names():
     assert sweep.MOST_SEEDS == sweep.MAX_SEEDS
 
 
+@pytest.mark.slow
 @releases_with("answers.json")
 def test_tables_have_their_columns(release):
     gone = []
@@ -82,6 +83,7 @@ def test_tables_have_their_columns(release):
     assert not gone, "\n".join(gone)
 
 
+@pytest.mark.slow
 @releases_with("commands.json")
 def test_commands_end_as_they_did_and_print_the_same_fields(release):
     broken = []
@@ -93,6 +95,7 @@ def test_commands_end_as_they_did_and_print_the_same_fields(release):
     assert not broken, "\n".join(broken)
 
 
+@pytest.mark.slow
 @releases_with("returned.json")
 def test_returned_objects_have_their_attributes_and_methods(release, program):
     recorded = (release / "returned.json").read_text(encoding="utf-8")
@@ -106,6 +109,7 @@ def test_returned_objects_have_their_attributes_and_methods(release, program):
     assert not broken, "\n".join(broken)
 
 
+@pytest.mark.slow
 @releases_with("tables.json")
 def test_formatted_tables_have_their_columns(release, program):
     recorded = (release / "tables.json").read_text(encoding="utf-8")

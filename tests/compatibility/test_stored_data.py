@@ -45,6 +45,7 @@ SWEEPS = [
 ]
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(("release", "name"), SWEEPS, indirect=["release"])
 def test_sweeps_open_and_are_finished(release, name):
     folder, then = release / "sweeps" / name, load(release / "sweeps" / f"{name}.json")

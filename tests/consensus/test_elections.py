@@ -152,6 +152,7 @@ def test_the_fast_path_gives_identical_results(until):
             np.testing.assert_array_equal(fast, slow)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "law", [Uniform(1, 3), LogNormal(1.0, 1.0), Pareto(1.0, 3.0), Empirical([1.0, 2.0, 2.0, 9.0])], ids=repr
 )
@@ -184,6 +185,7 @@ def test_split_votes_of_the_thesis(delay, percent):
     assert 100 * split_vote_probability(4, 5, delay) == pytest.approx(percent, abs=0.005)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("voters", "members", "percent"), [(5, 9, 67.2), (7, 9, 14.8), (6, 9, 34.5), (6, 7, 9.9), (4, 5, 18.1)]
 )
@@ -250,6 +252,7 @@ def test_timers_without_a_spread_take_as_long_as_the_thesis_measured():
         np.testing.assert_array_equal(election_downtime(with_slack, 99).seconds, election_downtime(without, 99).seconds)
 
 
+@pytest.mark.slow
 def test_curves_of_the_wide_area():
     for row in WIDE.itertuples():
         group = RaftElection(5, (0.3, 0.6), 0.0, network=Uniform(0.03, 0.04), start="cold", down=row.failed)

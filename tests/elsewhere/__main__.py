@@ -10,8 +10,8 @@ here and fails on somebody else's fresh clone. In this mode it fails here:
 - unstable sorts and partitions leave equal elements in another order (`free_choices.py`);
 - a number in a table is shown as its neighbour is, if that gives another text (`displayed_bits.py`).
 
-The seed is random by default, and is printed so that a failure can be repeated. ``--all`` adds the slow tests that
-`selection.py` lists. ``LAST_BITS=4`` moves results further than real machines do.
+The seed is random by default, and is printed so that a failure can be repeated. ``--all`` adds the slow and the
+weekly tests. ``LAST_BITS=4`` moves results further than real machines do.
 """
 
 import os
@@ -23,9 +23,18 @@ import tempfile
 from pathlib import Path
 
 from numpy._core._multiarray_umath import __cpu_dispatch__
-from selection import ROOT, pytest_arguments
 
 HERE = Path(__file__).parent
+ROOT = HERE.parent.parent
+
+NOT_NUMERIC = {"compatibility", "elsewhere", "exporters", "infrastructure", "lab", "placement"}
+"""Folders whose tests compare names, hashes, tables and counts, or depend on real servers."""
+
+
+def numeric_paths() -> list[str]:
+    """Return the folders of the tests whose results can depend on the processor, and that of the notebooks."""
+    folders = {path.parent for path in ROOT.glob("tests/*/test_*.py") if path.parent.name not in NOT_NUMERIC}
+    return [*sorted(map(str, folders)), "notebooks"]
 
 
 def moved_libm(folder: Path, seed: str) -> str:
@@ -63,8 +72,8 @@ def main() -> int:
             "PYTHONPATH": f"{folder}{os.pathsep}{HERE}",
             "NUMBA_CACHE_DIR": str(kernels),
         }
-        what = arguments or pytest_arguments(everything=bool(flags))
-        failed = subprocess.run([sys.executable, "-m", "pytest", *what], cwd=ROOT, env=os.environ | surroundings)
+        command = [sys.executable, "-m", "pytest", *flags, *(arguments or ["-n", "2", "--nbval", *numeric_paths()])]
+        failed = subprocess.run(command, cwd=ROOT, env=os.environ | surroundings)
     print(again)
     return failed.returncode
 

@@ -21,6 +21,7 @@ SYSTEMS = {"redis": "redis-sentinel", "postgresql": "postgresql", "etcd": "etcd"
 SECONDS = 20
 
 pytestmark = [
+    pytest.mark.slow,
     pytest.mark.skipif(bool(missing(PROGRAMS)), reason=f"servers are not installed: {missing(PROGRAMS)}"),
     pytest.mark.skipif(sys.platform != "linux", reason="the collectors of node_exporter differ"),
 ]

@@ -21,7 +21,10 @@ JOBS = [cluster.__name__ for cluster in CLUSTERS]
 SYSTEMS = {job: job for job in JOBS} | {"redis": "redis-sentinel", "mcac": "cassandra"}
 WITH_HISTOGRAM = ("etcd", "cassandra", "mcac", "scylladb")
 
-pytestmark = pytest.mark.skipif(not find("promtool"), reason="Debian's package prometheus is not installed")
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(not find("promtool"), reason="Debian's package prometheus is not installed"),
+]
 
 
 @pytest.fixture(scope="module")

@@ -89,6 +89,7 @@ def test_an_uncertain_growth_gives_its_own_quantiles():
     assert (last["probability"], last["nodes"], last["nodes_p50"]) == (pytest.approx(0.5, abs=0.01), 14, 10)
 
 
+@pytest.mark.slow
 def test_each_dated_event_gets_a_step():
     plan = Plan.of(**tomllib.loads(STORY))
     answer = plan.forecast().to_dict()
@@ -110,6 +111,7 @@ def traffic(tmp_path_factory):
     return str(write_csv(tmp_path_factory.mktemp("history") / "rps.csv", times[kept], load[kept]))
 
 
+@pytest.mark.slow
 def test_a_history_gives_the_month_of_the_true_crossing(traffic):
     times, future = series("2026-01-01", "2027-01-01", step=6 * 3600, seed=1)
     crossing = str(times[np.argmax(1.4 * future > 12 * PER_NODE)].astype("datetime64[s]").astype("datetime64[M]"))
@@ -126,6 +128,7 @@ def test_a_history_gives_the_month_of_the_true_crossing(traffic):
     assert 0 < numbers["backtest_error"] < 0.15
 
 
+@pytest.mark.slow
 def test_an_event_raises_its_month_of_a_history(traffic):
     calm, raised = (
         column(simple({"history": traffic}, events=events).forecast(), "peak_p50")
@@ -134,6 +137,7 @@ def test_an_event_raises_its_month_of_a_history(traffic):
     assert np.array(raised) / calm == pytest.approx([1, 1, 1, 3 / 1.55] + [1] * 8, rel=0.03)
 
 
+@pytest.mark.slow
 def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     times, _ = series(step=86_400)
     used = np.round(6000 * 2 ** ((times - times[-1]) / (365.25 * 86_400)))
@@ -146,6 +150,7 @@ def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     assert len(answer.plot().figure.axes) == 2
 
 
+@pytest.mark.slow
 def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
     workload = DOUBLING | {"rate": 2000, "objects": 1e6, "hottest": 0.2}
     answer = simple(workload, nodes=20).forecast(months=24)
@@ -165,6 +170,7 @@ def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
     assert ["lead time" in line for line in evaluation.broken] == ([] if passes else [True])
 
 
+@pytest.mark.slow
 def test_without_a_date_only_the_command_reads_the_clock(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text(re.sub(r"(?m)^(as_of|events).*", "", STORY))
@@ -200,6 +206,7 @@ def system(workload, **tables):
     )
 
 
+@pytest.mark.slow
 def test_a_system_grows_each_component(traffic):
     plan = system({"history": traffic}, targets={"utilisation": 0.8, "lead_time": "3 months"})
     rates = [request.rate for request in plan.system.requests]
@@ -220,6 +227,7 @@ def test_a_system_has_dated_events():
     ]
 
 
+@pytest.mark.slow
 def test_check_reads_a_history_without_pandas_and_pyarrow():
     code = (
         "import sys; sys.modules |= dict.fromkeys(['pandas', 'pyarrow', 'numba', 'matplotlib'])\n"
@@ -231,6 +239,7 @@ def test_check_reads_a_history_without_pandas_and_pyarrow():
     assert "runs out of capacity in" in " ".join(run.stdout.split())
 
 
+@pytest.mark.slow
 def test_the_command_warns_of_an_outdated_plan(tmp_path):
     (tmp_path / "plan.toml").write_text(re.sub(r"(?m)^events.*", "", STORY).replace("2026-12-25", "2020-01-01"))
     assert "days ago" in CliRunner().invoke(main, ["ask", "forecast", str(tmp_path / "plan.toml")]).output
@@ -242,6 +251,7 @@ def test_an_uncertain_plan_is_sized_for_the_horizon_in_each_scenario():
     assert [plan.optimize().design.nodes for plan in plans] == [14, 7]  # for 22,000 and for 10,000 requests/s
 
 
+@pytest.mark.slow
 def test_a_plan_with_a_date_has_the_same_answer_on_any_day(monkeypatch):
     answers = []
     for now in (1.6e9, 2.2e9):

@@ -28,6 +28,7 @@ def busy_primary(**tables):
     )
 
 
+@pytest.mark.slow
 def test_a_busy_primary_gets_the_next_machine_of_its_family():
     """70% of 85,000 requests/s are reached after ln(59.5 / 51) / ln(1.36) years, which is 6.02 months."""
     plan = busy_primary()
@@ -43,6 +44,7 @@ def test_a_busy_primary_gets_the_next_machine_of_its_family():
     assert plan.evaluate().advice.startswith("Change to r6i.8xlarge by 2027-05-01")
 
 
+@pytest.mark.slow
 def test_a_step_takes_its_machine_from_explore():
     steps = busy_primary(explore={"machine": ["m6i.*"]}).forecast(months=36).to_dict()["steps"]
     machines = {step["change"]["cluster.machine"] for step in steps}
@@ -50,6 +52,7 @@ def test_a_step_takes_its_machine_from_explore():
     assert {machine.partition(".")[0] for machine in machines} == {"m6i"}
 
 
+@pytest.mark.slow
 def test_a_new_machine_comes_with_the_iops_of_its_volume():
     plan = Plan.of(
         system="postgresql",
@@ -62,6 +65,7 @@ def test_a_new_machine_comes_with_the_iops_of_its_volume():
     assert {"cluster.machine", "cluster.iops"} <= step["change"].keys()
 
 
+@pytest.mark.slow
 def test_a_later_year_changes_neither_the_steps_nor_the_cost_of_the_first():
     one_year, four_years = (busy_primary().forecast(months) for months in (12, 48))
     first_step, *later_steps = four_years.to_dict()["steps"]
@@ -70,6 +74,7 @@ def test_a_later_year_changes_neither_the_steps_nor_the_cost_of_the_first():
     assert four_years.reasons[1].split(". ")[0] == one_year.reasons[1].split(". ")[0]
 
 
+@pytest.mark.slow
 def test_full_volumes_grow_once():
     plan = Plan.of(
         system="postgresql",
@@ -84,6 +89,7 @@ def test_full_volumes_grow_once():
     assert needed_bytes <= plan.replace(**step["change"]).design.node.disk <= 1.1 * needed_bytes + 1e11
 
 
+@pytest.mark.slow
 def test_mysql_gets_larger_volumes_in_month_8():
     plan = Plan.of(
         system="mysql",
@@ -102,6 +108,7 @@ def keyspaces(**targets):
     return Plan.of(system="keyspaces", workload=workload | {"growth": "30%"}, targets=targets)
 
 
+@pytest.mark.slow
 def test_a_budget_runs_out_like_any_other_target():
     """A table is billed by use, so its cost grows by 30% per year."""
     plan = keyspaces(cost=80_000)
@@ -112,6 +119,7 @@ def test_a_budget_runs_out_like_any_other_target():
     assert "the budget runs out in 13 months" in plan.evaluate().verdict.lower()
 
 
+@pytest.mark.slow
 def test_an_uncertain_growth_gives_the_budget_a_range_of_months():
     plan = keyspaces(cost=80_000).replace(growth={"p5": 0.2, "p50": 0.3, "p95": 0.5})
     numbers = plan.forecast(months=24).numbers
@@ -154,6 +162,7 @@ def test_spare_nodes_are_given_up_when_the_budget_runs_out_and_are_not_reserved(
     assert plan.replace(**step["change"]).forecast().numbers["runs_out"] is None
 
 
+@pytest.mark.slow
 def test_a_full_log_limits_the_headroom_and_the_forecast():
     plan = Plan.of(
         system="kafka",
@@ -174,6 +183,7 @@ def test_a_full_log_limits_the_headroom_and_the_forecast():
     assert numbers["limit"] == pytest.approx(600_000 * 80 / 70, rel=0.01)
 
 
+@pytest.mark.slow
 def test_a_system_names_the_component_of_each_step():
     queue = {"system": "kafka", "nodes": 12, "partitions": 120, "machine": "m5.2xlarge", "disk": "6 TB"}
     answer = Plan.of(
@@ -189,6 +199,7 @@ def test_a_system_names_the_component_of_each_step():
     assert "total nodes" not in str(answer)
 
 
+@pytest.mark.slow
 def test_a_system_gives_the_reason_of_a_new_machine_rather_than_of_added_nodes():
     plan = Plan.of(
         workload={"growth": 0.8},
@@ -215,6 +226,7 @@ def test_a_pool_that_runs_out_is_enlarged():
     assert (step["month"], list(step["change"])) == ("+6", ["services.app.pool"])
 
 
+@pytest.mark.slow
 def test_nodes_are_not_reserved_before_they_are_added():
     plan = Plan.of(
         workload={"rate": 9000, "growth": 1.0},
@@ -230,6 +242,7 @@ def test_nodes_are_not_reserved_before_they_are_added():
     assert f"Reserve 6 nodes now and {reserved - 6} more" in answer.reasons[1]
 
 
+@pytest.mark.slow
 def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     plan = read_plan(GROWING)
     answer = plan.forecast()
@@ -245,6 +258,7 @@ def run(*arguments):
     return CliRunner().invoke(main, list(map(str, arguments)))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--months", 24)])
 def test_the_command_fits_one_screen(options):
     lines = run("forecast", GROWING, *options).output.splitlines()
@@ -253,6 +267,7 @@ def test_the_command_fits_one_screen(options):
     assert lines[0].startswith("Order 3 nodes by 2027-03-01")
 
 
+@pytest.mark.slow
 def test_the_command_has_the_answer_of_the_question():
     answer = json.loads(run("forecast", GROWING, "--months", 6, "--on-demand", 2, "--json").output)
     assert answer == json.loads(run("ask", "forecast", GROWING, "-o", "months=6", "-o", "on_demand=2", "--json").output)

@@ -79,6 +79,7 @@ def read(tmp_path, text, subject="load", **options):
     return read_history(HistorySource(str(path), **options), subject)
 
 
+@pytest.mark.slow(after=8)
 @pytest.mark.parametrize("name", FILES)
 def test_every_export_gives_the_same_days(tmp_path, name):
     text, options = FILES[name]
@@ -201,6 +202,7 @@ def fit(path, *options):
     return CliRunner().invoke(main, ["fit", str(path), *options])
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("name", [name for name, (_, options) in FILES.items() if not options])
 def test_fit_writes_the_history_and_its_figures(tmp_path, name):
     (tmp_path / "past").write_text(FILES[name][0], encoding="utf-8", newline="")

@@ -277,6 +277,7 @@ def system_plan(path, **keys):
     )
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("plan_of", [cluster_plan, system_plan])
 def test_answers_say_how_the_file_was_read(tmp_path, plan_of):
     plan = plan_of(write(tmp_path, table("Requests per 5 minutes", lambda rate: rate * 300)))
@@ -304,6 +305,7 @@ def test_the_suggested_period_is_accepted(tmp_path):
     assert cluster_plan(path, per=period).workload.load.mean() == pytest.approx(12_000)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     "command", ["check", "evaluate", "forecast", "optimize", "sensitivity", "compare --vary nodes=6,9"]
 )

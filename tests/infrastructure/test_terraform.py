@@ -208,6 +208,7 @@ def test_naming_another_resource_replaces_all_values_of_the_first(file):
     assert values_of(changed, "nodes", "machine", "disk_bandwidth") == (1, "db.m6g.large", None)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("cluster", "tables", "drifted"),
     [

@@ -63,6 +63,7 @@ def test_all_stored_predictions_are_measured_and_can_be_plotted():
     assert [name.partition(": ")[2] for name in drawn] == farthest.tolist()
 
 
+@pytest.mark.slow(after=12)
 @pytest.mark.parametrize("name", EXPERIMENTS)
 def test_an_experiment_says_what_it_predicts_from_what(name):
     module = importlib.import_module(f"lab.{name}")

@@ -94,6 +94,7 @@ def test_an_exception_ends_the_servers_and_removes_their_folder(script):
     assert not error.value.args[0].exists()
 
 
+@pytest.mark.slow
 def test_a_server_that_will_not_end_is_killed(script, monkeypatch):
     with Servers() as here:
         process = here.start(script(STUBBORN))
@@ -121,6 +122,7 @@ time.sleep(60)
     assert not runs(pid) or ended(pid)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_an_interrupted_run_ends_its_servers(script, number):
     code = f"""

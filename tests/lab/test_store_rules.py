@@ -90,6 +90,7 @@ def test_the_page_on_accuracy_has_what_was_measured():
     assert page.observed_section() in page.PAGE.read_text(encoding="utf-8"), "run `python -m lab.page`"
 
 
+@pytest.mark.slow
 def test_members_have_a_network_delay_and_lose_messages_in_flight():
     near, far = free_ports(2)
     with Servers() as here, socket.create_server(("127.0.0.1", near)) as target:

@@ -147,6 +147,7 @@ def test_hyperexponentials_are_mixtures():
 # --- what all of them promise ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=26)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_cdf_sf_pdf_and_quantiles_are_consistent(law):
     t = np.unique(np.concatenate([law.quantile(SHARES), law.isf(TAILS[:-1]), law._knots]))
@@ -227,6 +228,7 @@ def test_scalars_give_scalars_and_arrays_arrays(law):
     assert law.cdf(1) == law.cdf(1.0)
 
 
+@pytest.mark.slow(after=12)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_a_latency_shows_itself(law):
     frame = law.to_frame()

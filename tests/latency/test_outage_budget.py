@@ -11,6 +11,7 @@ from scalemodel.latency import Constant, Discrete, Empirical, Exponential, Gamma
 from scalemodel.latency.outage_budget import outages_within_budget, overrun_probability
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("expected", [0.5, 3.0, 40.0, 400.0])
 def test_equal_outages_by_poisson(expected):
     # k outages of 10 s are longer than 10 (k - 1/2) s

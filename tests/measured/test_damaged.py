@@ -48,6 +48,7 @@ def whole(tmp_path_factory):
     return [path.read_bytes() for path in samples.files(tmp_path_factory.mktemp("whole"))]
 
 
+@pytest.mark.slow
 @settings(max_examples=400, deadline=None, suppress_health_check=UNCHECKED)
 @given(which=st.integers(0, 100), damages=st.lists(CUT | PUT | DROP, min_size=1, max_size=4))
 def test_a_damaged_file_is_read_or_refused_in_a_sentence(whole, tmp_path, which, damages):

@@ -156,6 +156,7 @@ def test_wrk2_counts_from_when_a_request_was_due(tmp_path):
     assert read(path).failures == 100
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["hlog", "hgrm"])
 def test_hdrhistogram(tmp_path, kind):
     total = samples.hdr(tmp_path / "file.hlog", tmp_path / "file.hgrm")
@@ -330,6 +331,7 @@ def test_invalid_files_get_a_one_sentence_error(tmp_path, text, options, message
     assert str(path) in str(caught.value)
 
 
+@pytest.mark.slow
 def test_each_format_is_found_by_how_its_files_begin(tmp_path):
     from scalemodel.measured.files import File
     from scalemodel.measured.formats import detect
@@ -338,6 +340,7 @@ def test_each_format_is_found_by_how_its_files_begin(tmp_path):
     assert found == set(READERS)
 
 
+@pytest.mark.slow
 def test_a_run_of_locust_is_read_to_its_own_totals(tmp_path):
     class Server(BaseHTTPRequestHandler):
         def do_GET(self):
@@ -373,6 +376,7 @@ def test_a_run_of_locust_is_read_to_its_own_totals(tmp_path):
     assert read(tmp_path / "run_failures.csv").failures == measured.failures
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["locust_stats_history.csv", "locust_stats.csv", "run.jtl", "hey.csv", "ab.tsv"])
 def test_a_table_without_a_final_newline_is_complete(tmp_path, name):
     """Some editors leave it out."""

@@ -17,6 +17,7 @@ ROWS = st.lists(st.tuples(st.integers(0, 20), st.integers(0, 5), st.integers(1, 
 SHARES = st.integers(0, 1000).map(lambda n: n / 1000)
 
 
+@pytest.mark.slow
 @given(ROWS, SHARES)
 def test_percentile_bounds_contain_the_true_percentile(rows, p):
     low, width, count = np.array(rows).T
@@ -28,6 +29,7 @@ def test_percentile_bounds_contain_the_true_percentile(rows, p):
         assert start - 1e-9 <= np.quantile(requests, p, method=method) <= end + 1e-9
 
 
+@pytest.mark.slow
 @given(st.lists(st.floats(0, 10), min_size=1, max_size=40), SHARES)
 def test_single_requests_are_known_exactly(latencies, p):
     low, high = Measurement(latencies).percentile(p)
@@ -35,6 +37,7 @@ def test_single_requests_are_known_exactly(latencies, p):
     assert high == pytest.approx(np.quantile(latencies, p, method="higher"))
 
 
+@pytest.mark.slow
 @given(st.lists(st.floats(0.001, 10), min_size=1, max_size=60), st.sets(SHARES, min_size=1, max_size=6))
 def test_published_percentiles_enclose_the_others(latencies, shares):
     p = sorted(shares)

@@ -95,6 +95,7 @@ def test_the_console_of_memtier(tmp_path, text):
     assert percentile(load.served("write"), 0.99) == pytest.approx(4.095e-3)
 
 
+@pytest.mark.slow
 def test_the_report_of_a_real_sysbench_run():
     fitted = fit_plan(read(GOLDEN / "sysbench.txt"))
     assert (fitted.load.rate.value, fitted.load.read_fraction.value) == pytest.approx((209.55, 0))
@@ -182,6 +183,7 @@ def test_a_load_that_is_lowered_is_not_a_collapse():
     assert not any("fell" in note for note in MeasuredLoad(closed_loop((40, 40, 30), (10, 10, 90))).notes)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("stages", "failure_share", "shows_spare_capacity"),
     [
@@ -205,6 +207,7 @@ def cpu_table(tmp_path, name, cell):
     return File(write(tmp_path, "\n".join([f"cpu (%),{name.format('read')},{name.format('write')}", *rows])))
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("name", "cell"),
     [
@@ -254,6 +257,7 @@ def test_interval_counts_with_decimals_are_rejected(tmp_path):
         read(write(tmp_path, "\n".join(["time,requests,latency_ms", *rows])))
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("column", "operations", "read_fraction"),
     [("op", ("get", "set"), 0.5), ("Command", ("HGET", "GET", "INCR", "MGET"), 0.75), ("op", ("28", "2a"), 1.0)],
@@ -265,6 +269,7 @@ def test_the_operations_of_a_trace_give_its_reads(tmp_path, column, operations, 
     assert plan.workload.read_fraction == pytest.approx(read_fraction)
 
 
+@pytest.mark.slow
 def test_a_trace_without_repeated_keys_has_no_hits(tmp_path):
     trace = str(write(tmp_path, "".join(f"u{row}\n" for row in range(600))))
     workload = {"rate": 100, "trace": trace}

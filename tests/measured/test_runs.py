@@ -156,6 +156,7 @@ def test_rates_are_added_if_timestamps_say_so(tmp_path, second, rates):
     assert MeasuredLoad(read_files(write(tmp_path, other, first, first))).rates == pytest.approx(rates)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("header", ["response-time,status-code,offset", "latency_s,status,time"])
 def test_logs_without_a_clock_follow_each_other(tmp_path, header):
     logs = [f"{header}\n" + "".join(f"0.01,200,{i / rate}\n" for i in range(10 * rate)) for rate in (20, 60)]
@@ -198,6 +199,7 @@ LOGS["relative"] = "time,latency_ms\n" + "".join(f"{i / 50},{took}\n" for i, too
 HEADER_LINES = {"run.jtl": 1, "german.csv": 1, "simulation.log": 2, "hdr": 2, "relative": 1}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("name", LOGS)
 @pytest.mark.parametrize("seed", range(4))
 def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):
@@ -309,6 +311,7 @@ def requests_at(rates, latency):
     return Measurement(latency(time) * np.random.default_rng(0).uniform(0.9, 1.1, len(time)), time)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("rates", "slow", "note"),
     [([20], (0, 3), "warm-up"), ([40, 50, 60], (0, 10), "warm-up"), ([100] * 3, (25, 35), "at the same load")],

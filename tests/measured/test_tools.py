@@ -22,6 +22,7 @@ def files(tmp_path_factory):
     return folder
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize("name", reports.FILES)
 def test_a_file_is_read_to_the_totals_of_its_test(files, name):
     measured = read(files / name)
@@ -33,6 +34,7 @@ def test_a_file_is_read_to_the_totals_of_its_test(files, name):
             assert measured.law.quantile(p) == pytest.approx(ms / 1000, rel=0.05), p
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", reports.FILES)
 def test_a_fitted_plan_matches_the_file(files, name):
     """Its load, its failures, and the latencies of requests that went well."""

@@ -143,6 +143,7 @@ def test_ranges_are_halved_around_the_end(start, end):
     assert middle(start, end) == reference.middle(start, end)
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize("num_tokens", [1, 4, 16])
 @pytest.mark.parametrize("replicas", [2, 3, 5])
 def test_nodes_are_as_even_as_cassandras_own_test_asks(num_tokens, replicas):
@@ -187,6 +188,7 @@ def test_four_allocated_tokens_balance_better_than_256_random_ones():
 # --- random tokens ----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("nodes", [3, 12, 100])
 @pytest.mark.parametrize("num_tokens", [16, 256])
 def test_random_token_imbalance_matches_the_formulas(nodes, num_tokens):
@@ -209,6 +211,7 @@ def test_figures_of_random_tokens(nodes, num_tokens, peak):
     assert np.median(peaks) == pytest.approx(peak, abs=5 * np.std(peaks) / math.sqrt(40))
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("num_tokens", "most"), [(128, 1.082), (256, 1.050)])
 def test_stargates_three_node_peaks_are_within_the_90_percent_interval(num_tokens, most):
     # stargate#392: 3 nodes at random are off by -6.5% to +8.2% with 128 tokens, by -3.7% to +5.0% with 256

@@ -49,6 +49,7 @@ def test_comparison_uses_the_requested_replicas():
     assert table.loc["table", "moved"] == pytest.approx(1 / 16, abs=1e-3)
 
 
+@pytest.mark.slow
 def test_monotone_and_own_replicas_columns():
     schemes = ["ring", "jump", "rendezvous", "anchor", "ketama", "maglev", "copysets"]
     table = compare(schemes, nodes=12).to_frame().set_index("scheme")
@@ -79,6 +80,7 @@ def test_custom_change_and_timings():
     assert table["table_bytes"].item() > 4 * 64 * 12
 
 
+@pytest.mark.slow
 def test_all_schemes_by_default():
     from scalemodel.placement import SCHEMES
 

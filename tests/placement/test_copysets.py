@@ -18,6 +18,7 @@ def chances(copysets):
     return np.diff(np.append(0, copysets._boundaries().astype(object) + 1)) / 2.0**64
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(
     st.lists(st.integers(0, 5), min_size=1, max_size=20),
@@ -184,6 +185,7 @@ def test_the_backup_survives_the_loss_of_all_others():
 # --- the paper's figures: 1% of 5000 nodes do not come back after a power outage -------------------------------------
 
 
+@pytest.mark.slow
 def test_facebooks_hdfs():
     # abstract: 22.8% -> 0.78%. The first needs 55 sets a node: windows of eleven nodes.
     random = Copysets(5000, scatter_width=11, method="random")
@@ -214,6 +216,7 @@ def test_ramcloud():
     )
 
 
+@pytest.mark.slow
 def test_sets_that_overlap_are_lost_together_more_often():
     # so random replication in windows loses something less often than the paper's estimate says
     random = Copysets(400, scatter_width=10, method="random")

@@ -136,6 +136,7 @@ def test_numbered_buckets_are_supsis(name, n, capacity, ops, keys, expected):
     assert NUMBERED[name](n).lookup(keys, hashed=True).tolist() == expected
 
 
+@pytest.mark.slow(after=32)
 @pytest.mark.parametrize(("name", "n", "capacity", "ops", "keys", "expected"), supsi_cases(STATEFUL))
 def test_stateful_buckets_are_supsis(name, n, capacity, ops, keys, expected):
     if ops.startswith("for b in 0..999"):
@@ -262,6 +263,7 @@ def is_chance(counts, expected):
 EVEN = {name: pair[0] for name, pair in TWINS.items() if name != "binomial"} | STATEFUL
 
 
+@pytest.mark.slow(after=13)
 @pytest.mark.parametrize("make", [pytest.param(make, id=name) for name, make in EVEN.items()])
 @pytest.mark.parametrize(("few", "many"), [(1, 2), (3, 5), (7, 9), (8, 9), (11, 16), (16, 17)])
 def test_exact_ownership_and_movement_match_sampled_keys(make, few, many):
@@ -309,6 +311,7 @@ def test_movements_are_exact_along_a_history(make, change):
     assert is_chance(pairs, exact.matrix * len(HASHES))
 
 
+@pytest.mark.slow(after=1)
 @each_stateful
 def test_movement_between_unrelated_histories_is_sampled(make):
     one, other = make(10).remove("n1"), make(10).remove("n2")

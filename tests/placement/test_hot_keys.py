@@ -139,6 +139,7 @@ def test_a_workload_without_popularity():
 # --- how large a cache ------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("reading", [1.0, 0.95])
 def test_the_fewest_entries_are_enough_and_one_fewer_is_not(reading):
     placement, law = JumpHash(10), Zipf(5000, 1.1)
@@ -177,6 +178,7 @@ def test_no_other_popularity_is_worse():
         assert np.mean(peaks) <= worst + 4 * np.std(peaks) / math.sqrt(300)
 
 
+@pytest.mark.slow
 def test_the_papers_cluster():
     # Fan et al.: 85 nodes and 8 n ln n + 1 = 3,022 entries keep the load even, whatever is asked for
     assert round(8 * 85 * math.log(85) + 1) == 3022

@@ -107,6 +107,7 @@ def test_points_match_the_reference_continuum(nodes, mode):
     assert list(zip(ring.points.tolist(), ring.owners.tolist(), strict=True)) == expected
 
 
+@pytest.mark.slow
 def test_of_equal_points_the_first_server_owns_the_keys():
     """With 2,000 servers some of the 320,000 points of 32 bits coincide."""
     nodes = [f"cache-{i}" for i in range(2000)]

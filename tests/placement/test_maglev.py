@@ -220,6 +220,7 @@ def test_larger_tables_move_less():
     assert moved[0] > 2 * moved[1] > 4 * moved[2]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("size", "karger", "rendezvous", "runs"), [(65537, 0.297, 0.495, 16), (655373, 0.103, 0.123, 8)]
 )

@@ -148,6 +148,7 @@ def test_a_heavy_domain_holds_one_of_each_and_the_others_share_the_rest():
 # --- every change -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(clusters(), st.integers(1, 25), st.lists(changes(), min_size=1, max_size=4), st.integers(0, 2**64 - 1))
 def test_changes_keep_a_table_sound_and_move_as_little_as_can_be(cluster, partitions, steps, seed):
@@ -340,6 +341,7 @@ def swift_and_ours(request):
     return (before, after), (table, table.add("n40", weight, zone=str(zone))), table
 
 
+@pytest.mark.slow(after=1)
 def test_swifts_builder_is_not_more_even(swift_and_ours):
     swift, ours, _ = swift_and_ours
     for (_, its_balance), table in zip(swift, ours, strict=True):

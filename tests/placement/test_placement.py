@@ -65,7 +65,9 @@ def test_every_public_scheme_has_a_row():
 
 
 @each_scheme
-@pytest.mark.parametrize("seed", [0, 7, 2**64 - 1])
+@pytest.mark.parametrize(
+    "seed", [0, pytest.param(7, marks=pytest.mark.weekly), pytest.param(2**64 - 1, marks=pytest.mark.slow)]
+)
 @pytest.mark.parametrize("nodes", [1, 2, 11, Topology.grid(9, zones=3)], ids=str)
 def test_keys_go_where_the_twin_puts_them(scheme, nodes, seed):
     placement = scheme.make(nodes, seed=min(seed, scheme.largest_seed))
@@ -75,6 +77,7 @@ def test_keys_go_where_the_twin_puts_them(scheme, nodes, seed):
     assert placement.lookup(USERS).tolist() == [nodes[0] for nodes in expected]
 
 
+@pytest.mark.slow
 @each_scheme
 @quick
 @given(st.data())
@@ -214,6 +217,7 @@ def test_a_change_makes_a_new_placement(scheme):
         placement.seed = 1
 
 
+@pytest.mark.slow(after=11)
 @those(lambda row: row.restores)
 def test_adding_and_removing_a_node_restores_the_placement(scheme):
     placement = scheme.make(Topology.grid(6, zones=3))
@@ -243,6 +247,7 @@ def test_a_placement_survives_pickling_and_saving(scheme):
         assert np.array_equal(copy.replicas(USERS, 3, "zone"), placement.replicas(USERS, 3, "zone"))
 
 
+@pytest.mark.slow(after=3)
 @those(lambda row: row.monotone)
 @quick
 @given(st.data())
@@ -309,12 +314,14 @@ def is_what_keys_show(placement, replicas, spread):
 HOW_MANY = pytest.mark.parametrize(("replicas", "spread"), [(1, None), (2, None), (3, "zone"), (9, None)])
 
 
+@pytest.mark.slow(after=24)
 @each_scheme
 @HOW_MANY
 def test_ownership_matches_sampled_keys(scheme, replicas, spread):
     assert is_what_keys_show(scheme.make(Topology.grid(9, zones=3)), replicas, spread)
 
 
+@pytest.mark.slow(after=15)
 @weighted_schemes
 @HOW_MANY
 def test_weighted_ownership_matches_sampled_keys(scheme, replicas, spread):
@@ -322,6 +329,7 @@ def test_weighted_ownership_matches_sampled_keys(scheme, replicas, spread):
     assert is_what_keys_show(scheme.make(topology), replicas, spread)
 
 
+@pytest.mark.slow(after=7)
 @weighted_schemes
 def test_weights_are_relative_shares(scheme):
     weights = [1, 2, 3, 4]

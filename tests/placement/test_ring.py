@@ -132,6 +132,7 @@ def test_variance_of_shares_matches_the_formula(nodes, vnodes):
     assert error < 0.1 * expected
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("points", "published"), [(1, 0.9979060), (10, 0.3151810), (100, 0.0996996), (1000, 0.0315723)]
 )
@@ -145,6 +146,7 @@ def test_standard_errors_of_the_jump_hash_paper(points, published):
     assert abs(mean - published) < 4 * error + 0.005 * published
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("nodes", "vnodes", "measured"), [(100, 1, 5.187), (1000, 16, 2.0147), (1000, 256, 1.2152)])
 def test_expected_peak(nodes, vnodes, measured):
     seeds = {1: 400, 16: 30, 256: 12}[vnodes]

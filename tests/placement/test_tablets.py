@@ -113,6 +113,7 @@ def test_all_keys_are_in_one_tablet_and_none_beyond_its_limits_but_single_keys(k
     assert np.array_equal(found, np.diff(cut.starts))
 
 
+@pytest.mark.slow
 @quick
 @given(needs, limits_of_both, st.sampled_from([0.25, 0.5, 1.0]))
 def test_merging_is_the_twins_and_leaves_no_pair_that_fits(keys, pair, below):
@@ -321,6 +322,7 @@ def test_the_busiest_node_is_within_grahams_bound_of_the_best(each, nodes):
     assert peak <= reference.best_peak(each, nodes) * (4 / 3 - 1 / (3 * nodes)) + 1e-9
 
 
+@pytest.mark.slow
 @quick
 @given(loads, clusters(), st.sampled_from(["reads", "tablets"]), st.data())
 def test_a_node_that_joins_only_receives_and_none_is_busier_than_before(each, cluster, by, data):

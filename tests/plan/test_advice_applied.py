@@ -34,6 +34,7 @@ def test_no_cache_is_advised_that_is_too_small():
     assert plan.with_values({"cache.objects": found.numbers["cache_objects"]}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_optimize_matches_the_cost_of_the_best_cache_size():
     """A cache for all objects leaves a few nodes, where one for a hundredth of them leaves dozens."""
     plan = Plan.of(
@@ -90,6 +91,7 @@ def test_the_default_machine_has_the_memory_and_disk_of_a_node():
     assert "volume of" in machine("cassandra", "100 TB")
 
 
+@pytest.mark.slow
 def test_advice_gives_the_nodes_of_each_region():
     plan = Plan.of(
         system="cassandra",
@@ -104,6 +106,7 @@ def test_advice_gives_the_nodes_of_each_region():
     assert plan.with_values(found.change.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_each_region_grows_by_what_it_needs():
     """Reads of one replica nearby: 54,000 a second on nodes that may do 7,000 take 8, and 6,000 the 3 there are."""
     plan = Plan.of(
@@ -199,6 +202,7 @@ def test_a_cluster_in_one_zone_is_spread_over_three():
 TWO_ZONES = {"zones": {"a": 2, "b": 1}, "capacity": 60_000}
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize(
     ("system", "cluster", "more", "words", "nodes"),
     [
@@ -243,6 +247,7 @@ def test_a_small_region_needs_no_node_in_each_zone(system):
     assert plan.evaluate().advice == "No change needed."
 
 
+@pytest.mark.slow
 def test_a_third_region_is_advised_if_two_cannot_keep_a_majority():
     trips = [{"between": ["a", "b"], "seconds": "25 ms"}]
     plan = Plan.of(

@@ -43,6 +43,7 @@ def system_with_queue(rate=30_000, **keys):
     return SystemPlan.of(tables).evaluate()
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("store", [*STORES, *PRODUCTS])
 def test_a_store_costs_the_same_alone_and_as_the_only_store_of_a_system(store):
     draw = random.Random(store)
@@ -191,6 +192,7 @@ def test_the_price_basis_is_shown_and_an_assumed_price_is_marked(cluster, basis)
 GROWING = {"rate": 20_000, "growth": "100%", "read_fraction": 0.5, "objects": 1e8, "object_bytes": 1000}
 
 
+@pytest.mark.slow
 def test_a_forecast_costs_what_its_advice_on_reservations_costs():
     cluster = {"nodes": 6, "zones": 3, "machine": "i4i.2xlarge", "capacity": 13_000}
     plan = Plan.of(system="cassandra", workload=GROWING, cluster=cluster, targets={"utilisation": 0.7})

@@ -201,6 +201,8 @@ def measurements_of(state):
     return figures
 
 
+@pytest.mark.slow
+@pytest.mark.weekly(after=6)
 @pytest.mark.parametrize("seed", range(12))
 def test_the_observed_design_is_reproduced_and_no_change_of_size_alters_the_corrections(seed):
     rng = random.Random(seed)

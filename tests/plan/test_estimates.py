@@ -34,6 +34,7 @@ def test_the_cpu_cost_decides_within_a_factor_of_3_of_the_limit(utilisation, exp
     assert estimates(primary(highest_rate * utilisation / 0.7)) == expected
 
 
+@pytest.mark.slow
 def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     plan = Plan.of(
         system="postgresql",
@@ -65,6 +66,7 @@ def test_an_observed_speed_is_an_estimate_on_another_family_of_machines():
     assert estimates(plan.replace(machine="r7g.2xlarge")) == {"cpu": "verdict"}
 
 
+@pytest.mark.slow
 def test_a_healthy_primary_is_not_reported_as_overloaded_without_doubt():
     tables = {"system": "postgresql", "workload": LARGE_DATA, "cluster": PRIMARY | {"iops": 12_000}, "targets": TARGETS}
     plan = Plan.of(**tables)

@@ -23,6 +23,7 @@ def test_work_is_counted_in_operations_of_replicas():
     assert model(even()).under(330_000).utilisation.median == pytest.approx(operations / 15_000, rel=0.002)
 
 
+@pytest.mark.slow
 def test_quorum_expressions_counts_and_levels_are_equivalent():
     ways = [
         {"quorum": {"reads": "choose(2, a, b, c)", "writes": "choose(2, a, b, c)"}},
@@ -125,6 +126,7 @@ def test_a_target_without_its_inputs_has_no_value_and_is_missed():
     assert alone["recovery"].verdict.endswith("set [clients].")
 
 
+@pytest.mark.slow
 def test_the_answer_is_strict_json_with_the_released_field_names():
     plan = orders(promises={"read_p99": "20 ms", "survive": "zone"}, events={"Black Friday": 3.0})
     answer = plan.evaluate().to_dict()
@@ -139,6 +141,7 @@ def test_the_answer_is_strict_json_with_the_released_field_names():
     assert answer["holds"] == all(each["kept"] for each in answer["promises"])
 
 
+@pytest.mark.slow
 def test_a_verdict_names_what_breaks_first_why_and_what_helps():
     told = orders(promises={"utilisation": "70 %", "survive": "zone"}).evaluate().verdict
     said = (
@@ -167,6 +170,7 @@ def test_the_last_step_of_an_explanation_is_the_measured_value(promise):
     assert told.plot().get_xlabel()
 
 
+@pytest.mark.slow
 def test_the_plot_has_a_bar_for_each_target_and_situation():
     answer = orders(promises={"read_p99": "20 ms", "utilisation": "70 %"}).evaluate()
     assert len(answer.plot().patches) == len(answer.cells)
@@ -216,6 +220,7 @@ def test_the_advice_holds_when_it_is_followed():
     assert plan.with_values(cached.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_fast_fresh_reads_in_every_region_need_each_quorum_writes():
     regions = {"regions": ["a", "b"], "round_trips": [{"between": ["a", "b"], "seconds": 0.1}]}
     cluster = {"cluster": {"nodes": 12, "zones": 3, "capacity": 15_000} | regions, "placement.replicas": 6}
@@ -316,6 +321,7 @@ def test_latency_is_infinite_without_a_quorum():
     assert math.isinf(model(plan).under(1000, "zone").reads.quantile(0.5))
 
 
+@pytest.mark.slow
 def test_a_cache_that_holds_everything_takes_any_load():
     """Without an end, only what is fetched again after an hour reaches the nodes: at most 10,000 keys in that time."""
     keys = {"workload__objects": 10_000, "workload__read_fraction": 1.0, "cache__objects": 10_000}
@@ -353,6 +359,7 @@ def test_a_write_around_cache_serves_stale_reads():
     assert model(through).under(1000).stale_reads(0.001) == 0  # what was written is there
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("part", "nodes"), [("node", 1), ("zone", 6), ("region", 6)])
 def test_the_failure_of_a_single_node_zone_or_region_cannot_be_tolerated(part, nodes):
     plan = Plan.of(
@@ -401,6 +408,7 @@ def test_the_disk_target_applies_to_the_fullest_node():
     assert plan.evaluate().change.change == {"cluster.nodes": 6}  # each with every second key
 
 
+@pytest.mark.slow
 def test_redis_cannot_fail_over_with_half_of_its_primaries_down():
     """Its masters vote on who replaces a lost one, and more than half of them must."""
     told = {"workload__rate": 1000, "promises": {"survive": "zone"}, "cluster__nodes": 18}

@@ -25,6 +25,7 @@ def one_by_one(design, workload, promises, most=400):
     return None
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("survive", [None, "node", "zone"])
 @pytest.mark.parametrize("replicas", [2, 3, 5])
 def test_fewest_nodes_matches_an_exhaustive_search(replicas, survive):
@@ -75,6 +76,7 @@ def test_a_space_yields_every_valid_combination():
         explore(space, Workload(1), replicas=[])
 
 
+@pytest.mark.slow
 def test_the_same_table_comes_from_threads_and_from_a_store(tmp_path):
     plan = orders(**SMALL)
     how = {"replicas": [2, 3], "consistency": ["ONE", "QUORUM"]}
@@ -126,6 +128,7 @@ def test_a_single_zone_misses_the_target_to_tolerate_a_zone_failure():
     assert "single zone" in explore(plan.design, plan.workload, plan.promises, zones=[3]).now["broken"]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("changes", "says", "parts"),
     [
@@ -158,6 +161,7 @@ def test_a_stated_price_is_shown_without_a_currency():
     assert found.plot().get_xlabel() == "node cost (per year)"
 
 
+@pytest.mark.slow
 def test_the_optimum_is_the_cheapest_of_all_designs():
     plan = orders(**SMALL, cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge", "operations_per_vcpu": 2865})
     how = {"replicas": [2, 3], "machine": ["i4i.large", "i4i.xlarge", "m7a.2xlarge"], "cache": [0, 10**6]}
@@ -190,6 +194,7 @@ def test_the_cheapest_of_equally_close_designs_is_reported():
     assert plan.explore().title.endswith("no number of nodes is enough")
 
 
+@pytest.mark.slow
 def test_no_design_on_the_pareto_front_dominates_another():
     plan = orders(**SMALL | {"workload__rate": 1500}, cluster__capacity=730)  # one core each: queues count
     choices = {"consistency": ["ONE", "QUORUM"], "cache": [0, 10**6, 10**8]}
@@ -260,6 +265,7 @@ def test_a_lost_quorum_fails_every_scenario():
     assert answer.table["needed"].isna().all()
 
 
+@pytest.mark.slow
 def test_many_more_nodes_are_tried_than_the_load_alone_needs():
     """Retries keep a cluster down above 32% utilisation, of which one hot key takes 20: six times the nodes help."""
     plan = Plan.of(

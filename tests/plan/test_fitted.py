@@ -31,6 +31,7 @@ def step():
     return Measurement(latency, time, label=label.tolist())
 
 
+@pytest.mark.slow
 def test_the_capacity_and_the_latency_of_known_servers_are_found(step):
     found = fit_plan(step)
     low, value, high = found.capacity.estimate
@@ -78,6 +79,7 @@ def test_keys_that_are_requested_equally_often_have_no_exponent(step):
     assert "alpha = 0.0 " in text
 
 
+@pytest.mark.slow
 def test_the_capacity_of_a_real_server_is_found():
     """Four workers, and reads of 8 ms and writes of 14 ms, if the machine has time for them."""
     took = []
@@ -111,6 +113,7 @@ def test_the_plan_predicts_the_latency_at_untested_loads(step, rate):
     assert float(state.reads.quantile(0.95)) == pytest.approx(float(known), rel=0.2)
 
 
+@pytest.mark.slow
 def test_the_command_prints_a_plan(step, tmp_path):
     log, plan = tmp_path / "log.csv", tmp_path / "plan.toml"
     step.to_frame()[["time", "latency", "label", "ok"]].to_csv(log, index=False)
@@ -123,6 +126,7 @@ def test_the_command_prints_a_plan(step, tmp_path):
     assert answer.output.startswith("scalemodel: reads must be a regular expression (got '(')")
 
 
+@pytest.mark.slow
 def test_the_requests_of_locust_count_once(tmp_path):
     """All four files of one run are about the same requests."""
     (tmp_path / "locust_exceptions.csv").write_text("Count,Message,Traceback,Nodes\n")

@@ -134,6 +134,7 @@ def test_a_wrong_class_is_refused_with_its_cause(system, name, message):
         plan(system, name, nodes=3)
 
 
+@pytest.mark.slow
 def test_a_stated_price_or_price_list_wins(tmp_path):
     stated = plan("rds", "db.r6g.large", price=777)
     assert stated.design.price == 777
@@ -219,6 +220,7 @@ def test_redis_may_use_the_credits_of_both_cores():
     assert used["CPU credits"] == pytest.approx(used["CPU"] / 0.4)
 
 
+@pytest.mark.slow
 def test_aurora_gets_a_larger_writer():
     aurora = plan("aurora", "db.r6g.2xlarge", rate=20_000, reads=0.4, objects=2e9, size="500 B", alpha=0.7)
     evaluation = aurora.with_values({"targets.tolerate": "zone"}).evaluate()
@@ -241,6 +243,7 @@ def test_msk_gets_only_its_own_brokers():
     assert families <= {"m5", "m7g"}
 
 
+@pytest.mark.slow
 def test_local_disks_are_not_limited_by_the_old_volume_and_state_their_tradeoff():
     database = plan(
         "postgresql", "m6i.4xlarge", rate=20_000, reads=0.3, objects=4e9, size="300 B", disk="2 TB", iops=16_000

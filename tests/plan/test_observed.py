@@ -121,6 +121,7 @@ def test_the_tenant_comes_from_the_environment(monkeypatch):
     assert [headers.get("x-scope-orgid") for headers in sent] == [None, "team-a"]
 
 
+@pytest.mark.slow
 def test_long_ranges_come_in_pages_without_a_gap():
     cluster = Cluster()
     with serving(cluster) as url:

@@ -53,6 +53,7 @@ def test_a_latency_observed_without_cpu_credits_does_not_ask_for_the_cpu_again()
         """)
 
 
+@pytest.mark.slow
 def test_advice_that_adds_a_zone_to_a_store_of_two_nodes():
     evaluation = plan_of("""
         workload = { peak = 2, growth = "50% per year" }

@@ -129,6 +129,7 @@ def test_the_verdict_is_stated_once(page):
     assert "The plan misses its targets" not in page.text
 
 
+@pytest.mark.slow
 def test_page_1_of_a_growing_plan_has_the_date_the_order_the_costs_and_one_chart():
     plan = read_plan(ROOT / "notebooks" / "growing.toml")
     first, steps = summary(plan.evaluate(), plan.description), plan.forecast().to_dict()["steps"]
@@ -167,6 +168,7 @@ def test_the_page_has_accessible_markup(page):
     assert all(len(picture["alt"]) > 20 for picture in page.all("img"))
 
 
+@pytest.mark.slow
 def test_the_same_file_gives_the_same_page(written, tmp_path):
     copy = tmp_path / "orders.toml"
     copy.write_bytes(ORDERS.read_bytes())

@@ -67,6 +67,8 @@ def of_design(tables, design):
     return exceeded(tables, design.nodes, design.machine, missed=1.0 if design.cache is None else 0.0)
 
 
+@pytest.mark.slow
+@pytest.mark.weekly(after=10)
 @pytest.mark.parametrize("number", range(PLANS))
 def test_verdict_and_advice_stay_within_the_machines(number):
     tables = random_tables(number)

@@ -87,6 +87,7 @@ def test_changing_values_leaves_the_original_plan_unchanged():
     assert plan.workload.load.mean() == 150_000
 
 
+@pytest.mark.slow
 def test_the_page_needs_no_other_file():
     plan = orders(workload__rate=20_000, promises={"read_p99": "20 ms"})
     text = page(plan, plan.ask)
@@ -95,6 +96,7 @@ def test_the_page_needs_no_other_file():
     assert "http" not in text.split("<details>")[0]
 
 
+@pytest.mark.slow
 def test_the_page_of_an_uncertain_plan_says_how_often_it_holds():
     plan = even(workload__rate={"p5": 20_000, "p50": 30_000, "p95": 90_000}, workload__peak=1.0)
     text = page(plan, plan.ask)

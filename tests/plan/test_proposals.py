@@ -24,6 +24,7 @@ def cassandra(workload=(), cluster=(), targets=(), **tables):
     )
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("tables", "choices"),
     [
@@ -80,6 +81,7 @@ def test_a_required_confidence_applies_to_what_explore_recommends():
     assert plan.replace(**plan.explore().change).evaluate().holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("limit", [300, 2])
 def test_the_front_starts_at_the_optimum(limit, monkeypatch):
     monkeypatch.setattr(pareto_front, "MAX_FRONT_DESIGNS", limit)

@@ -21,6 +21,7 @@ def judged(evaluation):
     return next(check.value for check in evaluation.checks if check.target.metric.name == "disk")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("system", ["tidb", "cockroachdb"])
 def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     evaluation = plan(system).evaluate()
@@ -43,6 +44,7 @@ def test_without_tolerate_it_is_a_warning():
     assert plan(nodes=9, tolerate=None).evaluate().words.risks == []
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("system", ["cassandra", "kafka"])
 def test_no_nodes_are_asked_for_if_the_operator_replaces_the_node(system):
     question = plan(system).moving_data()
@@ -56,6 +58,7 @@ def test_without_a_spare_node_nothing_is_rebuilt():
     assert rebuild_growth(plan(nodes=3).design) is None
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("nodes", "zones"), [(6, 3), (5, 1), (8, 4)])
 def test_the_growth_agrees_with_keys_that_are_placed_again(nodes, zones):
     question = plan(nodes=nodes, zones=zones).moving_data()

@@ -38,6 +38,7 @@ def test_each_example_system_has_a_cost(path):
     assert not verdict.bill.unpriced
 
 
+@pytest.mark.slow
 def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding():
     plan = read_plan(SYSTEMS / "shop.toml")
     first_page, rest = html.unescape(page(plan, plan.ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
@@ -50,6 +51,7 @@ def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding(
     assert "services.reviews" not in first_page + before_appendix
 
 
+@pytest.mark.slow
 def test_page_1_of_a_growing_plan_says_how_its_history_was_read_and_when_it_exceeded_the_limit(growing):
     verdict = growing.evaluate()
     first_page = summary(verdict, growing.description)
@@ -60,6 +62,7 @@ def test_page_1_of_a_growing_plan_says_how_its_history_was_read_and_when_it_exce
     assert growing.forecast().to_dict()["steps"][0]["order_by"] in first_order.text
 
 
+@pytest.mark.slow
 def test_the_cache_of_a_growing_plan_is_a_dated_comparison_without_a_second_cost_of_the_same_nodes(growing):
     section = question_section(QUESTIONS["cache-size"], growing.ask, growing.evaluate())
     assert (section.status, section.action, section.frame) == (Status.COMPARISON, None, None)
@@ -69,6 +72,7 @@ def test_the_cache_of_a_growing_plan_is_a_dated_comparison_without_a_second_cost
     assert text.count("$") == 1
 
 
+@pytest.mark.slow
 def test_an_action_of_a_growing_plan_leaves_the_size_to_the_recommendation(growing):
     section = question_section(QUESTIONS["recovery"], growing.ask, growing.evaluate())
     assert (section.status, section.action.text) == (Status.ACTION, "Use a retry budget in the clients.")

@@ -43,6 +43,7 @@ def results():
     return plan, {"optimize": plan.optimize(), "explore": plan.explore(progress=False), "pareto": plan.pareto()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["optimize", "explore", "pareto"])
 def test_every_search_marks_the_option_that_evaluate_recommends(results, command):
     plan, searches = results
@@ -71,6 +72,7 @@ def test_the_text_of_optimize_fits_one_screen(results):
     assert lines.count("Notes:") == 1
 
 
+@pytest.mark.slow
 def test_the_search_of_all_machines_marks_the_same_option(results):
     plan = results[0]
     result = optimize_machines(plan)
@@ -78,6 +80,7 @@ def test_the_search_of_all_machines_marks_the_same_option(results):
     assert result.choices[0].change in [option["change"] for option in result.to_dict()["options"]]
 
 
+@pytest.mark.slow
 def test_optimize_finds_a_design_where_only_another_machine_helps():
     plan = Plan.of(
         system="etcd", workload={"rate": 60_000, "read_fraction": 0.9}, cluster={"nodes": 3, "machine": "m6i.large"}
@@ -90,6 +93,7 @@ def test_optimize_finds_a_design_where_only_another_machine_helps():
     assert limited.recommended == plan.evaluate().recommended
 
 
+@pytest.mark.slow
 def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
     plan = small_cluster()
     listed = plan.optimize(cache=[0, 50_000])
@@ -114,6 +118,7 @@ def test_only_named_machines_may_be_below_the_minimum_size():
     assert memory_of(["c6g.*"]) < 7e9 < memory_of(["*"])
 
 
+@pytest.mark.slow
 def test_a_sized_comparison_resizes_volumes_for_the_horizon():
     plan = slow_volumes(**{"workload.growth": "30%"})
     (option,) = compare(plan, sized=True).options
@@ -131,6 +136,7 @@ def test_a_sized_comparison_keeps_the_machines_that_it_compares():
     assert "machine size" not in comparison.to_dict()["moves"]
 
 
+@pytest.mark.slow
 def test_the_searches_of_a_system_include_the_options_of_its_stores():
     tables = {
         "requests": {"GET /": {"rate": 40_000, "service": "web", "calls": ["db"]}},

@@ -34,6 +34,7 @@ def plan(system, rate=1_000, read_fraction=0.5, zones=3, capacity=10_000, replic
     return tables | ({"placement": {"replicas": replicas}} if replicas else {})
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("servers", "busy"), [(1, 0.7), (4, 0.5), (20, 0.8)])
 def test_one_node_is_an_m_m_c_queue(servers, busy):
     one = plan("postgresql", rate=busy * servers * 1_000, read_fraction=1, capacity=servers * 1_000, nodes=1, zones=1)
@@ -44,6 +45,7 @@ def test_one_node_is_an_m_m_c_queue(servers, busy):
     assert slower(result.read_p99 / 0.001) == pytest.approx(0.01, rel=0.12)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("system", "nodes", "read", "write"),
     [  # the share of responses that come in time, from that of one member
@@ -99,6 +101,7 @@ def test_work_of_the_busiest_node(tables, lost, busiest):
     assert simulate(tables, lost=lost, requests=0).busiest == pytest.approx(busiest, rel=0.02)
 
 
+@pytest.mark.slow(after=7)
 @pytest.mark.parametrize(
     ("tables", "lost", "unanswered"),
     [
@@ -125,6 +128,7 @@ def test_the_share_of_unanswered_requests_after_a_failure(tables, lost, unanswer
     assert np.isinf(result.read_p99) == (unanswered > 0.01)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("system", "lost", "read", "write"),
     [
@@ -164,6 +168,7 @@ def test_a_ring_is_even_and_spreads_copies_over_zones(zones):
     assert held == pytest.approx(even, rel=0.01)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("system", sorted(STORES))
 def test_counted_operations_are_those_expected(system):
     result = simulate(random_plan(system, 0), lost="node", requests=100_000)
@@ -190,6 +195,7 @@ COMPARED = {  # small plans: all stores, uneven zones, one to three regions
 }
 
 
+@pytest.mark.slow
 def test_the_model_agrees_with_the_simulation():
     rows, verdicts = [], []
     for store, numbers in COMPARED.items():
@@ -206,6 +212,7 @@ def test_the_model_agrees_with_the_simulation():
     assert all(same for *_, same in verdicts), verdicts
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("store", "which"), [("aurora", 0), ("redis", 1), ("sharded-sql", 2), ("mongodb", 2), ("etcd", 1), ("memcached", 1)]
 )

@@ -36,6 +36,7 @@ def test_an_invalid_value_shows_an_error_message():
     assert box.children[-1].value.startswith("<p>there must be at least one node per zone (got 3 nodes in 6 zones)")
 
 
+@pytest.mark.slow
 def test_the_verdict_updates_at_once_and_the_advice_after_a_pause(monkeypatch):
     monkeypatch.setattr(sliders, "DEBOUNCE_SECONDS", 0.0)
     plan = read_plan(PLANS["redis"])

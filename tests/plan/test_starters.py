@@ -23,6 +23,7 @@ def starter(tmp_path, system, without=""):
     return read_plan(tmp_path / "db.toml")
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("system", [*STORES, *PRODUCTS])
 def test_the_starter_of_each_store_passes_without_a_warning(tmp_path, system):
     evaluation = starter(tmp_path, system).evaluate()
@@ -53,6 +54,7 @@ def test_any_measurement_can_be_deleted(tmp_path, system, measurement):
     assert all(check.met is not None for check in plan.evaluate().missed)
 
 
+@pytest.mark.slow
 def test_init_writes_the_starter_of_a_store(tmp_path):
     path = tmp_path / "my_db.toml"
     assert CliRunner().invoke(main, ["init", "--system", "postgresql", str(path)]).exit_code == 0

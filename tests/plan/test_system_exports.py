@@ -48,6 +48,7 @@ def test_the_load_alerts_are_at_the_planned_load_and_at_the_headroom():
     assert [SHOP.replace(peak=factor * load).evaluate().holds for factor in (0.99, 1.01)] == [True, False]
 
 
+@pytest.mark.slow
 @promtool
 def test_only_the_request_that_burns_its_budget_alerts(tmp_path):
     """Of 100 requests in two minutes, 5 orders are too slow, and no read of an item is."""
@@ -70,6 +71,7 @@ def test_only_the_request_that_burns_its_budget_alerts(tmp_path):
     assert run.returncode == 0, run.stdout + run.stderr
 
 
+@pytest.mark.slow
 @promtool
 def test_any_name_gives_rules_and_a_load_test_that_can_be_read(tmp_path):
     plan = Plan.of(
@@ -87,6 +89,7 @@ def test_any_name_gives_rules_and_a_load_test_that_can_be_read(tmp_path):
     assert ast.literal_eval(tables["HOSTS"]) == {ODD: ""}
 
 
+@pytest.mark.slow
 def test_locust_sends_each_request_at_its_rate(tmp_path, monkeypatch):
     """Five seconds on the loopback, at half of the load: 45 and 15 requests/s, and 10 users who think for 0.5 s."""
     monkeypatch.setattr(load_profile, "DAY_SECONDS", 5.0)

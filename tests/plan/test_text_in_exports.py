@@ -43,6 +43,7 @@ def plan(text):
     )
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("text", TEXTS)
 def test_every_file_has_the_text(text):
     made = plan(text)
@@ -64,6 +65,7 @@ def test_every_file_has_the_text(text):
     assert re.fullmatch(r"[a-z0-9]([-a-z0-9]{0,50}[a-z0-9])?", name)
 
 
+@pytest.mark.slow
 @promtool
 def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
     tests, names = [], []
@@ -94,6 +96,7 @@ def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
         assert run.returncode == 0, run.stdout + run.stderr
 
 
+@pytest.mark.slow
 def test_locust_loads_the_file(tmp_path):
     path = tmp_path / "locustfile.py"
     path.write_text(export(plan(" ".join(TEXTS)), "locust"), encoding="utf-8")
@@ -104,6 +107,7 @@ def test_locust_loads_the_file(tmp_path):
     assert "Client" in run.stdout
 
 
+@pytest.mark.slow
 def test_kubernetes_has_such_an_autoscaler():
     """By the schemas that Kubernetes publishes."""
     validate = pytest.importorskip("kubernetes_validate")

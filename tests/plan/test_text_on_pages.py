@@ -37,6 +37,7 @@ class Words(HTMLParser):
         self.pieces.append(data)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("text", TEXTS)
 def test_a_notebook_shows_the_text(text):
     found = plan(text)
@@ -48,12 +49,14 @@ def test_a_notebook_shows_the_text(text):
     assert f"{text}: " in pieces
 
 
+@pytest.mark.slow
 def test_the_report_shows_the_text():
     text = r"$\nofunction$ \(x\) $5 and $6 a_b^c <b>bold</b> &amp; \$x\$ %"
     found = plan(text)
     assert f"{text}: " in "".join(Words(page(found, found.ask)).pieces)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("text", TEXTS)
 def test_pictures_show_the_text(text):
     answer = plan(text).evaluate()
@@ -79,6 +82,7 @@ def test_an_answer_has_no_tags():
     assert shown == "> **&lt;b>A&lt;/b> has < 1% of `a<b>`.**"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("question", ["cold-cache", "headroom", "hot-keys", "leader-placement", "moving-data"])
 def test_pictures_of_answers_show_names_in_full(question):
     """Names of keys, events, zones and regions have no formulas, do not overlap, and leave room for what is drawn."""

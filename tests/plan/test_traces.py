@@ -181,6 +181,7 @@ def test_a_long_trace_is_read_up_to_the_limit(path, tmp_path, monkeypatch):
     assert "its first 500 requests" in trace_note(plan_of(tmp_path / "long.txt").workload)
 
 
+@pytest.mark.slow
 def test_searches_and_questions_read_the_trace_once(path, tmp_path, monkeypatch):
     reads, read_blocks = [], traced.read_blocks
     monkeypatch.setattr(traced, "read_blocks", lambda *args, **named: reads.append(1) or read_blocks(*args, **named))
@@ -211,6 +212,7 @@ def test_a_cache_of_a_system_takes_its_hits_from_a_trace(keys, path):
     assert "too short" in run("evaluate", plan)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     "command",
     [["evaluate", "--all"], ["optimize"], ["explore"], ["ask", "hot-keys"], ["ask", "cache-size"]],

@@ -39,6 +39,7 @@ def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, 
     return (answer.utilisation.max(), *percentiles, answer.parts["write"].percentile(0.99)[1])
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("rate", "changes"),
     [

@@ -61,6 +61,7 @@ MANY_PLANS = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("changes", MANY_PLANS.values(), ids=MANY_PLANS)
 def test_vectorised_scenarios_agree_with_separate_evaluations(changes):
     """The needed nodes are within one step in every scenario, and a target is missed in the same scenarios."""
@@ -91,6 +92,7 @@ def test_infeasible_scenarios_are_reported():
     assert slow.table["needed"].isna().all()
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("lost", [None, "node", "zone"])
 @pytest.mark.parametrize("changes", [{}, {"cache": {"objects": 10**6}}, {"cache": {"objects": 10**6, "ttl": "10 s"}}])
 def test_a_target_is_just_met_at_the_highest_rate(changes, lost):
@@ -110,6 +112,7 @@ def test_a_target_is_just_met_at_the_highest_rate(changes, lost):
 MACHINES = ["i4i.large", "i4i.2xlarge", "m7a.4xlarge"]
 
 
+@pytest.mark.slow
 def test_the_robust_optimum_matches_an_exhaustive_search():
     """Every design in every world by itself; of each, the nodes that are enough in 90% of them."""
     given = plan(
@@ -147,6 +150,7 @@ def test_a_nearly_certain_plan_has_the_ordinary_optimum():
     assert near.cost == pytest.approx(best.best.model.cost)
 
 
+@pytest.mark.slow
 def test_more_confidence_costs_more_with_machines_from_a_price_list(tmp_path):
     prices = tmp_path / "prices.csv"
     prices.write_text(
@@ -176,6 +180,7 @@ def test_more_confidence_costs_more_with_machines_from_a_price_list(tmp_path):
         plan(explore={"machine": ["i4i.*"]})
 
 
+@pytest.mark.slow
 def test_the_closest_design_is_reported_if_none_reaches_the_confidence():
     hot = hedge(plan(workload__alpha=1.1, promises={"utilisation": "70 %"}, explore={"replicas": [3, 5]}), worlds=64)
     assert not hot.found
@@ -204,6 +209,7 @@ def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):
     assert "has no uncertain inputs" in answer.output
 
 
+@pytest.mark.slow
 def test_the_robust_optimum_shows_its_regret():
     found = hedge(plan(), worlds=64)
     assert found.plot().get_title() == "Regret of this design"

@@ -35,6 +35,7 @@ def test_the_worst_zone_fails_by_default():
         _ = under(plan, 1, "d").cases
 
 
+@pytest.mark.slow
 def test_a_zone_and_a_node_may_be_lost_at_once():
     """Quorum needs two of three copies: a node down in another zone takes some keys along."""
     promises = {"survive": ["zone", "node"]}
@@ -93,6 +94,7 @@ def test_more_confidence_takes_more_nodes():
     assert sure.chance == ""
 
 
+@pytest.mark.slow
 def test_a_region_keeps_a_node_for_each_of_its_replicas():
     """The advised size is looked for among smaller clusters, too."""
     regions = {"us": 16, "eu": 10, "ap": 3}

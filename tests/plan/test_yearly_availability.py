@@ -176,6 +176,7 @@ def test_a_kafka_queue_has_failovers():
     assert any("failovers of db (24 per year)" in note for note in by_default.to_know)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("seed", range(8))
 def test_the_model_agrees_with_a_simulation_of_failures_and_failovers(seed):
     result = agreement(seed)

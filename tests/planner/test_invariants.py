@@ -22,23 +22,27 @@ UNUSUAL_SEEDS = (0, 2, 4, 6, 10, 14, 18, 20, 26, 28)
 CHEAP_INVARIANTS = (3, 5, 7, 15, 16, 17, 18, 19)
 
 
+@pytest.mark.slow
 def test_the_corpus_has_a_plan_for_every_store():
     plans = [read_plan(path) for path in CORPUS]
     assert len(plans) == 40
     assert {plan.value("system") or "custom" for plan in plans} >= set(STORES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("path", CORPUS_SAMPLE, ids=lambda path: path.stem)
 def test_a_plan_of_the_corpus(path):
     assert list(violations(path)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 7])
 def test_a_typical_random_plan(seed, tmp_path):
     path = write_typical_plan(seed, tmp_path)
     assert list(violations(path)) == [], path.read_text()
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("seed", UNUSUAL_SEEDS, ids=lambda seed: f"{seed}-{KINDS[seed]}")
 def test_an_unusual_random_plan(seed, tmp_path):
     path = write_unusual_plan(seed, tmp_path)
@@ -55,6 +59,7 @@ def evaluation():
     return read_plan(SLOW_VOLUMES).evaluate()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("number", "fault"),
     [

@@ -64,6 +64,7 @@ def test_a_forecast_orders_the_standby_with_its_zone():
     assert "a standby in a second zone" in str(plan.ask("forecast"))
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("targets", [{"availability": "99.95%"}, {"tolerate": "zone"}])
 @pytest.mark.parametrize(
     ("system", "nodes", "zones"),
@@ -94,6 +95,7 @@ def test_a_pair_in_one_zone_gets_a_second_zone_and_no_more_nodes(system):
     assert plan.evaluate().recommended.change == {"cluster.zones": 2}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("stated_zones", [{}, {"zones": 1}])
 @pytest.mark.parametrize(("system", "nodes"), [("postgresql", 2), ("redis-sentinel", 3), ("mongodb", 3)])
 def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zones(system, nodes, stated_zones):
@@ -176,6 +178,7 @@ def test_a_pooler_is_listed_beside_smaller_pools():
     assert plan.replace(**pooler.change).evaluate().holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("data", "shard_counts"), [("12 GB", {1}), ("120 GB", set())])
 def test_a_reindex_into_fewer_shards_keeps_them_within_50_gb(data, shard_counts):
     plan = Plan.of(
@@ -247,6 +250,7 @@ def test_replicas_are_not_tried_for_a_shard_that_no_disk_holds(disk, tries_repli
     assert tries_replicas or evaluation.recommended.change["placement.partitions"] >= 1_200 / 50
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("latency", "pool"), [("1 ms", 32), ("20 ms", 90), ("55 ms", 200), ("75 ms", 225)])
 def test_a_pooler_is_sized_for_the_busy_connections_at_the_horizon(latency, pool):
     """In a year, 3,000 calls/s keep 3, 60, 165 or 225 of 500 connections busy. The server has 16 vCPUs."""
@@ -270,6 +274,7 @@ def test_a_system_lists_a_pooler_beside_smaller_pools():
     assert changes == [{"services.app.pool": 10}, {"stores.db.pooler": {"nodes": 2, "pool": 20}}]
 
 
+@pytest.mark.slow
 def test_a_pooler_is_also_listed_where_the_store_needs_a_larger_volume():
     store = {"system": "postgresql", "nodes": 2, "machine": "r6i.2xlarge", "disk": "100 GB", "data": "95 GB"}
     plan = Plan.of(

@@ -1,5 +1,7 @@
 """What an operator is told beside the recommended option."""
 
+import pytest
+
 from scalemodel.plan import Plan
 
 TARGETS = {"utilisation": "70%", "tolerate": "node"}
@@ -9,6 +11,7 @@ def notes_of(plan):
     return " ".join(plan.evaluate().options.notes)
 
 
+@pytest.mark.slow
 def test_a_migration_that_replaces_a_resize_names_its_saving_and_that_resize():
     plan = Plan.of(
         system="kafka",
@@ -61,6 +64,7 @@ def test_a_primary_without_cpu_credits_leaves_the_burstable_classes():
     assert not any(machine.startswith("db.t") for machine in machines)
 
 
+@pytest.mark.slow
 def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
     data = {"objects": 17_000_000, "object_bytes": 4_000, "alpha": 0.5}
     plan = Plan.of(
@@ -72,6 +76,7 @@ def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
     assert [option.label for option in plan.evaluate().options] == ["db.r7g.4xlarge", "12 nodes"]
 
 
+@pytest.mark.slow
 def test_a_cost_that_is_mostly_traffic_says_so():
     plan = Plan.of(
         system="memcached",
@@ -82,6 +87,7 @@ def test_a_cost_that_is_mostly_traffic_says_so():
     assert f"(${round(plan.evaluate().bill.parts['traffic'], -3):,.0f} for network traffic)" in notes_of(plan)
 
 
+@pytest.mark.slow
 def test_more_replicas_of_an_index_name_its_own_setting():
     plan = Plan.of(
         system="elasticsearch",

@@ -71,6 +71,7 @@ def test_a_hot_key_cache_replaces_nodes_that_pass_only_by_luck():
     assert cache.chance >= 0.9
 
 
+@pytest.mark.slow
 def test_a_primary_gets_a_larger_machine_of_its_family_for_a_year_of_growth():
     """The limit is the machine's link of 12,000 IOPS, so a faster volume alone changes nothing."""
     plan = planned("postgresql", machines(3, "r6g.2xlarge"), (6_000, 2, 0.85), (450_000_000, "2 kB", 0), "40%")
@@ -81,6 +82,7 @@ def test_a_primary_gets_a_larger_machine_of_its_family_for_a_year_of_growth():
     assert options[-1].cost == pytest.approx(13_900, rel=0.01)
 
 
+@pytest.mark.slow
 def test_a_slow_volume_gets_the_needed_iops_and_a_margin():
     """13,500 IOPS are just enough; a tenth more is 14,850."""
     options = checked_options(slow_volumes())
@@ -90,6 +92,7 @@ def test_a_slow_volume_gets_the_needed_iops_and_a_margin():
     assert options[1].tradeoffs == ["ARM instead of x86"]
 
 
+@pytest.mark.slow
 def test_a_volume_that_fills_within_the_year_is_enlarged():
     """840 GB x 1.45 may fill 90%: 1,353 GB, and a tenth more is 1,489 GB."""
     cluster = machines(3, "r7g.2xlarge", disk="1.2 TB")
@@ -111,17 +114,20 @@ def test_only_the_machines_of_explore_are_tried():
     assert [option.change.get("cluster.machine") for option in options] == [None, "r6a.4xlarge"]
 
 
+@pytest.mark.slow
 def test_a_migration_that_saves_less_than_half_is_only_listed():
     cluster = machines(12, "m7i.4xlarge", disk="800 GB", iops=4_000)
     options = checked_options(planned("cassandra", cluster, (22_000, 1.8, 0.65), (800_000_000, "1.5 kB", 0.65)))
     assert summary(options) == [("14,000 IOPS", "resize"), ("30 nodes", "resize"), ("m6gd.4xlarge", "migrate")]
 
 
+@pytest.mark.slow
 def test_a_managed_writer_gets_the_next_class_of_its_family():
     plan = planned("aurora", machines(3, "r7g.2xlarge"), (16_000, 2.2, 0.3), (900_000_000, "700 B", 0.75))
     assert checked_options(plan)[0].change == {"cluster.machine": "r7g.4xlarge"}
 
 
+@pytest.mark.slow
 def test_a_tie_goes_to_fewer_nodes_and_a_small_saving_to_no_migration():
     plan = planned("memcached", machines(6, "r7g.xlarge"), (15_000, 1.8, 0.97), (1_500_000, "50 kB", 0.7))
     larger, more, migration = checked_options(plan)
@@ -129,6 +135,7 @@ def test_a_tie_goes_to_fewer_nodes_and_a_small_saving_to_no_migration():
     assert 0 < larger.cost - migration.cost < 10_000
 
 
+@pytest.mark.slow
 def test_a_migration_that_saves_half_is_recommended():
     cluster = machines(15, "r7i.4xlarge", disk="1.5 TB")
     options = checked_options(planned("mongodb", cluster, (70_000, 1.8, 0.75), (2_500_000_000, "1.5 kB", 0.65)))
@@ -143,6 +150,7 @@ def test_a_migration_that_saves_half_is_recommended():
 # ---------------------------------------------------------------- hardware that can be ordered
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "cluster", "load", "data", "change"),
     [
@@ -203,6 +211,7 @@ def test_a_fix_stays_in_the_family_and_no_option_shrinks_anything(system, cluste
         assert (design.disk or 0) >= (plan.design.disk or 0)
 
 
+@pytest.mark.slow
 def test_local_disks_replace_a_volume_only_with_their_trade_off():
     cluster = machines(2, "m6i.4xlarge", zones=2, disk="2 TB", iops=16_000)
     plan = planned("postgresql", cluster, (20_000, 2, 0.3), (4_000_000_000, "300 B", 0.5))
@@ -252,6 +261,7 @@ def test_where_no_fix_lasts_the_horizon_the_longest_lasting_one_is_recommended()
     assert "No change within the cost target lasts for a year of growth" in answer.advice
 
 
+@pytest.mark.slow
 def test_replicas_that_more_nodes_would_undo_are_not_proposed():
     targets = TARGETS | {"availability": "99.999%"}
     plan = planned("cassandra", machines(9, "i4i.2xlarge"), (10_000, 2, 0.7), (500_000_000, "1 kB", 0.7), None, targets)
@@ -275,6 +285,7 @@ def test_a_small_size_is_found_even_if_all_larger_ones_fail():
     assert least_value(failing._model, knob, without_cost(failing._model)) == 4
 
 
+@pytest.mark.slow
 def test_a_busy_index_gets_nodes_with_replicas_or_a_reindex():
     plan = planned("elasticsearch", machines(3, "m6i.2xlarge", disk="300 GB"), (2_000, 2, 0.95), (10**7, "2 kB", 0))
     (resize,) = (option for option in plan.evaluate().options if option.disruption == "resize")
@@ -283,6 +294,7 @@ def test_a_busy_index_gets_nodes_with_replicas_or_a_reindex():
     assert plan.replace(**resize.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_missed_budget_allows_smaller_machines():
     load, data = (2_000, 3, 0.5), (100_000_000, "1 kB", 0.9)
     cost = planned("cassandra", machines(3, "m5.8xlarge"), load, data).evaluate().cost
@@ -302,6 +314,7 @@ def test_the_headroom_of_a_log_ends_where_its_disks_fill():
 # ---------------------------------------------------------------- one table everywhere
 
 
+@pytest.mark.slow
 def test_a_store_has_the_same_options_alone_and_in_a_system():
     alone = slow_volumes().evaluate().options
     store = {"system": "postgresql", "zones": 3, "objects": 300_000_000, "object_bytes": "1.5 kB", "alpha": 0.75}
@@ -404,6 +417,7 @@ def test_a_command_chooses_its_moves():
     )
 
 
+@pytest.mark.slow
 def test_optimize_finds_a_design_where_evaluate_has_a_fix_and_recommends_the_same():
     plan = planned("etcd", machines(5, "m6i.large", disk="100 GB"), (15_000, 2, 0.7), (500_000, "3 kB", 0.8))
     best = plan.optimize()
@@ -416,6 +430,7 @@ def test_optimize_adds_no_cache_to_save_one_percent():
     assert not any(key.startswith("cache") for key in plan.optimize().change)
 
 
+@pytest.mark.slow
 def test_the_cause_of_a_busy_writer_is_that_it_takes_every_write():
     plan = planned("aurora", machines(2, "r6g.2xlarge", zones=2), (20_000, 2, 0.4), (2_000_000_000, "500 B", 0.7))
     assert "every write" in plan.evaluate().finding

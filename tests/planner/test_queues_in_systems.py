@@ -21,6 +21,7 @@ def queue_keys(change):
     return {f"queues.log.{key.partition('.')[2]}": value for key, value in change.items()}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("plan", "key"),
     [
@@ -81,6 +82,7 @@ def test_the_only_broker_of_a_zone_writes_every_message():
     assert queue.kept(50_000)["partition limit"] == pytest.approx(100 / 1_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "replicas", "rate"), [(4, 3, 20_000), (4, 2, 33_000)])
 def test_uneven_zones_fail_and_get_the_same_fix_in_both_forms(nodes, replicas, rate):
     """The mean disk is 65% or 71% full, and the fullest over 80%."""
@@ -93,6 +95,7 @@ def test_uneven_zones_fail_and_get_the_same_fix_in_both_forms(nodes, replicas, r
     assert evaluation.recommended.change == queue_keys(alone.recommended.change)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("nodes", "regions"), [(6, 2), (8, 2), (12, 3)])
 def test_the_brokers_of_several_regions_get_larger_volumes(nodes, regions):
     """Each region takes 40 MB/s at peak for 6 hours, so the only broker of a zone holds 864 GB."""
@@ -115,6 +118,7 @@ def test_the_brokers_of_several_regions_get_faster_volumes():
     assert system.replace(**change).evaluate().holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 4])
 def test_the_forecast_of_a_full_queue_names_the_data_that_fits(nodes):
     """Three replicas of 800 GB are 2.18 TiB, also where a fourth broker shares one of them."""
@@ -177,6 +181,7 @@ def test_a_stretched_log_gets_volumes_for_the_only_broker_of_a_region():
     assert evaluation.recommended.change == {"queues.log.disk": 1.2e12}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("queue_disk", "sentence"),
     [("1 TB", "of stored data, the fullest disk of db exceeds"), ("100 GB", "With today's data, the fullest disk of")],

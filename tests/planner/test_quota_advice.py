@@ -12,6 +12,7 @@ def table(rate, growth=0, **tables):
     return Plan.of(system="dynamodb", workload=workload, **tables)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("rate", "growth", "quota", "when"),
     [

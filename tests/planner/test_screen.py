@@ -14,6 +14,7 @@ from scalemodel.plan.cluster_model.screen import Screen
 WORKLOAD = {"rate": 30_000, "read_fraction": 0.7, "objects": 400_000_000, "object_bytes": "4 kB", "alpha": 0.9}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("system", "tables", "lost"),
     [
@@ -36,6 +37,7 @@ def test_the_utilisation_of_all_machines_is_that_of_each_alone(system, tables, l
     assert screened == pytest.approx(exact, rel=0.002)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("seed", [0, 2, 3, 4], ids=lambda seed: KINDS[seed])
 def test_no_design_that_meets_the_targets_is_discarded_or_overpriced(seed, tmp_path):
     assert list(differences(random_plan(seed, tmp_path, machine_count=4))) == []

@@ -32,6 +32,7 @@ TARGETS = {"utilisation": "70 %", "tolerate": "zone"}
 SMALL = {"nodes": 3, "zones": 3, "capacity": 15_000}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     "tables",
     [

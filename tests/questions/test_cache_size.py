@@ -19,6 +19,7 @@ def a_store(**changes):
     return Plan.of(**tables | changes)
 
 
+@pytest.mark.slow
 def test_the_recommended_cache_meets_all_targets_at_the_reported_cost():
     plan = a_store()
     found = plan.cache_size().numbers
@@ -53,6 +54,7 @@ def test_cache_hits_use_no_read_units():
     assert saved == pytest.approx(10_000 * 0.5 * 0.00013 * 8766, rel=1e-3)
 
 
+@pytest.mark.slow
 def test_object_bytes_overrides_the_default_object_size():
     plan = read_plan(PLANS / "cassandra.toml")
     assert "1 KiB" in plan.cache_size().reasons[-1]
@@ -76,6 +78,7 @@ def test_a_missing_node_price_is_reported():
     assert "set cluster.price" in answer.decision
 
 
+@pytest.mark.slow
 def test_the_curve_of_an_uneven_cluster_passes_through_the_best_size():
     """New nodes go where there are fewest: the load does not fall in proportion to their number."""
     cluster = {"zones": {"a": 14, "b": 10, "c": 6}, "capacity": 10_000, "price": 1_000}

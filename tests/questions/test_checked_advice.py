@@ -77,6 +77,7 @@ def assert_checked(plan, answer):
         assert answer.change or plan.evaluate().fix is None
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in QUESTIONS if name not in ("load-tests", "forecast")])
 @pytest.mark.parametrize("text", [TWO_REGIONS, TWO_ZONES, BLACK_FRIDAY], ids=["regions", "zones", "event"])
 def test_every_answer_fixes_a_plan_that_misses_its_targets(name, text):
@@ -147,6 +148,7 @@ def test_an_overloaded_cluster_gets_nodes_and_no_speculative_reads():
     assert "Set the table option" not in " ".join(answer.reasons)
 
 
+@pytest.mark.slow
 def test_recovery_is_judged_during_the_largest_event():
     """Three attempts fit into the capacity at peak, but not on Black Friday."""
     plan = plan_of(BLACK_FRIDAY).replace(nodes=15)
@@ -178,6 +180,7 @@ def test_a_cache_that_does_not_pay_is_removed():
     assert_checked(plan, answer)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["headroom", "tail-latency", "recovery"])
 def test_a_whole_system_gets_the_fix_of_its_verdict(name):
     plan = read_plan(ROOT / "data" / "systems" / "shop.toml")

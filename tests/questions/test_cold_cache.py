@@ -47,6 +47,7 @@ def test_overload_with_a_warm_cache_is_reported_first():
     assert answer.change["cluster.nodes"] == 2
 
 
+@pytest.mark.slow
 def test_a_plan_without_a_cache_uses_the_recommended_cache():
     plan = read_plan(PLANS / "cassandra.toml")
     answer, sized = plan.cold_cache(), plan.cache_size()
@@ -55,10 +56,12 @@ def test_a_plan_without_a_cache_uses_the_recommended_cache():
     assert answer.advised
 
 
+@pytest.mark.slow
 def test_does_not_apply_if_no_cache_is_recommended():
     assert not read_plan(PLANS / "dynamodb.toml").cold_cache().applies
 
 
+@pytest.mark.slow
 def test_an_overload_is_a_risk_even_if_the_model_refills_the_hottest_keys_at_once():
     plan = read_plan(PLANS / "cassandra.toml").with_values(
         {"cluster.nodes": 24, "cache.objects": 7_320_000, "cache.writes": "cache-aside"}

@@ -88,6 +88,7 @@ def test_acks_1_is_not_recommended_for_kafka():
     )
 
 
+@pytest.mark.slow
 def test_the_recommended_level_keeps_region_fault_tolerance():
     """Writes of EACH_QUORUM stop with a region, those of QUORUM do not."""
     trips = [{"between": list(pair), "seconds": "70 ms"} for pair in ("ab", "ac", "bc")]
@@ -97,6 +98,7 @@ def test_the_recommended_level_keeps_region_fault_tolerance():
     assert row(answer, "reads LOCAL_QUORUM, writes EACH")["drawback"] == "requests fail with one region down"
 
 
+@pytest.mark.slow
 def test_a_target_missed_by_every_level_is_not_listed_as_a_drawback():
     """Clients without a retry budget keep the nodes down after an outage, wherever reads go."""
     plan = Plan.of(

@@ -24,6 +24,7 @@ def answer_to(name, path):
     return read_plan(path).ask(name)
 
 
+@pytest.mark.slow(after=1)
 @each_question
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_command_prints_the_answer_of_the_method(name, path):
@@ -49,6 +50,7 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
     assert not re.search(r"\b(nan|inf|None|True|False)\b|  ", " ".join(said)), said
 
 
+@pytest.mark.slow(after=1)
 @each_question
 def test_json_has_the_same_numbers(name):
     found = CliRunner().invoke(main, ["ask", name, str(PLANS[0]), "--json"])

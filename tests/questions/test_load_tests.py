@@ -39,6 +39,7 @@ def test_the_node_count_matches_a_hand_calculation():
     assert answer.plan.replace(**answer.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_the_verdict_is_that_of_the_plan_with_the_measured_node():
     plan = read_plan(ROOT / "notebooks" / "orders.toml")
     answer = plan.load_tests(str(LOG))
@@ -59,6 +60,7 @@ def test_the_next_test_reproduces_the_load_of_the_busiest_node():
     assert max(moment.rate for moment in LoadTest(cluster(), share).moments) == pytest.approx(12_500, rel=0.02)
 
 
+@pytest.mark.slow
 def test_the_command_reads_a_log():
     path = ROOT / "notebooks" / "orders.toml"
     run = CliRunner().invoke(main, ["ask", "load-tests", str(path), "-o", f"log={LOG}", "-o", "tested=1"])

@@ -14,6 +14,7 @@ REDIS = {
 }
 
 
+@pytest.mark.slow
 def test_etcd_takes_as_long_as_measured():
     """40 real failovers with the default timers, in data/etcd_failovers.csv."""
     measured = pd.read_csv(ROOT / "data" / "etcd_failovers.csv").set_index("run")
@@ -22,6 +23,7 @@ def test_etcd_takes_as_long_as_measured():
     assert answer.numbers["takeover"] == pytest.approx(mean, rel=0.05)
 
 
+@pytest.mark.slow
 def test_the_failover_time_agrees_with_the_evaluation():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
     (found,) = [each.value for each in plan.evaluate().numbers if each.name == "time to replace a lost primary"]
@@ -67,6 +69,7 @@ def test_failover_needs_a_majority():
     assert "With one zone down, some keys cannot fail over" in plan.failover().reasons[-1]
 
 
+@pytest.mark.slow
 def test_the_recommended_timers_need_no_further_change():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
     answer = plan.failover(pauses=0)

@@ -20,6 +20,7 @@ def read_heavy(**workload):
     )
 
 
+@pytest.mark.slow
 def test_the_questions_about_one_plan_mark_the_same_option():
     plan = read_plan(ORDERS)
     recommended = plan.evaluate().recommended
@@ -41,6 +42,7 @@ def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
     assert recommended.label in answer.reasons[0]
 
 
+@pytest.mark.slow
 def test_the_headroom_has_all_moves_of_a_cluster_and_of_a_system():
     for path in (ORDERS, ROOT / "data" / "systems" / "shop.toml"):
         plan = read_plan(path)
@@ -65,6 +67,7 @@ def test_the_answers_about_a_plan_share_the_search_of_its_verdict(monkeypatch):
     assert len(choices) == 1
 
 
+@pytest.mark.slow
 def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     answer = read_heavy().cache_size()
     keep, cache = answer.options
@@ -80,6 +83,7 @@ def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
     assert answer.recommended.change == {}
 
 
+@pytest.mark.slow
 def test_a_new_cache_must_save_five_percent():
     """Three nodes are the minimum, so a cache saves only some traffic."""
     workload = {"rate": 2_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
@@ -96,6 +100,7 @@ def test_optimize_and_the_question_find_the_same_cache():
     assert plan.cache_size().cost == pytest.approx(plan.optimize().cost)
 
 
+@pytest.mark.slow
 def test_no_design_is_called_the_cheapest_if_a_faster_volume_costs_less():
     data = {"objects": 10**9, "object_bytes": "500 B", "alpha": 0.9}
     plan = Plan.of(
@@ -110,6 +115,7 @@ def test_no_design_is_called_the_cheapest_if_a_faster_volume_costs_less():
     assert answer.cheapest.design.cache is None
 
 
+@pytest.mark.slow
 def test_the_nodes_behind_a_cache_last_until_the_horizon():
     plan = read_heavy(growth=2.0)
     answer = plan.cache_size()
@@ -123,6 +129,7 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
     assert "sized for" not in " ".join(for_today.reasons)
 
 
+@pytest.mark.slow
 def test_sizes_for_a_later_load_name_its_month():
     answer = read_plan(ROOT / "notebooks" / "growing.toml").cache_size()
     assert answer.decision.endswith("(now 9) for the load until November 2027")
@@ -133,6 +140,7 @@ def test_a_question_that_does_not_apply_has_no_options():
     assert (answer.options, answer.recommended, answer.to_dict()["moves"]) == ([], None, [])
 
 
+@pytest.mark.slow
 def test_the_chart_says_when_no_cache_size_is_enough():
     workload = {"rate": 100_000, "read_fraction": 0.2, "objects": 10**6, "object_bytes": "1 kB", "alpha": 0.99}
     ax = Plan.of(system="dynamodb", workload=workload, targets={"utilisation": "80%"}).cache_size().plot()

@@ -33,6 +33,7 @@ def test_more_nodes_are_recommended_for_an_overloaded_cassandra():
     assert found.change["cluster.nodes"] > 3
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("system", ["etcd", "cassandra"])
 def test_a_cluster_below_saturation_has_a_finite_p99(system):
     found = cluster(system, 1_000).tail_latency()
@@ -40,6 +41,7 @@ def test_a_cluster_below_saturation_has_a_finite_p99(system):
     assert not any("misses" in reason for reason in found.reasons)
 
 
+@pytest.mark.slow
 def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load():
     plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
     assert plan.tail_latency().decision.startswith("Speculative reads are not needed")
@@ -51,6 +53,7 @@ def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load()
         assert not other.tail_latency().decision.startswith("Send")
 
 
+@pytest.mark.slow
 def test_the_extra_load_of_cassandras_default_speculative_retry_is_reported():
     """By default it sends 1% of the reads to a third replica. Half are reads of 2 replicas, half writes to 3."""
     plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
@@ -65,6 +68,7 @@ def test_the_extra_load_of_cassandras_default_speculative_retry_is_reported():
     assert "speculative_retry" not in " ".join(other.reasons)
 
 
+@pytest.mark.slow
 def test_the_unhedged_latency_differs_only_by_the_stated_assumptions():
     """Replicas that are slow by chance only, on nodes that are all as busy, give the latency of the plan."""
     plan = cluster("cassandra", 10_000)

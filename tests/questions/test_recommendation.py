@@ -18,11 +18,13 @@ CHANGES = {
 }
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_one_decision_for_each_store(path):
     agrees(read_plan(path))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("change", CHANGES)
 def test_one_decision_for_each_cluster(change):
     agrees(read_plan(ROOT / "notebooks" / "orders.toml").with_values(CHANGES[change]))
@@ -45,6 +47,7 @@ def agrees(plan):
     assert bool(cheaper) == ("cheapest" in answer.designs)
 
 
+@pytest.mark.slow
 def test_the_tradeoffs_of_the_cheapest_design_are_reported():
     plan = read_plan(ROOT / "data" / "designs" / "session_store.toml")
     best = optimize(plan.savings, plan.workload, plan.promises).design

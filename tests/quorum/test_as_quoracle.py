@@ -44,6 +44,8 @@ def its_metric(ask, **options):
         return None
 
 
+@pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=18)
 @of_quoracle
 @pytest.mark.parametrize("seed", range(36))
 def test_as_quoracle(seed):
@@ -76,6 +78,7 @@ def test_as_quoracle(seed):
             ours.load(mix, f=1)
 
 
+@pytest.mark.slow
 @of_quoracle
 @pytest.mark.parametrize("seed", range(3))
 def test_searches_as_quoracle(seed):

@@ -38,6 +38,7 @@ def test_truth_tables_agree_with_expressions():
         assert lost[i] == close(system.unavailability(chances).both, 1e-9)
 
 
+@pytest.mark.slow
 def test_no_system_is_better_than_the_best_found():
     nodes = [Node(x, 1.0 + i, 2.0, latency=1.0 + i % 2) for i, x in enumerate("abcd")]
     chunk = next(AllSystems(nodes).chunks())
@@ -70,6 +71,7 @@ def test_no_system_is_better_than_the_best_found():
     assert search(nodes, 0.7, p=0.01, unavailability_limit=1e-3, progress=False).best.value == close(expected)
 
 
+@pytest.mark.slow
 def test_the_front_is_that_of_all_systems():
     nodes = [Node(x, 1.0 + i // 2, 2.0, latency=LogNormal((1 + i // 2) / 1000, 0.5)) for i, x in enumerate("abcd")]
     wanted = ["load", "percentile", "resilience", "unavailability"]

@@ -3,6 +3,7 @@
 import math
 
 import numpy as np
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from quorum_examples import close, expressions, named, quick
@@ -56,6 +57,7 @@ def test_equal_nodes_get_equal_shares():
     assert np.allclose(shares.write_shares, 1 / 4)
 
 
+@pytest.mark.slow
 def test_votes_and_large_diagrams_generate_their_quorums():
     nodes = [Node(f"n{i}", 1 + i % 2, 1 + i % 2) for i in range(31)]
     plain = QuorumSystem(reads=majority(nodes)).load(0.4)

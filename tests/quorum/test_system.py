@@ -200,6 +200,7 @@ def test_wrong_types_are_refused(attempt):
         attempt()
 
 
+@pytest.mark.slow
 def test_too_complex_expressions_are_refused():
     rng = random.Random(0)
     nodes = named(f"n{i}" for i in range(60))
@@ -217,6 +218,7 @@ def test_too_complex_expressions_are_refused():
 # --- how it looks -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_result_titles_tables_and_plots():
     strategy = WALL.strategy(MIX)
     found = search([A, B, C, D], 0.5, ranked=3, progress=False)

@@ -134,6 +134,8 @@ LAWS = [
 ]
 
 
+@pytest.mark.slow
+@pytest.mark.weekly(after=4)
 @pytest.mark.parametrize("case", range(12))
 def test_heterogeneous_staleness_against_simulation(case):
     rng = np.random.default_rng(case)
@@ -386,6 +388,7 @@ def test_speculative_retry_asks_one_more():
     assert spared.read_latency().quantile(0.9) == plain.read_latency().quantile(0.9)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("read", "write"),
     [("LOCAL_ONE", "LOCAL_ONE"), ("LOCAL_ONE", "LOCAL_QUORUM"), ("ONE", "QUORUM"), ("LOCAL_ONE", "EACH_QUORUM")],
@@ -408,6 +411,7 @@ def test_staleness_of_levels_against_simulation(read, write):
         assert close(exact, (arrive[:, 0] - reads > commit + t).mean(), samples)
 
 
+@pytest.mark.slow
 def test_prices_of_levels():
     store = cassandra()
     prices = store.prices().set_index("level")

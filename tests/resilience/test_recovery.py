@@ -50,6 +50,7 @@ POLICIES = {
 }
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("rate", [40.0, 80.0])
 @pytest.mark.parametrize("name", POLICIES)
 def test_counts_per_second_match_simpy(name, rate):
@@ -112,6 +113,7 @@ def test_clients_with_low_rates_are_pooled():
     assert many.comes_back
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("name", ["one call", "at once", "full", "window"])
 def test_a_map_stays_down_where_calls_exceed_the_capacity(name):
     policy = POLICIES[name]

@@ -23,6 +23,7 @@ def tracking(tolerate="zone", **events):
     )
 
 
+@pytest.mark.slow
 def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
     """At 70%, by hand.
 
@@ -42,11 +43,13 @@ def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
         assert not plan.with_values(found.change | {key: number - 1}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_explore_reports_the_partitions_that_the_minimum_size_needs():
     told = str(tracking().explore())
     assert "events 10. Other changes: 86 partitions for events (now 48)." in " ".join(told.split())
 
 
+@pytest.mark.slow
 def test_more_replicas_are_combined_with_sizes():
     """With a node and a zone down, one of three replicas is left, and a partition needs two."""
     plan = tracking(tolerate=["node", "zone"])

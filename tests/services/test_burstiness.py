@@ -33,6 +33,7 @@ def test_sequential_steps_add_no_burstiness():
     assert twice.arrivals["db"].burstiness.effective == pytest.approx(0, abs=1e-6)
 
 
+@pytest.mark.slow
 def test_waits_of_repeated_visits_are_correlated():
     """Two stays at a queue that is 70% busy: if they had nothing to do with each other, p99 would be 20% less."""
     drawn = page("db", "db", rate=1.0, parts=[store("db", 0.7, rate=2)])
@@ -50,6 +51,7 @@ def test_repeated_visits_include_the_calls_of_a_request_type():
         assert found == pytest.approx(wanted, rel=1e-6)
 
 
+@pytest.mark.slow
 def test_two_paths_to_one_queue_are_partly_correlated():
     """Two calls at once, one of them by way of another component: they meet, but not always."""
     parts = store("near", 0.1, "db"), store("db", 0.7, rate=2)

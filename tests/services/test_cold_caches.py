@@ -97,6 +97,7 @@ def test_questions_warn_of_cold_caches(pages):
     assert (cold.full_first, cold.requests_per_s) == ("products", pytest.approx(3_600))
 
 
+@pytest.mark.slow
 def test_the_cross_check_title_names_the_overloaded_component(pages):
     black_friday = situation_of(pages.system, "Black Friday", cold=True)
     found = cross_check(pages.system, black_friday, duration=10, progress=False)

@@ -33,6 +33,7 @@ def test_model_and_simulation_agree_on_the_shop():
     assert "Busiest component: reviews, 7" in lines[-1]
 
 
+@pytest.mark.slow
 def test_overloaded_requests_have_no_latency_in_model_or_simulation():
     answer = json.loads(told(SHOP, "--down", "zone", "--duration", "5 min", "--json").stdout)
     rows = {(row["request"], row["measure"]): row for row in answer["requests"]}
@@ -53,6 +54,7 @@ def test_a_difference_is_marked_and_the_simulated_values_are_recommended():
     assert not found.agrees
 
 
+@pytest.mark.slow
 def test_an_outage_is_followed_until_the_backlog_is_gone():
     """Mails take 67% of their consumers at the peak: after 10 s, the backlog is gone 10 x 0.67 / 0.33 = 20 s later."""
     answer = told(SHOP, "--outage", "mailer", "--lasting", "10 s", "--duration", "2 min", "--json")
@@ -109,6 +111,7 @@ def four_cores(monkeypatch):
     monkeypatch.setattr(os, "sched_getaffinity", lambda _: range(4), raising=False)
 
 
+@pytest.mark.slow
 def test_the_command_runs_seeds_in_parallel_with_the_same_result(four_cores, monkeypatch):
     plan = read_plan(SHOP)
     serial = cross_check(plan.system, duration=5, seeds=3).to_dict()

@@ -126,6 +126,7 @@ def slow_payments(**web):
     )
 
 
+@pytest.mark.slow
 def test_timeouts_make_a_percentile_impossible():
     answer = slow_payments(nodes=6).evaluate()
     assert failure(answer) == ("POST /pay", "p99", "today", math.inf)
@@ -136,6 +137,7 @@ def test_timeouts_make_a_percentile_impossible():
     assert "3.1% fail ✗" in str(answer)
 
 
+@pytest.mark.slow
 def test_full_threads_take_more_nodes_also_where_another_target_is_out_of_reach():
     plan = slow_payments()
     answer = plan.evaluate()

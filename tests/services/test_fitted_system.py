@@ -37,6 +37,7 @@ def calls(steps):
     return [{call.to for call in step} for step in steps]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", FILES)
 def test_traces_become_the_system_that_they_were_recorded_of(kind, shop, recorded, tmp_path):
     found = fit_system(written(tmp_path, FILES[kind](recorded))).plan.system
@@ -53,6 +54,7 @@ def test_traces_become_the_system_that_they_were_recorded_of(kind, shop, recorde
     assert found.parts["web"].nodes == 2  # that sent spans
 
 
+@pytest.mark.slow
 def test_the_command_writes_a_plan_that_can_be_evaluated(recorded, tmp_path):
     path = tmp_path / "traces.json.gz"
     path.write_bytes(
@@ -74,6 +76,7 @@ def test_the_command_writes_a_plan_that_can_be_evaluated(recorded, tmp_path):
     assert p99 == pytest.approx(sorted(measured)[int(0.99 * len(measured))], rel=0.25)
 
 
+@pytest.mark.slow
 def test_call_shares_and_parallel_calls_are_fitted(tmp_path):
     tables = {
         "requests": {
@@ -129,6 +132,7 @@ def test_a_cycle_is_broken_at_its_rarest_call(tmp_path):
     assert "Omitted to break a cycle of calls: api -> web" in found.to_toml()
 
 
+@pytest.mark.slow
 def test_a_sampled_trace_stands_for_several_requests(recorded, tmp_path):
     full, sampled = recorded.jaeger(), recorded.jaeger()
     for trace in sampled["data"]:
@@ -171,6 +175,7 @@ def test_damaged_traces_exit_with_an_error_message(told, said, tmp_path):
     assert said in answer.stderr
 
 
+@pytest.mark.slow
 def test_the_load_test_reader_rejects_traces(recorded, tmp_path):
     with pytest.raises(ValueError, match="it contains traces"):
         read(written(tmp_path, recorded.jaeger()))

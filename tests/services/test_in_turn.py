@@ -43,6 +43,7 @@ def test_total_wait_of_calls_to_random_nodes():
     assert over_random_nodes([none, one, two], 3)[:3] == pytest.approx(two / 3 + one**2 * 2 / 3)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("times", [2, 5, 40])
 @pytest.mark.parametrize("law", LAWS.values(), ids=LAWS)
 def test_many_calls_of_a_store_with_one_worker(times, law):

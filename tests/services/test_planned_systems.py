@@ -47,6 +47,7 @@ def test_an_infinite_percentile_is_shown_as_overloaded():
     assert in_words(found.requests)["p99"].tolist() == ["overloaded"]
 
 
+@pytest.mark.slow
 def test_retries_under_overload_do_not_lower_the_reported_capacity():
     """10 workers of 10 ms do 1,000 requests per second, whatever is asked of them now."""
     for rate in (500, 1500):

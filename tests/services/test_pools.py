@@ -40,6 +40,7 @@ def test_a_store_without_rules_gets_more_threads_and_not_more_nodes():
     assert list(plan.evaluate().change) == ["stores.db.threads"]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("db", [DB | {"threads": 100}, DB | {"max_connections": 100}, POSTGRESQL])
 def test_pools_keep_their_connections_open(db):
     assert plan_of(APP | {"threads": 40}, db).evaluate().holds
@@ -197,6 +198,7 @@ def with_slow_requests(system):
     return with_mixed_latencies(both, SystemState(both).arrivals)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     "system",
     [

@@ -22,6 +22,7 @@ def recovered(plan):
     return found.seconds("GET /") < 40
 
 
+@pytest.mark.slow
 def test_fewer_attempts_prevent_a_retry_storm():
     assert shop().evaluate().verdict.endswith(f"{RISK}limit the attempts for db to 2.")
     assert "Risk" not in shop(attempts=2).evaluate().verdict
@@ -29,6 +30,7 @@ def test_fewer_attempts_prevent_a_retry_storm():
     assert any("limit the attempts for db to 2" in reason for reason in shop().recovery().reasons)
 
 
+@pytest.mark.slow
 def test_more_nodes_prevent_a_retry_storm_if_a_target_needs_the_attempts():
     """1% of the calls take more than 100 ms: two attempts fail for 0.01% of the requests, and three for 0.0001%."""
     values = {"requests.GET /.availability": "99.995 %", "risks.down": {"node": 0.0, "zone": 0.0}}

@@ -65,6 +65,7 @@ def test_a_worker_without_a_partition_stands_idle():
     assert used(found, "worker") == pytest.approx(1 / 6, rel=0.02)
 
 
+@pytest.mark.slow
 def test_parallel_calls_take_as_long_as_the_slowest():
     """100 exponential times of 10 ms: mean 10 ms x H(100), p99 92.05 ms."""
     leaf = Part("leaf", "store", nodes=100, workers=1000, latency=Exponential(0.01))
@@ -111,6 +112,7 @@ def test_a_zone_failure_removes_its_nodes():
     assert gone.requests["GET"].served()[1] == 0
 
 
+@pytest.mark.slow
 def test_the_lag_after_an_outage_drains():
     """Consumers that are 75.7% busy and stand still for 60 s have caught up 60 x 0.757 / 0.243 = 187 s later."""
     topic = Part("topic", "queue", latency=Constant(0.001), consumer=Call("worker"))
@@ -170,6 +172,7 @@ def everything():
     return System("Everything", (get, post), {part.name: part for part in parts})
 
 
+@pytest.mark.slow
 def test_a_system_with_everything_is_as_in_simpy():
     ours, twin = simulate(everything(), duration=5_000), Twin(everything(), 6_000, seed=2)
     calls = ours.components.set_index("component")["calls_per_s"]
@@ -183,6 +186,7 @@ def test_a_system_with_everything_is_as_in_simpy():
         assert 1 - found.served()[1] == pytest.approx(failed, rel=0.5)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("seed", [0, 6, 8, 9, 14, 18])
 def test_the_model_agrees_on_random_systems(seed):
     """A few of them; `random_systems.py` draws any number, and says how many are within 5%."""

@@ -31,6 +31,7 @@ def warnings(path):
     return json.loads(told.stdout)[0]["warnings"]
 
 
+@pytest.mark.slow
 def test_a_latency_that_may_be_off_is_named_with_its_reason(tmp_path):
     """Eight answers are ranked by the same workers, some time after they were asked for at once."""
     (tmp_path / "search.toml").write_text(SEARCH)
@@ -41,6 +42,7 @@ def test_a_latency_that_may_be_off_is_named_with_its_reason(tmp_path):
     assert "scalemodel simulate" in " ".join(told.split())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", ['p99 = "1 s",', 'p99 = "50 ms",', ""])
 def test_far_from_its_target_a_latency_is_only_noted(tmp_path, monkeypatch, target):
     monkeypatch.setattr(spot_check, "simulate", None)  # a call would fail
@@ -49,6 +51,7 @@ def test_far_from_its_target_a_latency_is_only_noted(tmp_path, monkeypatch, targ
     assert warning.startswith("the latency of GET /search may be more than 5% off")
 
 
+@pytest.mark.slow
 def test_a_request_too_rare_to_simulate_gets_only_a_caveat(tmp_path):
     """One search in 30,000 requests: a second of simulation has a few of them, whose latencies say nothing."""
     rare = SEARCH.replace("rate = 72", "rate = 9").replace(
@@ -65,6 +68,7 @@ def test_a_request_too_rare_to_simulate_gets_only_a_caveat(tmp_path):
     assert warning.startswith("the latency of GET /search may be more than 5% off, because ")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["feed", "shop"])
 def test_no_warning_where_the_model_is_right(name):
     """Ten posts are read at once, and a hundred followers' timelines are written to."""
@@ -84,6 +88,7 @@ search = { nodes = 4, workers = 4, latency = { p50 = "8 ms", p99 = "60 ms" }, ti
 """
 
 
+@pytest.mark.slow
 def test_a_retry_storm_without_an_outage_is_reported(tmp_path):
     """It is 91% busy and meets its targets, until a moment with many requests makes all calls time out."""
     (tmp_path / "retries.toml").write_text(RETRIES)

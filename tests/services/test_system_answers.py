@@ -54,6 +54,7 @@ def test_a_continued_table_repeats_its_label_columns(shop):
     assert "POST /order peak, 1 zone down 1.2 s" in " ".join(shop.details().split())
 
 
+@pytest.mark.slow
 def test_json_has_the_figures_of_requests_and_components():
     answer = json.loads(CliRunner().invoke(main, ["evaluate", "--json", str(SHOP)]).stdout)[0]
     assert answer["requests"][0] | {"p50": 0, "p99": 0, "availability": 0, "p999": 0} == {
@@ -138,6 +139,7 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
     assert plan.optimize().system.parts["api"].nodes == enough
 
 
+@pytest.mark.slow
 def test_many_components_grow_together():
     """Twelve stores in turn, each 75% busy: with 20 nodes in place of 10, p99 is 346 ms."""
     names = [f"s{number}" for number in range(12)]
@@ -188,6 +190,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
     assert system.parts["sessions"].nodes == read_plan(ROOT / "data/designs/session_store.toml").design.nodes
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("command", "said"),
     [
@@ -212,6 +215,7 @@ def test_questions_about_one_store_are_refused():
         assert "Traceback" not in result.output
 
 
+@pytest.mark.slow
 def test_a_report_shows_the_system(tmp_path):
     page = tmp_path / "shop.html"
     assert CliRunner().invoke(main, ["report", str(SHOP), "-o", str(page)]).exit_code == 0
@@ -221,6 +225,7 @@ def test_a_report_shows_the_system(tmp_path):
     assert "shop.toml, last changed on" in text
 
 
+@pytest.mark.slow
 def test_a_report_has_formatted_values_and_labelled_cells():
     """Each value has its unit, and the name of its column for screens where a row is a card."""
     text = written(plan := read_plan(SHOP), plan.ask)
@@ -262,6 +267,7 @@ def test_failures_list_the_requests_that_need_each_component():
     assert lost["1 zone down"] == "GET /product"
 
 
+@pytest.mark.slow
 def test_tail_latency_uses_the_highest_load_that_is_served():
     """With a zone down, 1,200 reviews/s meet nodes for 1,072."""
     found = read_plan(SHOP).tail_latency()
@@ -313,6 +319,7 @@ def test_an_outage_is_explained():
     assert outage.with_values({"stores.storage.latency": "60 ms"}).evaluate().holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rate", "nodes"), [(240, 3), (300, 3), (300, 4)])
 def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     """50 threads of a node are held for 604 ms each: 82.8 requests/s."""
@@ -324,6 +331,7 @@ def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     assert found["requests_per_s"]["node"] == pytest.approx(82.8 * (nodes - 1), rel=0.02)
 
 
+@pytest.mark.slow
 def test_the_plan_in_the_documentation_is_accepted():
     text = (ROOT / "docs/systems.md").read_text()
     tables = tomllib.loads(text.partition("```toml\n")[2].partition("```")[0])
@@ -356,6 +364,7 @@ def test_nodes_are_added_only_where_they_help(system, helps):
     assert bool(plan.smallest_change()) == helps
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("store", "step"),
     [
@@ -398,6 +407,7 @@ def test_a_system_that_costs_too_much():
     assert cheap.optimize().notes[0].startswith("Cheapest design that meets all targets except the cost: 3 nodes")
 
 
+@pytest.mark.slow
 def test_the_cheapest_design_may_have_more_nodes():
     """Of all numbers of nodes, 13 and 16 cost least, 73,000 a year, and 14 and 13 are the fewest for 76,500."""
     node = {"nodes": 12, "workers": 1, "latency": "10 ms"}
@@ -436,6 +446,7 @@ def test_overloaded_workers_are_blamed_before_exhausted_threads():
     assert plan.with_values(answer.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_the_advice_covers_all_components_if_one_store_needs_faster_nodes():
     """The primary of the catalog gets 1,200 writes/s at 1,000, and threads wait for it, behind a cache."""
     plan = Plan.of(

@@ -71,6 +71,7 @@ def test_searches_size_a_growing_system_for_its_horizon(path):
     assert growing.replace(horizon=0).optimize().change == {"services.web.nodes": 5}
 
 
+@pytest.mark.slow
 def test_the_best_combination_is_the_cheapest_of_all_that_pass(path):
     plan = read_plan(with_explore(path, '"services.web.capacity" = [500, 900]\ndb.capacity = [1_000, 2_000]'))
     costs = []
@@ -103,6 +104,7 @@ def test_an_invalid_value_rules_out_only_its_combination(path):
     assert designs.change["stores.db.machine"] == "m7a.large"
 
 
+@pytest.mark.slow
 def test_nothing_is_recommended_above_the_cost_target(path):
     plan = read_plan(path).replace(**{"targets.cost": 1_000})
     assert plan.optimize().change == plan.explore().change == {}
@@ -138,6 +140,7 @@ def test_a_wrong_search_space_is_refused_with_the_cause(path, table, message):
     assert message in result.stderr
 
 
+@pytest.mark.slow
 def test_the_front_starts_at_the_optimum_and_every_design_passes(path):
     plan = read_plan(with_explore(path, '"stores.db.replicas" = [3, 5]'))
     front = plan.pareto()
@@ -152,6 +155,7 @@ def test_the_front_starts_at_the_optimum_and_every_design_passes(path):
     assert front.plot().get_ylabel() == "GET / p99"
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("command", ["explore", "optimize", "pareto"])
 def test_the_json_of_a_search_has_the_change_and_its_cost(path, command):
     answer = json.loads(run(command, path, "--json").stdout)

@@ -102,6 +102,7 @@ WEB = Part("web", nodes=2, workers=4, latency=Exponential(0.01), calls=calls("db
 DB = Part("db", "store", nodes=3, latency=Exponential(0.02))
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("system", "within"),
     [
@@ -200,6 +201,7 @@ def behind_threads(**db):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("callers", [{}, {"timeout": "1 s", "attempts": 2}])
 def test_users_of_a_store_that_is_down(callers):
     found = behind_threads(**callers)

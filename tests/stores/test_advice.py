@@ -21,6 +21,7 @@ FAILS = {
 """Clusters that are too small: requests per second, share of reads, nodes, zones."""
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("system", FAILS)
 def test_the_advised_size_is_enough_and_the_smallest(system):
     small = plan(system, *FAILS[system], promises={"utilisation": "70 %"})

@@ -151,6 +151,7 @@ def test_a_single_primary_does_every_write(system):
     assert answer.change.to_dict() == {"nodes": None, "replicas": None, "change": {}}
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("system", ["redis", "mongodb", "sharded-sql", "cockroachdb", "cassandra", "scylladb"])
 def test_stores_with_shards_spread_the_same_writes(system):
     """12,000 writes and 3,000 reads per second are not too much for several primaries."""

@@ -62,6 +62,7 @@ def test_a_document_of_opensearch_service_fits_into_a_request(machine, size, hol
     assert cluster("opensearch-service", workload, machine=machine).evaluate().holds is holds
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "placement", "holds"),
     [

@@ -38,6 +38,7 @@ def test_a_spanner_node_holds_10_tib():
     assert answer.fix.change == {"cluster.nodes": 10}
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("system", "setting"),
     [

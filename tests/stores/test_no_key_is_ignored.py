@@ -198,6 +198,7 @@ def example_keys():
             yield name
 
 
+@pytest.mark.slow(after=5)
 @pytest.mark.parametrize("key", list(example_keys()))
 def test_a_key_changes_an_answer(key):
     def changes(value, context=None, answer=evaluation):
@@ -207,6 +208,7 @@ def test_a_key_changes_an_answer(key):
     assert changes(*CHANGES[key])
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("answer", [evaluation, verdict, designs, recovery])
 def test_the_same_plan_has_the_same_answer(answer):
     """Otherwise every key would seem to change it."""

@@ -22,6 +22,7 @@ def slow(seconds):
     return {"nodes": 30, "workers": 10_000, "latency": f"{seconds} s"}
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("queue", "load", "key", "amount"),
     [

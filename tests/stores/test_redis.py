@@ -52,6 +52,7 @@ def test_sentinels_replace_a_primary_only_while_most_are_up(nodes, down):
     assert ask("redis-sentinel", 100, 0.5, nodes, risks=DOWN).model.unavailability == pytest.approx((down, down))
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("rate", "change"),
     [(69_000, {"cluster.nodes": 20}), (75_000, {"cluster.nodes": 22, "placement.full_coverage": False})],

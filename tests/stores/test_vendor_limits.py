@@ -23,6 +23,7 @@ def text_of(answer):
 # ---------------------------------------------------------------- MongoDB
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("size", "holds"), [("16 MiB", True), ("20 MB", False)])
 def test_a_document_of_mongodb_has_at_most_16_mib(size, holds):
     documents = {"objects": 5000, "object_bytes": size}

@@ -60,6 +60,7 @@ def outcome(path):
     return None
 
 
+@pytest.mark.slow
 @settings(max_examples=300, derandomize=True, deadline=None)
 @given(
     st.sampled_from([*GOOD, ".parquet", ".npz"]),

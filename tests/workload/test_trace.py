@@ -126,6 +126,7 @@ def test_keys_of_text_are_told_apart(tmp_path, keys):
         assert [str(key) for key in trace.names[trace.ids]] == keys, name
 
 
+@pytest.mark.slow
 def test_text_keys_are_not_converted(tmp_path):
     """What a table would take for a number, a missing value, a comment or two columns."""
     keys = ["1", "01", "1.0", "NA", "null", "#a", "a\x01b", 'a"b', "a,b", "ä", "a\u2028b"]

@@ -159,6 +159,7 @@ def test_shapes_follow_the_input(law):
 # ---- Zipf ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=59)
 @pytest.mark.parametrize("alpha", ALPHAS)
 @pytest.mark.parametrize("n", [1, 2, 1023, 1024, 1025, 1026, 5000, 10**6])
 def test_zipf_equals_direct_sums(n, alpha):

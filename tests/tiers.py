@@ -1,0 +1,43 @@
+"""A pytest plugin that sorts the tests into three tiers by two marks. CONTRIBUTING.md says what belongs where.
+
+A mark applies to a module, a test or a single case. On a test with parameters, ``slow(after=2)`` or
+``weekly(after=10)`` leaves out that many of the first cases. A case with both marks is weekly.
+"""
+
+import pytest
+
+MARKS = {
+    "slow": "can find a fault in a change, but takes too long for the default run",
+    "weekly": "only repeats a check, with more seeds, plans or values",
+}
+
+
+def pytest_addoption(parser):
+    parser.addoption("--all", action="store_true", help="run the slow and the weekly tests too")
+    parser.addoption("--quick", action="store_true", help="run the unmarked tests, as by default")
+
+
+def pytest_configure(config):
+    for name, meaning in MARKS.items():
+        config.addinivalue_line("markers", f"{name}(after=0): {meaning}")
+    names_tests = config.args_source is config.ArgsSource.ARGS and all("::" in path for path in config.args)
+    if not (config.getoption("all") or names_tests):
+        config.option.markexpr = selection(config.option.markexpr)
+
+
+def selection(expression):
+    """Return the expression for ``-m``. The weekly tests run only if it names them."""
+    if not expression:
+        return "not slow and not weekly"
+    return expression if "weekly" in expression else f"({expression}) and not weekly"
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_pycollect_makeitem():
+    """Take a mark with ``after`` off the first cases of a test, before any selection or reordering."""
+    collected = yield
+    for position, case in enumerate(collected if isinstance(collected, list) else []):
+        case.own_markers[:] = [
+            mark for mark in case.own_markers if mark.name not in MARKS or position >= mark.kwargs.get("after", 0)
+        ]
+    return collected
