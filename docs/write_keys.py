@@ -12,9 +12,9 @@ from pydantic.fields import FieldInfo
 
 from scalemodel.display import format_time
 from scalemodel.plan.file import PlanTables, models_in
-from scalemodel.plan.file.latency import DistributionTable
 from scalemodel.plan.file.schema import key_comments
-from scalemodel.plan.file.values import Amount
+from scalemodel.plan.file.tables.latency import DistributionTable
+from scalemodel.plan.file.tables.values import Amount
 from scalemodel.plan.values.names import KEY_ALIASES, TABLE_ALIASES
 from scalemodel.stores import STORES
 

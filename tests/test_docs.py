@@ -23,7 +23,7 @@ from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file import models_in
 from scalemodel.plan.file.schema import SCHEMA
-from scalemodel.plan.file.system_tables import SystemTables
+from scalemodel.plan.file.tables.system_tables import SystemTables
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.stores import STORES
 

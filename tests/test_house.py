@@ -113,6 +113,7 @@ def test_annotations_of_dataclasses_import_nothing():
 
 PLANNING_PACKAGES = ("plan", "services", "stores", "cluster", "_planner", "cli")
 MAX_LINES = 600
+MAX_FILES_PER_FOLDER = 20
 
 
 @pytest.fixture(scope="module")
@@ -152,6 +153,12 @@ def test_a_class_name_means_one_thing(trees):
 def test_no_file_of_the_planner_is_too_long(trees):
     lengths = {path: tree.body[-1].end_lineno for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES}
     assert {path: length for path, length in lengths.items() if length > MAX_LINES} == {}
+
+
+def test_no_folder_of_the_planner_has_too_many_files():
+    counts = Counter(path.parent for path in (LIBRARY / "plan").rglob("*.py"))
+    del counts[LIBRARY / "plan" / "questions"]  # one file per question
+    assert {folder: count for folder, count in counts.items() if count > MAX_FILES_PER_FOLDER} == {}
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ from scalemodel._progress import Stage, paused, steps
 from scalemodel.cli.base import command
 from scalemodel.cli.output import echo
 from scalemodel.plan.evaluation import decision
-from scalemodel.plan.search import system_designs
+from scalemodel.plan.search.designs import system_designs
 from scalemodel.sweep import rows_of
 
 CLUSTER = {"workload": {"rate": 9000}, "cluster": {"nodes": 3, "capacity": 5000}, "targets": {"utilisation": 0.7}}

@@ -14,7 +14,7 @@ import numpy as np
 
 from scalemodel.measured import PrometheusServer
 from scalemodel.measured.benchmark.process_time import TICK_SECONDS
-from scalemodel.plan.file.starters import store_kind
+from scalemodel.plan.file.starters.starters import store_kind
 from scalemodel.plan.monitoring.survey import running_nodes, survey_of
 
 from . import scraped_stores as stores

@@ -5,7 +5,7 @@ import math
 import pytest
 
 from scalemodel.plan import Plan, SystemPlan, compare
-from scalemodel.plan.search.guarantees import region_failure
+from scalemodel.plan.search.comparison.guarantees import region_failure
 
 WORKLOAD = {"rate": 8000, "peak": 2.5, "read_fraction": 0.8, "objects": 1e8, "object_bytes": "2 kB", "alpha": 0.6}
 TARGETS = {"utilisation": "70%", "tolerate": "zone"}

@@ -13,7 +13,7 @@ from lab.servers import Servers, missing
 from scalemodel.cli import main
 from scalemodel.measured import PrometheusServer
 from scalemodel.plan import Plan, export, observe
-from scalemodel.plan.file.starters import store_kind
+from scalemodel.plan.file.starters.starters import store_kind
 from scalemodel.plan.monitoring.survey import running_nodes, survey_of
 
 RATES = {"redis": 300, "postgresql": 300, "etcd": 100}

@@ -22,7 +22,7 @@ from reference.simulated_stores_plan import number, read
 from reference.simulated_stores_rules import STORES
 
 from scalemodel.plan import Evaluation, Plan
-from scalemodel.plan.cluster_model.sizes import resized
+from scalemodel.plan.cluster_model.moves.sizes import resized
 
 Tables = dict[str, Any]
 

@@ -6,7 +6,7 @@ import pytest
 from plans import even
 
 from scalemodel.plan import Clients, Promises, evaluate
-from scalemodel.plan.cluster_model.clients import MAX_RECOVERY_TIME
+from scalemodel.plan.cluster_model.design.clients import MAX_RECOVERY_TIME
 from scalemodel.resilience import Policy, Retries
 
 SMALL = {"workload": {"rate": 280}, "cluster": {"nodes": 1, "capacity": 300}, "placement": {"replicas": 1}}

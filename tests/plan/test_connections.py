@@ -5,8 +5,8 @@ import math
 import pytest
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.connection_load import limit_of
 from scalemodel.plan.cluster_model.model import ClusterModel
+from scalemodel.plan.cluster_model.state.connection_load import limit_of
 from scalemodel.stores.connection_limits import DEFAULT_LIMITS
 from scalemodel.units import GiB
 

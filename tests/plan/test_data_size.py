@@ -3,7 +3,7 @@
 import pytest
 
 from scalemodel.plan import Plan, SystemPlan, read_plan
-from scalemodel.plan.evaluation.scenarios import Scenarios
+from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
 from scalemodel.units import GiB, days
 
 CLUSTER = {"nodes": 3, "zones": 3, "capacity": 10_000, "disk": "1 TB"}

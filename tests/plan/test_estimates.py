@@ -5,7 +5,7 @@ import re
 import pytest
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model import uncertain_defaults
+from scalemodel.plan.cluster_model.state import uncertain_defaults
 
 TARGETS = {"utilisation": "70%"}
 LARGE_DATA = {"rate": 12_000, "read_fraction": 0.8, "data": "900 GB"}

@@ -8,7 +8,7 @@ from plans import even, orders
 
 from scalemodel.latency import from_percentiles, kth_of
 from scalemodel.plan import Design, Model, Plan, Promises, evaluate, explore, odds
-from scalemodel.plan.cluster_model.measurements import highest_rates
+from scalemodel.plan.cluster_model.checks.measurements import highest_rates
 from scalemodel.plan.cluster_model.model import fewest_nodes
 from scalemodel.workload import Uniform, Workload
 

@@ -8,9 +8,9 @@ import pytest
 from plans import even, orders
 
 from scalemodel.plan import Design, Model, Plan, Promises, Quantiles, Space, explore, odds, optimize, pareto, tornado
-from scalemodel.plan.cluster_model.measurements import highest_rate
+from scalemodel.plan.cluster_model.checks.measurements import highest_rate
 from scalemodel.plan.cluster_model.model import fewest_nodes
-from scalemodel.plan.cluster_model.wording import first_broken
+from scalemodel.plan.cluster_model.wording.wording import first_broken
 from scalemodel.workload import Uniform, Workload
 
 SMALL = {"workload__rate": 30_000, "workload__alpha": 0.8, "promises": {"read_p99": "20 ms", "utilisation": "70 %"}}

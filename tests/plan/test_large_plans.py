@@ -5,8 +5,8 @@ from unittest.mock import patch
 from scalemodel._array_cache import SHARED_MEMORY
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.cluster_model.model import ClusterModel
-from scalemodel.plan.evaluation.confidence import RANGE_PRECISION, nodes_between
-from scalemodel.plan.evaluation.estimate_wording import node_range
+from scalemodel.plan.evaluation.estimates.confidence import RANGE_PRECISION, nodes_between
+from scalemodel.plan.evaluation.estimates.estimate_wording import node_range
 from scalemodel.services.response_times import ResponseTimes
 
 

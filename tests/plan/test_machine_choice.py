@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Design, Model, Plan, Space
-from scalemodel.plan.cluster_model.costs import currency_of
+from scalemodel.plan.cluster_model.state.costs import currency_of
 from scalemodel.plan.values.catalogue import LIMIT_COLUMNS, USABLE_MEMORY, machine_types
 from scalemodel.plan.values.price_list import machines
 from scalemodel.units import GiB

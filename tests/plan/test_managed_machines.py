@@ -11,7 +11,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
-from scalemodel.plan.search.machine_search import optimize_machines
+from scalemodel.plan.search.designs.machine_search import optimize_machines
 from scalemodel.plan.values.managed_machines import PRODUCTS_WITH_CLASSES, offering_of, system_machine
 from scalemodel.stores import STORES
 from scalemodel.stores.machine_classes import Family

@@ -11,7 +11,7 @@ import pytest
 
 import scalemodel
 from scalemodel.plan import Plan, optimize
-from scalemodel.plan.search.machine_search import optimize_machines
+from scalemodel.plan.search.designs.machine_search import optimize_machines
 
 with (Path(scalemodel.__file__).parent / "plan" / "values" / "catalogue.csv").open(newline="") as lines:
     MACHINES = {row["machine"]: row for row in csv.DictReader(lines)}

@@ -7,7 +7,7 @@ import pytest
 from plans import GOOD, even, orders, read
 
 from scalemodel.plan import Plan, explorer, read_plan
-from scalemodel.plan.file.defaults import fill_in, machines, systems
+from scalemodel.plan.file.inputs.defaults import fill_in, machines, systems
 from scalemodel.plan.report.page import page
 from scalemodel.plan.values.price_list import BUILT_IN_LIST
 from scalemodel.workload import Zipf

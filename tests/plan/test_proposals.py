@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, hedge
-from scalemodel.plan.search import pareto_front
+from scalemodel.plan.search.designs import pareto_front
 
 WORKLOAD = {"rate": 20_000, "read_fraction": 0.9, "objects": 10**7, "alpha": 0.8, "object_bytes": 200}
 CLUSTER = {"nodes": 6, "zones": 3, "capacity": 5_000}

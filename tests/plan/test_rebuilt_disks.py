@@ -3,7 +3,7 @@
 import pytest
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.rebuilding import rebuild_growth
+from scalemodel.plan.cluster_model.state.rebuilding import rebuild_growth
 
 
 def plan(system="tidb", nodes=6, zones=3, tolerate="zone", **tables):

@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, explore, optimize
-from scalemodel.plan.search.machine_search import optimize_machines
+from scalemodel.plan.search.designs.machine_search import optimize_machines
 from scalemodel.plan.values.catalogue import machine_types
 from scalemodel.units import GiB
 

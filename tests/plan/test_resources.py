@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from scalemodel.plan import Model, Plan, read_plan
-from scalemodel.plan.cluster_model.resources import page_cache_misses
+from scalemodel.plan.cluster_model.state.resources import page_cache_misses
 from scalemodel.plan.exports.kubernetes import autoscaler
 from scalemodel.units import GiB
 from scalemodel.workload import Zipf

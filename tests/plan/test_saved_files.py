@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file import LIMITS
-from scalemodel.plan.file.limits import MAX_EVENTS, MAX_NESTING, MAX_REGIONS
+from scalemodel.plan.file.tables.limits import MAX_EVENTS, MAX_NESTING, MAX_REGIONS
 
 TEXT = """title = "Größe"
 system = "cassandra"

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from scalemodel.plan import Plan, SystemPlan, compare, optimize
-from scalemodel.plan.search.machine_search import optimize_machines
+from scalemodel.plan.search.designs.machine_search import optimize_machines
 
 TARGETS = {"utilisation": "70%", "tolerate": "zone"}
 

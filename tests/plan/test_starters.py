@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Model, read_plan
-from scalemodel.plan.file.starters import starter_plan
+from scalemodel.plan.file.starters.starters import starter_plan
 from scalemodel.stores import STORES
 from scalemodel.stores.products import PRODUCTS, PRODUCTS_WITHOUT_RULES
 

@@ -16,9 +16,9 @@ from paths import ROOT
 from scalemodel.cache import POLICIES, che, freshness, simulate
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.cluster_model.notes import ESTIMATED_HITS_NOTE, trace_note
-from scalemodel.plan.cluster_model.state import Model
-from scalemodel.plan.file.trace import ReplayedPolicy
+from scalemodel.plan.cluster_model.state.state import Model
+from scalemodel.plan.cluster_model.wording.notes import ESTIMATED_HITS_NOTE, trace_note
+from scalemodel.plan.file.tables.trace import ReplayedPolicy
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.report.sliders import controls
 from scalemodel.workload import Trace, Zipf, traced

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.file.amounts import KEY_AMOUNTS, argument
+from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS, argument
 from scalemodel.plan.values.names import STORE_ALIASES, store_name
 from scalemodel.plan.values.quantity import quantity
 from scalemodel.stores import STORES

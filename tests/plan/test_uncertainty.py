@@ -12,10 +12,10 @@ from scalemodel.capacity import LoadCurve
 from scalemodel.cli import main
 from scalemodel.latency import from_percentiles
 from scalemodel.plan import Model, Promises, hedge, odds, optimize
-from scalemodel.plan.cluster_model.measurements import highest_rates, meets
+from scalemodel.plan.cluster_model.checks.measurements import highest_rates, meets
 from scalemodel.plan.cluster_model.model import fewest_nodes
-from scalemodel.plan.cluster_model.wording import first_broken
-from scalemodel.plan.evaluation.scenarios import Scenarios
+from scalemodel.plan.cluster_model.wording.wording import first_broken
+from scalemodel.plan.evaluation.scenarios.scenarios import Scenarios
 
 RATE = {"p5": 20_000, "p50": 50_000, "p95": 90_000}
 PROMISES = {"read_p99": "20 ms", "write_p99": "20 ms", "utilisation": "70 %", "survive": "zone"}

@@ -4,7 +4,7 @@ import pytest
 
 from scalemodel._terminal import WIDTH, wrap
 from scalemodel.plan import Plan
-from scalemodel.plan.evaluation.table import TableEntry, text_of
+from scalemodel.plan.evaluation.display.table import TableEntry, text_of
 
 
 def cluster(rate, **more):

@@ -3,7 +3,7 @@
 from plan_variants import TARGETS_OF_A_SYSTEM
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.resources import CPU, NETWORK_OUT, is_kafka
+from scalemodel.plan.cluster_model.state.resources import CPU, NETWORK_OUT, is_kafka
 
 QUEUE = "log"
 PARTITIONS_PER_BROKER = 60

@@ -3,7 +3,7 @@
 from plan_variants import is_one_replica_set, keeps_data_on_disks, stores_of
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.machine_families import family_of
+from scalemodel.plan.cluster_model.design.machine_families import family_of
 
 CLASSES = ("none", "resize", "migrate", "redesign")
 

@@ -10,8 +10,8 @@ from plan_variants import changed, grown, passes
 from scalemodel._planner.interface import needs_quota
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.search.comparison import compare
-from scalemodel.plan.search.system_designs import NO_SIZE_TEXT
+from scalemodel.plan.search.comparison.comparison import compare
+from scalemodel.plan.search.designs.system_designs import NO_SIZE_TEXT
 from scalemodel.units import years
 
 SYSTEM_QUESTIONS = ("tail-latency", "headroom", "recovery", "forecast")

@@ -3,9 +3,9 @@
 import math
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.machine_families import family_of
-from scalemodel.plan.file.stated_load import requests_per_stated_request
-from scalemodel.plan.file.system_defaults import STORE_TABLES
+from scalemodel.plan.cluster_model.design.machine_families import family_of
+from scalemodel.plan.file.descriptions.system_defaults import STORE_TABLES
+from scalemodel.plan.file.inputs.stated_load import requests_per_stated_request
 from scalemodel.plan.values.managed_machines import system_machines
 from scalemodel.plan.values.quantity import quantity
 from scalemodel.units import GB, years

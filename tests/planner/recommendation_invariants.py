@@ -17,7 +17,7 @@ from plan_variants import (
 )
 
 from scalemodel.display import html_text
-from scalemodel.plan.search.comparison import compare
+from scalemodel.plan.search.comparison.comparison import compare
 from scalemodel.plan.system_model.sizes import store_key
 from scalemodel.stores import store_of
 

@@ -7,9 +7,9 @@ import pytest
 from screened_searches import KINDS, differences, random_plan
 
 from scalemodel.plan import Model, Plan, Space
-from scalemodel.plan.cluster_model.machine_loads import MachineLoads
 from scalemodel.plan.cluster_model.model import at_fewest
-from scalemodel.plan.cluster_model.screen import Screen
+from scalemodel.plan.cluster_model.moves.machine_loads import MachineLoads
+from scalemodel.plan.cluster_model.moves.screen import Screen
 
 WORKLOAD = {"rate": 30_000, "read_fraction": 0.7, "objects": 400_000_000, "object_bytes": "4 kB", "alpha": 0.9}
 

@@ -3,7 +3,7 @@
 import pytest
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.volume_orders import orderable
+from scalemodel.plan.cluster_model.moves.volume_orders import orderable
 from scalemodel.units import GB, GiB, MiB
 
 

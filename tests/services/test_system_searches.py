@@ -9,7 +9,7 @@ from click.testing import CliRunner
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.search import system_designs
+from scalemodel.plan.search.designs import system_designs
 from scalemodel.plan.system_model.model import SystemModel
 
 STORE = """

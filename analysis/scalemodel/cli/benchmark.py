@@ -68,7 +68,7 @@ def _seconds(text: str) -> float:
     try:
         return float(text)
     except ValueError:
-        from ..plan.file.amounts import quantity
+        from ..plan.file.tables.amounts import quantity
 
         return quantity(text, "seconds", "--seconds")
 
@@ -80,7 +80,7 @@ def _announce(text: str) -> None:
 
 def _workload(path: Path, overrides: dict[str, Any]) -> dict[str, Any]:
     """Return the read share of a plan, and its object size if it has one."""
-    from ..plan.file.plan_type import cluster_plan
+    from ..plan.file.descriptions.plan_type import cluster_plan
 
     plan = cluster_plan(load_plan(path, overrides), "bench", "pass the plan of one store to --plan")
     workload = plan.workload

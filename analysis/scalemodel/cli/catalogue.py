@@ -47,9 +47,9 @@ def machines(
 
     These are the values that cluster.machine accepts, cheapest first. PATTERNS filter by name, such as "i4i.*".
     """
-    from ..plan.cluster_model.machine_choice import objection_to
-    from ..plan.file.amounts import KEY_AMOUNTS
-    from ..plan.file.values import KEY_PLACEHOLDER
+    from ..plan.cluster_model.design.machine_choice import objection_to
+    from ..plan.file.tables.amounts import KEY_AMOUNTS
+    from ..plan.file.tables.values import KEY_PLACEHOLDER
     from ..plan.values.managed_machines import matching_machines, system_machines, with_engine
     from ..plan.values.names import system_name
 

@@ -44,11 +44,11 @@ def optimize(
     cache and more replicas. The options of evaluate compete too. If inputs are uncertain (given as p5, p50 and p95),
     --confidence sets the required probability of meeting all targets.
     """
-    from ..plan.file.amounts import argument
+    from ..plan.file.tables.amounts import argument
 
     plan = load_plan(path, overrides)
     if machines:
-        from ..plan.search.machine_search import optimize_machines
+        from ..plan.search.designs.machine_search import optimize_machines
 
         if confidence is not None:
             raise ValueError("--machines uses the medians of uncertain inputs: remove --confidence")

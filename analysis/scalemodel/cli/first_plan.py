@@ -74,9 +74,9 @@ def init(
     where: str | None = None,
 ) -> None:
     """Create a starter plan (default: plan.toml)."""
-    from ..plan.file.code_template import plan_from_code
-    from ..plan.file.starters import starter_plan
-    from ..plan.file.template import first_plan
+    from ..plan.file.starters.code_template import plan_from_code
+    from ..plan.file.starters.starters import starter_plan
+    from ..plan.file.starters.template import first_plan
     from ..plan.report.notebooks import shipped
 
     if example is not None and system is not None:

@@ -120,7 +120,7 @@ def fitted_cpu(paths: Sequence[Path], kind: str, options: dict[str, Any]) -> str
     from ..measured import PrometheusServer, fit_cpu
     from ..measured.cpu_samples import Sources, has_cpu_samples, query_cpu_samples, read_cpu_table
     from ..measured.files import File
-    from ..plan.file.amounts import argument
+    from ..plan.file.tables.amounts import argument
 
     cpu_arguments = {name: value for name in _OPTIONS if (value := options.pop(name)) is not None}
     sources = Sources(**{name: value for name, value in cpu_arguments.items() if name in Sources._fields})

@@ -48,7 +48,7 @@ def print_forecast(
     plan: Any, options: Iterable[str], picture: Path | None, *, as_json: bool, everything: bool = False
 ) -> None:
     """Print the forecast of a plan with NAME=VALUE options. A plan without a date starts today."""
-    from ..plan.file.timeline import MAX_AGE_DAYS
+    from ..plan.file.tables.timeline import MAX_AGE_DAYS
     from ..plan.questions import options_of, question_of
 
     today = datetime.date.today()

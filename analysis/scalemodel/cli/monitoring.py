@@ -70,7 +70,7 @@ def observe(path: Path, prometheus: str, last: str, step: str, overrides: dict[s
     Reads the metrics of the store's exporter from Prometheus. Exits with status 1 if a target is missed.
     """
     from ..plan import observe as observe_cluster
-    from ..plan.file.amounts import argument
+    from ..plan.file.tables.amounts import argument
 
     metrics = _metrics(names)
     time_arguments = {"last": argument(last, "--last"), "step": argument(step, "--step")}

@@ -105,7 +105,7 @@ def load_plan(path: Path, overrides: dict[str, Any] | None) -> "Plan":
     """Read a plan with the values of `--set`, and report the values that had to follow them."""
     from .._terminal import wrap
     from ..plan import read_plan
-    from ..plan.file.overrides import scaling_notes
+    from ..plan.file.descriptions.overrides import scaling_notes
 
     plan = read_plan(path, overrides)
     for note in scaling_notes(plan, overrides or {}):

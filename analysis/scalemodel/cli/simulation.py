@@ -52,8 +52,8 @@ def simulate_system(
     Needs a plan with [requests]. Compares each simulated figure with the analytical model that `evaluate` uses, and
     marks differences above 5%. With --outage, shows how long the system takes to recover.
     """
-    from ..plan.file.amounts import argument
-    from ..plan.file.plan_type import system_plan
+    from ..plan.file.descriptions.plan_type import system_plan
+    from ..plan.file.tables.amounts import argument
     from ..services import after_outage, cross_check, situation_of
     from ..services.simulated_run import AllCores
 

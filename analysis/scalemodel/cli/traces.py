@@ -148,6 +148,6 @@ def mrc(
 
 def _share(miss: str) -> float:
     from .._check import share
-    from ..plan.file.amounts import argument
+    from ..plan.file.tables.amounts import argument
 
     return share(argument(miss, "--miss"), "--miss")

@@ -30,23 +30,23 @@ from .._lazy import import_on_use
 
 if TYPE_CHECKING:
     from ..workload import Workload as Workload
-    from .cluster_model.clients import Clients as Clients
-    from .cluster_model.design import Cache as Cache
-    from .cluster_model.design import Consistency as Consistency
-    from .cluster_model.design import Design as Design
-    from .cluster_model.design import Latencies as Latencies
-    from .cluster_model.design import Placing as Placing
-    from .cluster_model.design import Risks as Risks
-    from .cluster_model.search_space import Space as Space
-    from .cluster_model.state import Model as Model
-    from .cluster_model.state import State as State
-    from .cluster_model.targets import Targets as Targets
+    from .cluster_model.checks.targets import Targets as Targets
+    from .cluster_model.design.clients import Clients as Clients
+    from .cluster_model.design.design import Cache as Cache
+    from .cluster_model.design.design import Consistency as Consistency
+    from .cluster_model.design.design import Design as Design
+    from .cluster_model.design.design import Latencies as Latencies
+    from .cluster_model.design.design import Placing as Placing
+    from .cluster_model.design.design import Risks as Risks
+    from .cluster_model.design.search_space import Space as Space
+    from .cluster_model.state.state import Model as Model
+    from .cluster_model.state.state import State as State
     from .evaluation.cluster_evaluation import Evaluation as Evaluation
     from .evaluation.evaluate import evaluate as evaluate
-    from .evaluation.odds import Odds as Odds
-    from .evaluation.odds import simulate_scenarios as simulate_scenarios
     from .evaluation.option import Option as Option
     from .evaluation.options import Options as Options
+    from .evaluation.scenarios.odds import Odds as Odds
+    from .evaluation.scenarios.odds import simulate_scenarios as simulate_scenarios
     from .exports import LoadTest as LoadTest
     from .exports import export as export
     from .fitting.cluster import Fitted as Fitted
@@ -60,19 +60,19 @@ if TYPE_CHECKING:
     from .plan import Plan as Plan
     from .plan import read_plan as read_plan
     from .report.sliders import interactive as interactive
-    from .search.comparison import compare as compare
-    from .search.exploration import Exploration as Exploration
-    from .search.exploration import explore as explore
-    from .search.optimum import Optimum as Optimum
-    from .search.optimum import optimize as optimize
-    from .search.pareto_front import Front as Front
-    from .search.pareto_front import pareto as pareto
-    from .search.robust import Hedge as Hedge
-    from .search.robust import optimize_robust as optimize_robust
-    from .search.sensitivity import Tornado as Tornado
-    from .search.sensitivity import sensitivity as sensitivity
-    from .search.utilisation_limit import Fullness as Fullness
-    from .search.utilisation_limit import max_utilisation as max_utilisation
+    from .search.comparison.comparison import compare as compare
+    from .search.designs.exploration import Exploration as Exploration
+    from .search.designs.exploration import explore as explore
+    from .search.designs.optimum import Optimum as Optimum
+    from .search.designs.optimum import optimize as optimize
+    from .search.designs.pareto_front import Front as Front
+    from .search.designs.pareto_front import pareto as pareto
+    from .search.sweeps.robust import Hedge as Hedge
+    from .search.sweeps.robust import optimize_robust as optimize_robust
+    from .search.sweeps.sensitivity import Tornado as Tornado
+    from .search.sweeps.sensitivity import sensitivity as sensitivity
+    from .search.sweeps.utilisation_limit import Fullness as Fullness
+    from .search.sweeps.utilisation_limit import max_utilisation as max_utilisation
     from .system_plan import SystemPlan as SystemPlan
     from .values.quantity import Quantiles as Quantiles
 

@@ -5,15 +5,15 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .file.editing import BaseDescription
+from .file.inputs.editing import BaseDescription
 
 if TYPE_CHECKING:
     import ipywidgets
 
     from .questions import Result
-    from .search.comparison import Comparison
-    from .search.parameter_sweep import SweepResult
-    from .search.sensitivity import Tornado
+    from .search.comparison.comparison import Comparison
+    from .search.sweeps.parameter_sweep import SweepResult
+    from .search.sweeps.sensitivity import Tornado
 
 
 class BasePlan(BaseDescription):
@@ -33,7 +33,7 @@ class BasePlan(BaseDescription):
         **vary : list
             Values by key, such as ``replicas=[3, 5]``. Each combination is an option, and [alternatives] is ignored.
         """
-        from .search.comparison import compare
+        from .search.comparison.comparison import compare
 
         return compare(self, sized=sized, **vary)
 
@@ -47,13 +47,13 @@ class BasePlan(BaseDescription):
         values : iterable
             Numbers or strings, as in a plan file.
         """
-        from .search.parameter_sweep import sweep_of
+        from .search.sweeps.parameter_sweep import sweep_of
 
         return sweep_of(self, key, values)
 
     def sensitivity(self, swing: float = 0.25) -> "Tornado":
         """Run a sensitivity analysis: find the nodes needed when each input is lower or higher by `swing`."""
-        from .search.sensitivity import sensitivity
+        from .search.sweeps.sensitivity import sensitivity
 
         return sensitivity(self, swing)
 

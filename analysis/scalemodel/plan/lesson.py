@@ -6,7 +6,7 @@ from typing import Any, Self
 
 from .._files import shipped
 from ..display import Answer
-from .cluster_model.sizes import size_text
+from .cluster_model.moves.sizes import size_text
 from .plan import Plan, read_plan
 from .questions.result import Result
 from .values.text import counted, sentence

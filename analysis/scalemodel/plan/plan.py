@@ -11,17 +11,17 @@ from .base_plan import BasePlan
 from .evaluation.cluster_evaluation import Evaluation
 from .evaluation.evaluate import evaluate
 from .file import doubtful, read_tables
-from .file.cluster_description import ClusterDescription
-from .file.overrides import completed, overridden
+from .file.descriptions.cluster_description import ClusterDescription
+from .file.descriptions.overrides import completed, overridden
 from .values.names import as_typed
 from .values.text import listed
 
 if TYPE_CHECKING:
     from .questions import Result
-    from .search.exploration import Exploration
-    from .search.optimum import Optimum
-    from .search.pareto_front import Front
-    from .search.robust import Hedge
+    from .search.designs.exploration import Exploration
+    from .search.designs.optimum import Optimum
+    from .search.designs.pareto_front import Front
+    from .search.sweeps.robust import Hedge
 
 
 class _Default(int):
@@ -82,7 +82,7 @@ class Plan(ClusterDescription, BasePlan):
             Allowed values of `nodes`, `replicas`, `consistency`, `zones`, `machine` and `cache`. By default, the
             plan's [explore] table is used. Without that table, the replica count and the cache size are varied.
         """
-        from .search.exploration import explore
+        from .search.designs.exploration import explore
 
         return explore(self, progress=progress, **choices)
 
@@ -102,12 +102,12 @@ class Plan(ClusterDescription, BasePlan):
             As in `explore`. By default, cache sizes and higher replica counts are tried.
         """
         if (self.uncertain or confidence is not None) and not choices:
-            from .search.robust import optimize_robust
+            from .search.sweeps.robust import optimize_robust
 
             return optimize_robust(
                 self, confidence if confidence is not None else self.targets.confidence or 0.95, objective=objective
             )
-        from .search.optimum import optimize
+        from .search.designs.optimum import optimize
 
         return optimize(self, objective=objective, **choices)
 
@@ -122,7 +122,7 @@ class Plan(ClusterDescription, BasePlan):
         **choices : sequence
             As in `optimize`.
         """
-        from .search.pareto_front import pareto
+        from .search.designs.pareto_front import pareto
 
         objectives = ("cost", "read_p99", "unavailability") if objectives is None else objectives
         return pareto(self, objectives=objectives, **choices)

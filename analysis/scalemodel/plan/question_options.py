@@ -5,7 +5,7 @@ import re
 from typing import Any, NamedTuple
 
 from ..display import format_share, format_time
-from .file.amounts import Amount
+from .file.tables.amounts import Amount
 from .plan import Plan
 from .questions import Question
 

@@ -17,12 +17,12 @@ from ..services.state import SystemState
 from .base_plan import BasePlan
 from .evaluation.evaluate import evaluate
 from .evaluation.system_evaluation import SystemEvaluation
-from .file.plan_type import only_for_clusters
-from .file.system_description import SystemDescription
+from .file.descriptions.plan_type import only_for_clusters
+from .file.descriptions.system_description import SystemDescription
 from .questions.system_questions import ANSWERS, SystemAnswer, failures
-from .search.system_designs import SystemDesigns, SystemOptimum, optimum
-from .search.system_front import SystemFront, system_pareto
-from .search.system_search import SystemSearch
+from .search.designs.system_designs import SystemDesigns, SystemOptimum, optimum
+from .search.designs.system_front import SystemFront, system_pareto
+from .search.designs.system_search import SystemSearch
 from .system_model.model import SystemModel
 from .system_model.sizes import changed_sizes
 from .values.text import listed

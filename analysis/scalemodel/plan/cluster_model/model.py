@@ -13,19 +13,19 @@ from ..._planner.interface import CapacityModel, Change, Knob, Remedy, SizeMove
 from ..._planner.moves import CONNECTION_SETTINGS, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
 from ...workload import Workload
-from .bill import Bill, bill_of
-from .connection_remedies import connection_remedies, new_poolers
-from .connections import CONNECTIONS, POOL
-from .design import Design, evenly
-from .measurements import MeasuredCluster
-from .moves import DesignRemedy, relayouts, remedies, savings, size_moves, zones_for_standbys
-from .placement_chance import chance_of
-from .quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
-from .sizes import candidate_sizes, likely_size, min_valid_size, resized
-from .split_partitions import split_further
-from .state import Model
-from .targets import Targets
-from .upgrades import hardware_moves, upgrades
+from .checks.measurements import MeasuredCluster
+from .checks.placement_chance import chance_of
+from .checks.targets import Targets
+from .design.connections import CONNECTIONS, POOL
+from .design.design import Design, evenly
+from .moves.connection_remedies import connection_remedies, new_poolers
+from .moves.moves import DesignRemedy, relayouts, remedies, savings, size_moves, zones_for_standbys
+from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
+from .moves.sizes import candidate_sizes, likely_size, min_valid_size, resized
+from .moves.upgrades import hardware_moves, upgrades
+from .state.bill import Bill, bill_of
+from .state.split_partitions import split_further
+from .state.state import Model
 
 MIN_NODES_SAVED = 0.15
 """Share of the nodes of a fix that zones of different sizes must spare to be mentioned."""

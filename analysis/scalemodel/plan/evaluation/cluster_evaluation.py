@@ -13,15 +13,20 @@ from ..._planner.fix import Fix, Rebuild, Search, confirmed, search_of
 from ..._terminal import wrap
 from ...display import format_count, format_share
 from ...stores import store_of
-from ..cluster_model.availability_wording import availability_notes
-from ..cluster_model.calibration_notes import CalibratedComponent, calibrated_cluster, observed_design_note
-from ..cluster_model.clients import risk_of_retries
-from ..cluster_model.design import Design
-from ..cluster_model.explanation import Explanation, explain
-from ..cluster_model.figures import ReportedValue, numbers, numbers_text
-from ..cluster_model.measurements import SURVIVAL_TARGET
+from ..cluster_model.checks.explanation import Explanation, explain
+from ..cluster_model.checks.measurements import SURVIVAL_TARGET
+from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
+from ..cluster_model.checks.targets import Targets
+from ..cluster_model.design.clients import risk_of_retries
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.notes import (
+from ..cluster_model.moves.sizes import size_text
+from ..cluster_model.state.state import Model, State
+from ..cluster_model.state.uncertain_defaults import Stated
+from ..cluster_model.wording.availability_wording import availability_notes
+from ..cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster, observed_design_note
+from ..cluster_model.wording.figures import ReportedValue, numbers, numbers_text
+from ..cluster_model.wording.notes import (
     ESTIMATED_HITS_NOTE,
     hit_ratio_note,
     price_note,
@@ -29,33 +34,28 @@ from ..cluster_model.notes import (
     unchecked_names,
     unchecked_note,
 )
-from ..cluster_model.situations import ClusterSituation, cannot_lose
-from ..cluster_model.sizes import size_text
-from ..cluster_model.state import Model, State
-from ..cluster_model.targets import Targets
-from ..cluster_model.transient_warnings import rebuild_note
-from ..cluster_model.uncertain_defaults import Stated
-from ..cluster_model.wording import ClusterWording
-from ..file.code_links import CodeLink
-from ..file.code_wording import origin_lines
-from ..file.defaults import Assumption, assumed_price_note, general_default_notes
-from ..file.timeline import Timeline
+from ..cluster_model.wording.transient_warnings import rebuild_note
+from ..cluster_model.wording.wording import ClusterWording
+from ..file.inputs.code_links import CodeLink
+from ..file.inputs.code_wording import origin_lines
+from ..file.inputs.defaults import Assumption, assumed_price_note, general_default_notes
+from ..file.tables.timeline import Timeline
 from ..forecasting.wording import summary
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
-from .chart import overview
-from .cluster_variations import cluster_variations, smaller_cluster
-from .confidence import DEFAULT_CONFIDENCE, nodes_between, placement_note
-from .estimate_wording import action_text, default_note, node_range, store_value
-from .estimates import DecisiveDefault, Variation
+from .display.chart import overview
+from .display.resource_use import ResourceUse, cluster_uses
+from .display.summary_wording import RETRY_RISK, ShortNotes
+from .display.wording import NO_CHANGE, change_text, fix_paragraphs, horizon_text
+from .estimates.cluster_variations import cluster_variations, smaller_cluster
+from .estimates.confidence import DEFAULT_CONFIDENCE, nodes_between, placement_note
+from .estimates.estimate_wording import action_text, default_note, node_range, store_value
+from .estimates.estimates import DecisiveDefault, Variation
 from .observations import cluster_load_warning
-from .resource_use import ResourceUse, cluster_uses
-from .summary_wording import RETRY_RISK, ShortNotes
 from .verdict import Verdict, finite
-from .wording import NO_CHANGE, change_text, fix_paragraphs, horizon_text
 
 if TYPE_CHECKING:
-    from .odds import Odds
+    from .scenarios.odds import Odds
 
 
 @dataclass(frozen=True)

@@ -16,21 +16,28 @@ from ..._planner.situations import Situation
 from ..._progress import Stage
 from ...display import Shown
 from ...units import years
-from ..cluster_model import bill_wording
-from ..cluster_model.bill import Bill, BilledModel
-from ..cluster_model.calibration_notes import CalibratedComponent
-from ..cluster_model.uncertain_defaults import Stated
-from ..file.code_links import CodeLink
-from ..file.timeline import MONTH, Timeline
+from ..cluster_model.state.bill import Bill, BilledModel
+from ..cluster_model.state.uncertain_defaults import Stated
+from ..cluster_model.wording import bill_wording
+from ..cluster_model.wording.calibration_notes import CalibratedComponent
+from ..file.inputs.code_links import CodeLink
+from ..file.tables.timeline import MONTH, Timeline
 from ..forecasting import wording as forecast
 from ..forecasting.calendar import duration
 from ..forecasting.outlook import Adviser, Outlook, growing, outlook_of
 from ..values.quantity import Quantiles
-from . import wording
-from .estimates import DecisiveDefault, Variation, decides_advice, decides_dead_end, decides_verdict, may_decide
+from .display import wording
+from .display.wording import Wording
+from .estimates.estimates import (
+    DecisiveDefault,
+    Variation,
+    decides_advice,
+    decides_dead_end,
+    decides_verdict,
+    may_decide,
+)
 from .observations import fix_with_context, search_with_context
 from .options import Option, Options
-from .wording import Wording
 
 
 class Decision(Shown, Generic[M]):

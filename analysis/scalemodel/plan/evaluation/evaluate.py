@@ -5,17 +5,17 @@ from typing import TYPE_CHECKING, Any, cast, overload
 from ... import _check
 from ..._planner.moves import ALL_MOVES, MoveChoice
 from ...workload import Workload
-from ..cluster_model.design import Design
-from ..cluster_model.state import Model
-from ..cluster_model.targets import Targets
-from ..file.cluster_description import ClusterDescription
-from ..file.editing import BaseDescription
+from ..cluster_model.checks.targets import Targets
+from ..cluster_model.design.design import Design
+from ..cluster_model.state.state import Model
+from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.editing import BaseDescription
 from .cluster_evaluation import Evaluation
 from .options import Options
 from .verdict import Verdict
 
 if TYPE_CHECKING:
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
     from .system_evaluation import SystemEvaluation
 
 
@@ -98,8 +98,8 @@ def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
     )
     if not plan.uncertain or plan.targets.confidence is None:
         return evaluation
-    from .odds import odds_at_horizon, simulate_scenarios  # lazy import: most plans have no uncertain inputs
     from .scenario_evaluation import ScenarioEvaluation
+    from .scenarios.odds import odds_at_horizon, simulate_scenarios  # lazy import: most plans have no uncertain inputs
 
     scenario_fields = {"scenarios": simulate_scenarios(plan), "_simulate_horizon": lambda: odds_at_horizon(plan)}
     return ScenarioEvaluation(**vars(evaluation) | scenario_fields, _plan=plan, _evaluate=_evaluate_cluster)

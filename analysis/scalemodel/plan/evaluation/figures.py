@@ -5,9 +5,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from ..._lazy import pd
-from ..cluster_model.bill import STATED_PRICE, price_basis
-from ..cluster_model.bill_wording import ASSUMED_PRICE_REMARK
-from ..cluster_model.costs import billed_by_units, billed_on_demand, currency_of
+from ..cluster_model.state.bill import STATED_PRICE, price_basis
+from ..cluster_model.state.costs import billed_by_units, billed_on_demand, currency_of
+from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
 from ..values.text import money, per_year
 
 if TYPE_CHECKING:

@@ -8,10 +8,10 @@ from ..._planner.checks import holds, without_cost
 from ..._planner.fix import Fix, Search
 from ..._planner.interface import M
 from ...cluster.resources import ResourceDemand
-from ..cluster_model.calibration_notes import CalibratedComponent, lower_load_warning, slowdown
-from ..cluster_model.measurements import MeasuredCluster
+from ..cluster_model.checks.measurements import MeasuredCluster
 from ..cluster_model.model import ClusterModel
-from ..file.observed_drift import context_of_change
+from ..cluster_model.wording.calibration_notes import CalibratedComponent, lower_load_warning, slowdown
+from ..file.descriptions.observed_drift import context_of_change
 
 if TYPE_CHECKING:
     from ..system_model.model import SystemModel

@@ -5,9 +5,9 @@ from typing import Any
 
 from ..._lazy import pd
 from ..._planner.fix import Search
+from .display.option_table import options_html, options_text
 from .option import OPTION_FIELDS
 from .option import Option as Option
-from .option_table import options_html, options_text
 
 
 class Options(list[Option]):

@@ -13,13 +13,13 @@ import numpy as np
 from ..._planner.fix import Fix, Search, confirmed, search_of
 from ..._planner.moves import Change, rank_of
 from ..._planner.rule import CHEAPEST, RECOMMENDED, roles_of
-from ..cluster_model.machines import can_change_machine
 from ..cluster_model.model import ClusterModel
-from ..file.cluster_description import ClusterDescription
+from ..cluster_model.moves.machines import can_change_machine
+from ..file.descriptions.cluster_description import ClusterDescription
 from .cluster_evaluation import Evaluation
 from .observations import search_with_context
-from .odds import DEFAULT_SCENARIO_COUNT, missed_targets
-from .scenarios import Scenarios
+from .scenarios.odds import DEFAULT_SCENARIO_COUNT, missed_targets
+from .scenarios.scenarios import Scenarios
 
 SHARES_OF_RISK = (1.0, 0.5, 0.2, 0.0)
 """The scenarios that are searched in turn, by the share of the allowed failures that are more adverse than they are."""

@@ -16,14 +16,14 @@ from ...services.situations import situations
 from ...services.spot_check import differences
 from ...services.state import FULL, SystemState
 from ...services.users import users_at
-from ..cluster_model.calibration_notes import CalibratedComponent, observed_design_note
-from ..cluster_model.notes import unchecked_names, unchecked_note
-from ..cluster_model.targets import availability_text
-from ..cluster_model.transient_warnings import rebuild_note
-from ..cluster_model.uncertain_defaults import Stated
-from ..file.code_links import CodeLink
-from ..file.code_wording import origin_lines
-from ..file.timeline import Timeline
+from ..cluster_model.checks.targets import availability_text
+from ..cluster_model.state.uncertain_defaults import Stated
+from ..cluster_model.wording.calibration_notes import CalibratedComponent, observed_design_note
+from ..cluster_model.wording.notes import unchecked_names, unchecked_note
+from ..cluster_model.wording.transient_warnings import rebuild_note
+from ..file.inputs.code_links import CodeLink
+from ..file.inputs.code_wording import origin_lines
+from ..file.tables.timeline import Timeline
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
 from ..system_model.model import SystemModel
@@ -31,13 +31,13 @@ from ..system_model.notes import resource_notes, resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
 from ..values.text import counted, joined, listed, sentence
-from .call_graph import draw
-from .estimates import DecisiveDefault, Variation
+from .display.call_graph import draw
+from .display.resource_use import ResourceUse, Use
+from .display.summary_wording import ShortNotes
+from .display.table import TableEntry, text_of
+from .estimates.estimates import DecisiveDefault, Variation
+from .estimates.system_variations import smaller_systems, system_default_note, system_variations
 from .observations import system_load_warning
-from .resource_use import ResourceUse, Use
-from .summary_wording import ShortNotes
-from .system_variations import smaller_systems, system_default_note, system_variations
-from .table import TableEntry, text_of
 from .verdict import Verdict, finite
 
 Row = dict[str, Any]

@@ -13,21 +13,21 @@ from ..._planner.interface import M, needs_quota
 from ..._planner.situations import Situation
 from ..._terminal import WIDTH, bullet, table_text, wrap
 from ...display import html_text
-from ..cluster_model.calibration_notes import calibration_notes, calibration_warnings
-from ..file.code_wording import edits_text, origins
+from ..cluster_model.wording.calibration_notes import calibration_notes, calibration_warnings
+from ..file.inputs.code_wording import edits_text, origins
 from ..forecasting import wording as forecast
 from ..forecasting.step_wording import key_steps, left_out, step_columns
 from ..values.text import joined, listed
-from . import summary_wording, wording
-from .check_table import CheckTable
 from .decision import Decision
-from .estimate_wording import estimate_sentence, title_suffix
-from .estimates import DecisiveDefault
-from .file_warnings import file_warnings
-from .option_table import options_html, options_text
-from .summary_wording import ShortNotes
-from .table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, entry_of, html_of, text_of
-from .wording import NO_CHANGE
+from .display import summary_wording, wording
+from .display.check_table import CheckTable
+from .display.file_warnings import file_warnings
+from .display.option_table import options_html, options_text
+from .display.summary_wording import ShortNotes
+from .display.table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, entry_of, html_of, text_of
+from .display.wording import NO_CHANGE
+from .estimates.estimate_wording import estimate_sentence, title_suffix
+from .estimates.estimates import DecisiveDefault
 
 ALL_HINT = "Details: --all"
 

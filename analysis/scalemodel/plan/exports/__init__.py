@@ -4,7 +4,7 @@ import json
 from typing import TYPE_CHECKING, Any, Literal, get_args
 
 from ... import _check
-from ..file.plan_type import only_for_clusters
+from ..file.descriptions.plan_type import only_for_clusters
 from ..monitoring.metrics import Metrics
 from ..monitoring.store_metrics import StoreMetrics, metrics_of
 from ..plan import Plan
@@ -14,7 +14,7 @@ from .kubernetes import autoscaler, manifest
 from .load_test import LoadTest
 
 if TYPE_CHECKING:
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
 
 Target = Literal["rules", "dashboard", "locust", "jmeter", "hpa"]
 

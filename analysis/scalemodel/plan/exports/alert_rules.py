@@ -5,7 +5,7 @@ from textwrap import wrap
 from typing import Any, NamedTuple
 
 from ...display import format_count, format_share, format_time
-from ..cluster_model.targets import MEASURES
+from ..cluster_model.checks.targets import MEASURES
 from ..monitoring.metrics import Metrics
 from ..monitoring.selectors import name_of
 from ..monitoring.store_metrics import StoreMetrics, metrics_of

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ..cluster_model.targets import MEASURES
+from ..cluster_model.checks.targets import MEASURES
 from ..monitoring.metrics import Metrics
 from ..monitoring.store_metrics import metrics_of
 from ..plan import Plan

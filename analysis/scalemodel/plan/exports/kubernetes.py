@@ -6,7 +6,7 @@ from typing import Any
 from ...capacity import Autoscaler, ScalingRules
 from ...stores import store_of
 from ..cluster_model.model import ClusterModel, fewest_nodes
-from ..cluster_model.wording import infeasible_reason
+from ..cluster_model.wording.wording import infeasible_reason
 from ..plan import Plan
 from .escaping import dns_label
 

@@ -13,7 +13,7 @@ from ..._planner.situations import Situation
 from ...display import format_count, format_time
 from ...services.components import Request
 from ...workload import ConstantLoad, DiurnalLoad, Workload
-from ..file.system_description import SystemDescription
+from ..file.descriptions.system_description import SystemDescription
 from ..monitoring.metrics import Metrics
 from ..questions.load_profile import load_profile_points
 from ..system_model.measurements import PERCENTILES

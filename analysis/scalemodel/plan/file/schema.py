@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import Any
 
 from ..values.names import KEY_ALIASES, TABLE_ALIASES, canonical_key
-from .cluster_tables import PlanTables
-from .system_defaults import CALLER_KEYS
-from .system_tables import SystemTables
+from .descriptions.system_defaults import CALLER_KEYS
+from .tables.cluster_tables import PlanTables
+from .tables.system_tables import SystemTables
 
 SCHEMA = Path(__file__).parent.with_name("plan.schema.json")
 

@@ -16,8 +16,8 @@ from ...measured.files import File
 from ...measured.formats import detect
 from ...measured.tables import find
 from ...units import MB
-from ..file.errors import sentence
-from ..file.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline, figures_of
+from ..file.tables.errors import sentence
+from ..file.tables.timeline import DataHistoryTable, HistoryTable, SeriesTable, Timeline, figures_of
 from ..history.history import MIN_WEEKS, History, HistorySource, TooShort, read_history
 from ..history.months import date_of, parse_times
 from ..history.notes import MAX_NAMED, cautions, number, source

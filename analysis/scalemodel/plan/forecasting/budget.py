@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from ..cluster_model.bill import ON_DEMAND, Bill, combined
+from ..cluster_model.state.bill import ON_DEMAND, Bill, combined
 from .outlook import Outlook
 from .reservation import Reservation
 from .schedule import Size

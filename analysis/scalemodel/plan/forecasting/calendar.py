@@ -8,7 +8,7 @@ import numpy as np
 
 from ..._arrays import Floats
 from ...units import days, years
-from ..file.timeline import MONTH, Timeline
+from ..file.tables.timeline import MONTH, Timeline
 from ..history.months import first_day, month_name, month_of
 
 

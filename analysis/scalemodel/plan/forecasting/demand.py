@@ -10,7 +10,7 @@ import numpy as np
 from ..._arrays import Floats
 from ..._planner.situations import Demand
 from ...units import years
-from ..file.timeline import Timeline
+from ..file.tables.timeline import Timeline
 from ..history.trend import PATHS
 from ..values.quantity import Quantiles
 from .calendar import Calendar

@@ -9,14 +9,14 @@ from ..._planner.checks import Target, holds, without_cost
 from ..._planner.headroom import LoadLimit
 from ..._planner.interface import CapacityModel
 from ...workload import Workload
-from ..cluster_model.bill import Bill
-from ..cluster_model.costs import currency_of
-from ..cluster_model.design import Design
+from ..cluster_model.checks.targets import MEASURES
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.resources import STATIC_QUOTAS, stored_bytes
-from ..cluster_model.split_partitions import split_further
-from ..cluster_model.targets import MEASURES
-from ..cluster_model.wording import ClusterWording
+from ..cluster_model.state.bill import Bill
+from ..cluster_model.state.costs import currency_of
+from ..cluster_model.state.resources import STATIC_QUOTAS, stored_bytes
+from ..cluster_model.state.split_partitions import split_further
+from ..cluster_model.wording.wording import ClusterWording
 
 DATA_METRICS = ("disk", "quota")
 """The targets that depend on the stored data, and not on the load."""

@@ -14,8 +14,8 @@ from ..._planner.fix import Fix, Lookahead, Rebuild, Search, find_fixes
 from ..._planner.interface import CapacityModel, M, Remedy, needs_quota
 from ..._planner.moves import ALL_MOVES, QUOTA, MoveChoice
 from ...units import years
-from ..file.editing import BaseDescription
-from ..file.timeline import MAX_MONTHS, MONTH, Timeline
+from ..file.inputs.editing import BaseDescription
+from ..file.tables.timeline import MAX_MONTHS, MONTH, Timeline
 from ..values.quantity import Quantiles
 from .adapters import growing as growing
 from .calendar import Calendar, Deadline, duration

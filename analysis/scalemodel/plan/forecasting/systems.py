@@ -8,8 +8,8 @@ from typing import Self
 from ..._planner.headroom import LoadLimit
 from ...services.queue_rules import QueueRules
 from ...services.saturation import without_queueing_delay
-from ..cluster_model.bill import ON_DEMAND
-from ..cluster_model.resources import stored_bytes
+from ..cluster_model.state.bill import ON_DEMAND
+from ..cluster_model.state.resources import stored_bytes
 from ..system_model.measurements import UTILISATION
 from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes, with_sizes

@@ -8,8 +8,8 @@ import numpy as np
 from ..._planner.headroom import MAX_FACTOR, LoadLimit, headroom
 from ..._planner.interface import needs_quota
 from ...display import format_bytes, format_count
-from ..cluster_model.bill import ON_DEMAND
-from ..cluster_model.bill_wording import basis_text, parts_text, with_caveats
+from ..cluster_model.state.bill import ON_DEMAND
+from ..cluster_model.wording.bill_wording import basis_text, parts_text, with_caveats
 from ..history import notes as history
 from ..history.months import first_day, month_name
 from ..history.trend import Backtest

@@ -17,9 +17,9 @@ from ...display import PALETTE, Shown, axes, format_count, format_share, format_
 from ...measured.prometheus_server import PrometheusServer
 from ...stores.exporter import Exporter
 from ...units import days, minutes
-from ..cluster_model.state import Model, State
-from ..cluster_model.targets import MEASURES
-from ..file.plan_type import cluster_plan
+from ..cluster_model.checks.targets import MEASURES
+from ..cluster_model.state.state import Model, State
+from ..file.descriptions.plan_type import cluster_plan
 from ..plan import Plan
 from ..questions.result import wrap_text
 from .discovery import MIN_WINDOWS, coverage_of, find_nodes, no_exporter_text

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from ... import _check
 from ...stores import store_of
 from ...stores.exporter import Exporter, LatencyHistogram
-from ..cluster_model.state import Model
+from ..cluster_model.state.state import Model
 from ..plan import Plan
 from ..values.text import joined
 from .metrics import NO_EXPORTER, Metrics

@@ -10,7 +10,7 @@ from ..._progress import Stage
 from ...measured.prometheus_server import PrometheusServer
 from ...stores.exporter import Exporter
 from ...units import days, hours, minutes
-from ..file.starters import StoreKind
+from ..file.starters.starters import StoreKind
 from .discovery import coverage_of, find_nodes, no_exporter_text
 from .node_queries import NodeQueries
 from .selectors import selected

@@ -11,8 +11,8 @@ from ...display import format_count, format_time
 from ...measured.prometheus_server import PrometheusServer
 from ...stores.connection_limits import DEFAULT_LIMITS
 from ...units import days
-from ..file.starters import Line, StoreKind, store_kind
-from ..file.template import title_line
+from ..file.starters.starters import Line, StoreKind, store_kind
+from ..file.starters.template import title_line
 from ..history.history import MIN_WEEKS, TooShort, daily
 from ..values.as_toml import comment, printable
 from .metrics import Metrics

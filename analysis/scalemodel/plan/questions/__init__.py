@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ... import _check
-from ..file.amounts import BANDWIDTH, Amount
+from ..file.tables.amounts import BANDWIDTH, Amount
 from ..values.quantity import quantity
 from .result import Result
 

@@ -11,18 +11,18 @@ from ..._planner.moves import CACHE, KeyChange
 from ..._planner.rule import MIN_SHARE_SAVED
 from ...display import format_bytes
 from ...workload import Workload
-from ..cluster_model.design import Cache
+from ..cluster_model.checks.situations import ClusterSituation
+from ..cluster_model.design.design import Cache
+from ..cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import CACHE_TRADEOFF
-from ..cluster_model.search_space import fine_cache_sizes, spread_cache_sizes
-from ..cluster_model.situations import ClusterSituation
-from ..cluster_model.sizes import hottest_key, min_valid_size, nodes_if_balanced
+from ..cluster_model.moves.moves import CACHE_TRADEOFF
+from ..cluster_model.moves.sizes import hottest_key, min_valid_size, nodes_if_balanced
 from ..values.price_list import memory_price
 from .result import AnswerWithFix
 from .subject_search import search_with
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 NEIGHBOUR_STEPS = 3
 """The distance from the best size to its neighbours that are shown."""

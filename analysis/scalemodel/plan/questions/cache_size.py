@@ -13,7 +13,7 @@ from ...display import PALETTE, Shown, axes, format_bytes, format_count, format_
 from ...units import GiB
 from ...workload import Workload, Zipf
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.state import Model
+from ..cluster_model.state.state import Model
 from ..evaluation.figures import amount, unit_of
 from ..values.text import counted, joined
 from .cache_search import MAX_COST_RATIO, CacheOption, CacheSearch
@@ -21,7 +21,7 @@ from .result import DoesNotApply, ExtraTable, Result
 from .subject_search import holds_with, horizon_clause
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_OBJECT_BYTES = 1024.0
 """The object size in bytes if the plan sets none."""

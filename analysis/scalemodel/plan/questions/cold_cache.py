@@ -10,19 +10,19 @@ from ... import _check
 from ..._lazy import Axes, pd
 from ...cache import WarmUp, stampede
 from ...display import Shown, axes, format_count, format_share, format_time
-from ..cluster_model.cache_refill import expiry_arguments, refill, survives_refill
-from ..cluster_model.clients import client_timeout
-from ..cluster_model.design import Cache, Design
-from ..cluster_model.sizes import size_text
-from ..cluster_model.state import Model, State
-from ..cluster_model.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
+from ..cluster_model.design.clients import client_timeout
+from ..cluster_model.design.design import Cache, Design
+from ..cluster_model.moves.sizes import size_text
+from ..cluster_model.state.cache_refill import expiry_arguments, refill, survives_refill
+from ..cluster_model.state.state import Model, State
+from ..cluster_model.wording.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
 from ..values.text import joined
 from .cache_size import CacheSize, cache_size
 from .charts import bars
 from .result import AnswerWithFix, DoesNotApply, ExtraTable, Result, TitledTable
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_UTILISATION_LIMIT = 0.9
 """The assumed utilisation limit of a plan that sets none."""

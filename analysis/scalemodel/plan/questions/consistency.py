@@ -10,19 +10,19 @@ from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import CONSISTENCY, KeyChange
 from ...display import axes, format_share, format_time
-from ..cluster_model.consistency import always_fresh, consistencies, waits_of
-from ..cluster_model.design import Design
-from ..cluster_model.failures import Lost
+from ..cluster_model.checks.situations import down
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import OTHER_WAITS_TRADEOFF
-from ..cluster_model.situations import down
-from ..cluster_model.state import Model, State
+from ..cluster_model.moves.moves import OTHER_WAITS_TRADEOFF
+from ..cluster_model.state.consistency import always_fresh, consistencies, waits_of
+from ..cluster_model.state.failures import Lost
+from ..cluster_model.state.state import Model, State
 from ..values.text import sentence
 from .charts import bars
 from .result import AnswerWithFix, DoesNotApply, Result, first_missed_target
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 MAX_LATENCY_RATIO = 0.98
 """Another level is recommended if it reduces latency to at most this share."""

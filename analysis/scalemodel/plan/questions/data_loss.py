@@ -15,10 +15,10 @@ from ...availability import Burst, ClusterLoss, Replicas, cluster_loss
 from ...availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
 from ...display import axes, format_count, format_frequency, format_share, format_time
 from ...units import hours
-from ..cluster_model.design import Design
+from ..cluster_model.design.design import Design
+from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import MORE_REPLICAS_TRADEOFF
-from ..cluster_model.search_space import choose
+from ..cluster_model.moves.moves import MORE_REPLICAS_TRADEOFF
 from ..values.text import joined, listed
 from .charts import coloured_table, label
 from .result import AnswerWithFix, DoesNotApply, Result, TitledTable
@@ -26,7 +26,7 @@ from .ring import with_options
 from .tables import COLUMN_LABELS, row_label
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_FAILURES_PER_YEAR = 0.02
 DEFAULT_REPAIR = 6 * hours

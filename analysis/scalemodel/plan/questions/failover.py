@@ -17,15 +17,15 @@ from ...cluster.load import work
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ...latency import LogNormal
 from ...units import years
-from ..cluster_model.key_availability import counted_failovers, has_failovers
+from ..cluster_model.checks.situations import domains
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.situations import domains
-from ..cluster_model.state import Model
+from ..cluster_model.state.key_availability import counted_failovers, has_failovers
+from ..cluster_model.state.state import Model
 from .result import AnswerWithFix, DoesNotApply, NotApplicable, PlottedTable, Result
 
 if TYPE_CHECKING:
     from ...consensus import ElectionTuning, FailoverTimeline, RaftElection
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 HEARTBEATS = (0.02, 0.05)
 TIMEOUTS = (0.1, 0.15, 0.2, 0.3, 0.5, 0.7, 1.0, 2.0)

@@ -12,10 +12,10 @@ from ..._arrays import Floats
 from ..._lazy import Axes, pd
 from ..._terminal import bullet, table_text, wrap
 from ...display import Shown, format_bytes
-from ..cluster_model.bill import Bill
-from ..evaluation.estimate_wording import estimate_sentence
+from ..cluster_model.state.bill import Bill
+from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.evaluate import evaluate
-from ..file.timeline import MAX_MONTHS
+from ..file.tables.timeline import MAX_MONTHS
 from ..forecasting import wording
 from ..forecasting.budget import DEFAULT_ON_DEMAND_RATIO, budget, on_demand_ratio
 from ..forecasting.chart import draw

@@ -15,20 +15,20 @@ from ...capacity import Overload, overloaded
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time, html_table
 from ...units import hours, minutes
 from ...workload import SpikeLoad
-from ..cluster_model.clients import STALL, client_timeout
-from ..cluster_model.failures import Lost
-from ..cluster_model.measurements import highest_rate
-from ..cluster_model.situations import ClusterSituation, cannot_lose, down
-from ..cluster_model.state import Model
-from ..cluster_model.targets import Targets
+from ..cluster_model.checks.measurements import highest_rate
+from ..cluster_model.checks.situations import ClusterSituation, cannot_lose, down
+from ..cluster_model.checks.targets import Targets
+from ..cluster_model.design.clients import STALL, client_timeout
+from ..cluster_model.state.failures import Lost
+from ..cluster_model.state.state import Model
+from ..evaluation.display.wording import headroom_text
 from ..evaluation.verdict import Verdict
-from ..evaluation.wording import headroom_text
 from ..values.text import joined, sentence
 from .charts import label
 from .result import AnswerWithFix, NotApplicable, in_words
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 MAX_BAR_LENGTH = 1.5
 """Share of the highest load at which a bar ends."""

@@ -18,13 +18,13 @@ from ...cluster.load import work
 from ...display import PALETTE, Shown, axes, format_count, format_share, plot_text
 from ...stores.placing import Consistency
 from ...workload import Uniform
-from ..cluster_model.design import Cache, Design
+from ..cluster_model.checks.situations import ClusterSituation
+from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import STALE_READS, hot_key_cache
-from ..cluster_model.situations import ClusterSituation
-from ..cluster_model.sizes import hottest_key
-from ..cluster_model.state import Model, State
-from ..cluster_model.wording import MIN_HOT_KEY_SHARE
+from ..cluster_model.moves.moves import STALE_READS, hot_key_cache
+from ..cluster_model.moves.sizes import hottest_key
+from ..cluster_model.state.state import Model, State
+from ..cluster_model.wording.wording import MIN_HOT_KEY_SHARE
 from ..values.text import joined
 from .charts import bars, label
 from .result import AnswerWithFix, DoesNotApply, ExtraTable, Result
@@ -32,7 +32,7 @@ from .subject_search import nodes_alone
 from .tables import row_label
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 MAX_KEYS_SHOWN = 10
 """The number of hot keys in the table."""

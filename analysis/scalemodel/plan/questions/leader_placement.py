@@ -13,14 +13,14 @@ from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import LEADER_REGION, KeyChange
 from ...display import axes, format_share, format_time
-from ..cluster_model.design import Design
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.state import Model
+from ..cluster_model.state.state import Model
 from .charts import coloured_table
 from .result import AnswerWithFix, DoesNotApply, Result, first_missed_target
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 MAX_LATENCY_RATIO = 0.98
 """Another region is recommended if it reduces the median latency to at most this share."""

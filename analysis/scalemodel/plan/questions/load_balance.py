@@ -14,12 +14,12 @@ from ..._planner.moves import TOKENS, KeyChange
 from ...cluster.load import limits_used
 from ...display import PALETTE, Shown, axes, band, format_share
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.state import Model, State
+from ..cluster_model.state.state import Model, State
 from .result import AnswerWithFix, DoesNotApply, ExtraTable, NotApplicable, Result
 from .ring import fullest_node_ratios, fullest_region, with_options
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 MAX_EVEN_EXCESS = 0.1
 """The load counts as even if the busiest node exceeds the mean by at most this share."""

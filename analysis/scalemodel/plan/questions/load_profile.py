@@ -14,7 +14,7 @@ from ...units import days
 from ...workload import Workload
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DAY_SECONDS = 480.0
 """The duration of the compressed day, in seconds."""

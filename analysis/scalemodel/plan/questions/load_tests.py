@@ -17,9 +17,9 @@ from ...measured import read
 from ...measured.load import MeasuredLoad
 from ..cluster_model.model import fewest_nodes
 from ..evaluation.cluster_evaluation import Evaluation
+from ..evaluation.display.wording import changes_text
 from ..evaluation.evaluate import evaluate
 from ..evaluation.options import Options
-from ..evaluation.wording import changes_text
 from ..values.text import joined
 from .load_profile import LoadCourse
 from .measured_node import FittedNode
@@ -27,7 +27,7 @@ from .result import DoesNotApply, NotApplicable, Result, TitledTable
 from .subject_search import holds_with, options_of, ranked_fixes
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 
 def _measured_keys(node: FittedNode) -> dict[str, Any]:

@@ -19,9 +19,9 @@ from ...measured.means import MAX_RANGE_RATIO
 from ...measured.runs import runs_of
 from ...units import ms
 from ...workload import Trace
-from ..cluster_model.state import Model
+from ..cluster_model.state.state import Model
 from ..file import PlanTables
-from ..file.defaults import fill_in
+from ..file.inputs.defaults import fill_in
 from ..values.as_toml import comment, commented
 
 PERCENTILES = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p99": 0.99, "p999": 0.999}

@@ -19,15 +19,15 @@ from ...placement import DiskUse, disk_use, movement, rebalance_time
 from ...placement.rebalancing import one_more
 from ...units import GiB, minutes
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.rebuilding import rebuild_growth, rebuilt_disk
-from ..cluster_model.resources import stored_bytes
-from ..cluster_model.state import Model
+from ..cluster_model.state.rebuilding import rebuild_growth, rebuilt_disk
+from ..cluster_model.state.resources import stored_bytes
+from ..cluster_model.state.state import Model
 from ..values.text import joined
 from .result import AnswerWithFix, DoesNotApply, ExtraTable, NotApplicable, Result
 from .ring import fullest_region, spread_level
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_BANDWIDTH = 25e6
 """The default streaming bandwidth in bytes per second, close to Cassandra's default of 24 MiB/s."""

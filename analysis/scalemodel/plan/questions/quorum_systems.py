@@ -12,17 +12,17 @@ from ..._planner.moves import CONSISTENCY, KeyChange
 from ...display import Shown, format_count, format_share
 from ...quorum import QuorumWays
 from ...quorum.ways import CUSTOM_CLIENT_ONLY, Way
-from ..cluster_model.consistency import waits_of
-from ..cluster_model.design import Consistency
+from ..cluster_model.design.design import Consistency
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import OTHER_WAITS_TRADEOFF
-from ..cluster_model.state import Model
+from ..cluster_model.moves.moves import OTHER_WAITS_TRADEOFF
+from ..cluster_model.state.consistency import waits_of
+from ..cluster_model.state.state import Model
 from .consistency import replicas_at_risk
 from .result import AnswerWithFix, DoesNotApply, PlottedTable, Result, first_missed_target
 from .tables import TitledTable
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 COLUMN_NAMES = {
     "who can": "available with",

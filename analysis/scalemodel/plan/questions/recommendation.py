@@ -10,20 +10,20 @@ from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ...display import Shown
 from ...workload import Workload
-from ..cluster_model.design import Cache, Design
-from ..cluster_model.search_space import Space
-from ..cluster_model.state import Model
+from ..cluster_model.design.design import Cache, Design
+from ..cluster_model.design.search_space import Space
+from ..cluster_model.state.state import Model
 from ..evaluation.evaluate import evaluate
 from ..evaluation.figures import cost_with_scope, named_frame
 from ..evaluation.options import Options
-from ..search.cluster_figures import formatted_columns, row_of
-from ..search.exploration import Exploration, explore
-from ..search.optimum import Optimum, design_text, optimize
+from ..search.designs.cluster_figures import formatted_columns, row_of
+from ..search.designs.exploration import Exploration, explore
+from ..search.designs.optimum import Optimum, design_text, optimize
 from ..values.text import joined
 from .result import Result, TitledTable
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 CHOICES = ("replicas", "consistency", "zones", "machine", "cache")
 """The choices in which designs can differ, besides the node count."""

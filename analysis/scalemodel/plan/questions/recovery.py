@@ -15,15 +15,21 @@ from ..._planner.fix import Fix
 from ..._planner.moves import CLIENT_SETTINGS, KeyChange
 from ...display import Shown, axes, format_count, format_share, format_time, plot_text
 from ...resilience import Policy, PolicyComparison, Resilience4j, Retries, TokenBudget, compare_policies
-from ..cluster_model.clients import DEFAULT_ATTEMPTS, DEFAULT_TIMEOUT, MAX_RECOVERY_TIME, Clients, rounded_arguments
+from ..cluster_model.checks.situations import ClusterSituation
+from ..cluster_model.design.clients import (
+    DEFAULT_ATTEMPTS,
+    DEFAULT_TIMEOUT,
+    MAX_RECOVERY_TIME,
+    Clients,
+    rounded_arguments,
+)
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.situations import ClusterSituation
-from ..cluster_model.state import Model
+from ..cluster_model.state.state import Model
 from ..values.text import joined, sentence
 from .result import AnswerWithFix, DoesNotApply, Result
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_CLIENTS = Clients(Policy(timeout=DEFAULT_TIMEOUT, retries=Retries(DEFAULT_ATTEMPTS)))
 """The clients of a plan without ``[clients]``, modelled on the defaults of cloud SDKs."""

@@ -12,23 +12,23 @@ from ..._planner.fix import Fix
 from ..._planner.moves import KeyChange
 from ...display import Shown, axes, format_share, format_time
 from ...units import minutes, years
-from ..cluster_model.design import Consistency, Design, evenly
-from ..cluster_model.key_availability import (
+from ..cluster_model.checks.targets import MEASURES
+from ..cluster_model.design.design import Consistency, Design, evenly
+from ..cluster_model.model import ClusterModel
+from ..cluster_model.moves.moves import MORE_REPLICAS_TRADEOFF, ZONES_TRADEOFF
+from ..cluster_model.state.key_availability import (
     counted_failovers,
     coverage_refusals,
     system_unavailability,
     unavailable,
     yearly_unavailability,
 )
-from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import MORE_REPLICAS_TRADEOFF, ZONES_TRADEOFF
-from ..cluster_model.targets import MEASURES
 from ..values.text import counted, digits_near, joined, sentence
 from .charts import coloured_table
 from .result import AnswerWithFix, DoesNotApply, NotApplicable, Result, TitledTable
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 DEFAULT_AVAILABILITY = 0.9999
 """The target of plans that have none."""

@@ -13,23 +13,23 @@ from ..._planner.fix import Fix
 from ..._planner.moves import NODES, KeyChange, Move
 from ..._terminal import WIDTH
 from ...display import Answer, Shown
-from ..cluster_model.design import Cache, Design
+from ..cluster_model.checks.situations import ClusterSituation
+from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.notes import hit_ratio_note
-from ..cluster_model.situations import ClusterSituation
-from ..cluster_model.sizes import by_region, count, size_text
-from ..cluster_model.state import Model, State
-from ..cluster_model.wording import first_broken
+from ..cluster_model.moves.sizes import by_region, count, size_text
+from ..cluster_model.state.state import Model, State
+from ..cluster_model.wording.notes import hit_ratio_note
+from ..cluster_model.wording.wording import first_broken
 from ..evaluation.cluster_evaluation import Evaluation
+from ..evaluation.display.wording import change_text, cost_text, tradeoffs
 from ..evaluation.options import Option, Options
-from ..evaluation.wording import change_text, cost_text, tradeoffs
-from ..search.proposal import design_keys, keys_text
+from ..search.designs.proposal import design_keys, keys_text
 from ..values.text import joined, listed, sentence
 from .subject_search import holds_with, horizon_clause, options_of, ranked_fixes, shared_evaluation, suggested_fix
 from .tables import ExtraTable, NotApplicable, PlottedTable, TitledTable, in_words, plain
 
 if TYPE_CHECKING:
-    from ..file.cluster_description import ClusterDescription
+    from ..file.descriptions.cluster_description import ClusterDescription
 
 
 MAX_ANSWER_LINES = 40

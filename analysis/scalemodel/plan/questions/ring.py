@@ -9,7 +9,7 @@ import numpy as np
 
 from ..._arrays import Floats
 from ...stores.placing import Consistency
-from ..cluster_model.design import Design
+from ..cluster_model.design.design import Design
 
 if TYPE_CHECKING:
     from ...placement import Placement

@@ -9,7 +9,7 @@ from ..._planner.moves import Change, KeyChange, MoveChoice
 from ..evaluation.evaluate import evaluate
 from ..evaluation.options import Options
 from ..evaluation.verdict import Verdict
-from ..file.editing import BaseDescription
+from ..file.inputs.editing import BaseDescription
 
 
 @lru_cache(maxsize=2)

@@ -30,7 +30,7 @@ from .result import AnswerWithFix, TitledTable, in_words, wrap_text
 from .subject_search import shared_evaluation
 
 if TYPE_CHECKING:
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
 
 MAX_TITLE_WIDTH = 44
 MAX_LABEL_WIDTH = 32

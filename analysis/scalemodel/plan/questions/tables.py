@@ -12,7 +12,7 @@ from typing import Any
 from ..._lazy import Axes, pd
 from ...availability.loss_causes import DISKS, SIMULTANEOUS_FAILURES
 from ...display import MOST_ROWS, Shown, format_share, html_table, significant
-from ..cluster_model.clients import MAX_RECOVERY_TIME
+from ..cluster_model.design.clients import MAX_RECOVERY_TIME
 from ..values.text import counted
 from .table_layout import compact_text
 

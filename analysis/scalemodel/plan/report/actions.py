@@ -5,9 +5,9 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ...display import format_count, format_frequency, format_time
-from ..evaluation.estimate_wording import TEXTS, estimate_sentence
+from ..evaluation.display.wording import NO_CHANGE
+from ..evaluation.estimates.estimate_wording import TEXTS, estimate_sentence
 from ..evaluation.verdict import Verdict
-from ..evaluation.wording import NO_CHANGE
 from ..forecasting import step_wording
 from ..questions import Result
 from ..questions.result import AnswerWithFix

@@ -4,21 +4,21 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from ..._lazy import pd
-from ..cluster_model.figures import in_words
+from ..cluster_model.wording.figures import in_words
 from ..evaluation.cluster_evaluation import Evaluation
+from ..evaluation.display.wording import context_text, keys_sentence
 from ..evaluation.figures import cost_scope_note
 from ..evaluation.verdict import Verdict
-from ..evaluation.wording import context_text, keys_sentence
-from ..file.cluster_description import ClusterDescription
-from ..file.editing import BaseDescription
-from ..search.exploration import explore
-from ..search.sensitivity import sensitivity
+from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.editing import BaseDescription
+from ..search.designs.exploration import explore
+from ..search.sweeps.sensitivity import sensitivity
 from ..values.text import joined, money
 from .plan_keys import with_keys
 
 if TYPE_CHECKING:
     from ..evaluation.system_evaluation import SystemEvaluation
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
 
 Table = tuple[Any, str]
 """A formatted data frame and its caption."""
@@ -83,8 +83,8 @@ def _cluster_appendix(plan: ClusterDescription, verdict: Evaluation) -> Appendix
 
 
 def _system_appendix(plan: "SystemDescription", verdict: "SystemEvaluation") -> Appendix:
-    from ..search.system_designs import SystemDesigns  # lazy import: most plans describe one cluster
-    from ..search.system_search import SystemSearch
+    from ..search.designs.system_designs import SystemDesigns  # lazy import: most plans describe one cluster
+    from ..search.designs.system_search import SystemSearch
 
     designs = SystemDesigns(SystemSearch(plan, progress=True))
     figures: list[Table] = list(zip(verdict.all_figures, ("Requests", "Components"), strict=True))

@@ -5,11 +5,11 @@ from collections.abc import Iterable, Sequence
 from itertools import accumulate
 from typing import Any, NamedTuple
 
-from ..cluster_model.bill import PART_LABELS
-from ..cluster_model.bill_wording import basis_and_exclusions_text
-from ..evaluation.option_table import figure_columns, tradeoff_text
+from ..cluster_model.state.bill import PART_LABELS
+from ..cluster_model.wording.bill_wording import basis_and_exclusions_text
+from ..evaluation.display.option_table import figure_columns, tradeoff_text
+from ..evaluation.display.wording import horizon_text
 from ..evaluation.verdict import Verdict
-from ..evaluation.wording import horizon_text
 from ..forecasting import step_wording, wording
 from ..forecasting.budget import budget, on_demand_ratio
 from ..forecasting.chart import draw

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from ..._progress import steps
 from ...display import format_count
-from ..evaluation.odds import simulate_scenarios
+from ..evaluation.scenarios.odds import simulate_scenarios
 from ..evaluation.verdict import Verdict
-from ..file.cluster_description import ClusterDescription
-from ..file.differences import value_text
-from ..file.editing import BaseDescription
+from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.differences import value_text
+from ..file.inputs.editing import BaseDescription
 from ..forecasting.outlook import growing
 from ..questions import QUESTIONS
 from ..questions.subject_search import shared_evaluation
@@ -41,7 +41,7 @@ from .sections import (
 from .target_rows import target_rows
 
 if TYPE_CHECKING:
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
 
 STYLE = Path(__file__).with_name("page.css").read_text("utf-8")
 """The style sheet of all reports."""

@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterable
 
-from ..file.cluster_tables import PlanTables
-from ..file.system_tables import SystemTables
+from ..file.tables.cluster_tables import PlanTables
+from ..file.tables.system_tables import SystemTables
 
 _TABLES = "|".join(sorted({*PlanTables.model_fields, *SystemTables.model_fields, "targets"}))
 _FILE_ENDINGS = "csv|tsv|json|jsonl|toml|txt|log|parquet|tf|yaml|yml"

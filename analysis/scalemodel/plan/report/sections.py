@@ -6,16 +6,16 @@ from enum import Enum
 from typing import Any, NamedTuple
 
 from ...display import format_bytes, format_share
-from ..evaluation.resource_use import ResourceUse
+from ..evaluation.display.resource_use import ResourceUse
 from ..evaluation.verdict import Verdict
-from ..file.editing import BaseDescription
+from ..file.inputs.editing import BaseDescription
 from ..questions import Question, Result
 from ..questions.forecast import Forecast
 from ..questions.result import Reminder
 from ..questions.result import in_words as table_in_words
 from ..questions.subject_search import horizon_clause
 from ..questions.tables import displayed_columns
-from ..search.comparison import compare
+from ..search.comparison.comparison import compare
 from ..values.text import counted, joined, listed, per_year
 from .actions import Action, answer_action, competes, own_change, repeats_sizing
 from .plan_keys import names_key, with_keys, without_keys

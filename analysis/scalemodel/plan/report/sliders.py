@@ -7,23 +7,23 @@ from heapq import nlargest
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from ...display import format_bytes, format_count, html_text
-from ..cluster_model.bill_wording import ASSUMED_PRICE_REMARK
-from ..cluster_model.design import Design
-from ..cluster_model.machine_choice import objection_to
+from ..cluster_model.design.design import Design
+from ..cluster_model.design.machine_choice import objection_to
+from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
+from ..evaluation.display.table import html_of
 from ..evaluation.evaluate import evaluate
 from ..evaluation.figures import headroom_text
-from ..evaluation.table import html_of
 from ..evaluation.verdict import Verdict
-from ..file.cluster_description import ClusterDescription
-from ..file.defaults import machines
-from ..file.editing import BaseDescription
+from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.defaults import machines
+from ..file.inputs.editing import BaseDescription
 from ..values.managed_machines import system_machines
 from ..values.text import per_year
 
 if TYPE_CHECKING:
     import ipywidgets
 
-    from ..file.system_description import SystemDescription
+    from ..file.descriptions.system_description import SystemDescription
 
 LEVELS = ("ONE", "QUORUM", "ALL")
 

@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ..evaluation import table
+from ..evaluation.display import table
 
 CSS_CLASSES = {table.MET_MARK: "good", table.MISSED_MARK: "bad"}
 

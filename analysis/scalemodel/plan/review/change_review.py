@@ -3,7 +3,7 @@
 import math
 from collections.abc import Iterator, Sequence
 
-from ..cluster_model.bill_wording import ASSUMED_PRICE_REMARK
+from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
 from ..evaluation.figures import headroom_text, percent_text
 from ..values.text import money
 from .code_review import changed_cpu_notes

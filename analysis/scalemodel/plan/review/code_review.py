@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator
 
-from ..file.code_wording import drift_text, setting_text
-from ..file.editing import BaseDescription
+from ..file.inputs.code_wording import drift_text, setting_text
+from ..file.inputs.editing import BaseDescription
 from .result import Problem
 
 SPEED_KEYS = ("capacity", "workers")

@@ -3,7 +3,7 @@
 import datetime
 from collections.abc import Iterator
 
-from ..file.timeline import MAX_AGE_DAYS
+from ..file.tables.timeline import MAX_AGE_DAYS
 from .version import Version
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from ..._tables import Text
 from ..._terminal import wrap
-from ..file.differences import current_name, flattened
+from ..file.inputs.differences import current_name, flattened
 from ..values.as_toml import printable
 from ..values.text import joined
 from .result import Review

@@ -8,7 +8,7 @@ from typing import Any
 
 from ..._files import read_toml
 from ..file import read_tables
-from ..file.differences import KeyValue, differences, flattened, value_text
+from ..file.inputs.differences import KeyValue, differences, flattened, value_text
 from ..infrastructure.documents import is_infrastructure_file
 from .targets import ChangedValue
 

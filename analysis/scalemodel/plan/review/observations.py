@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from ..file.observed_drift import MAX_DRIFT, changed_design_values, drifts, missing_context
+from ..file.descriptions.observed_drift import MAX_DRIFT, changed_design_values, drifts, missing_context
 from ..values.as_toml import context_lines
 from ..values.text import listed
 from .result import Problem

@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import Any
 
 from ..._files import read_toml
-from ..file.differences import flattened
+from ..file.inputs.differences import flattened
 from .result import BAD_INPUT
 from .revision import Revision
 

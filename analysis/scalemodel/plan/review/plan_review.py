@@ -4,12 +4,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ..evaluation.confidence import DEFAULT_CONFIDENCE
+from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.figures import headroom_text, percent_text
-from ..evaluation.odds import simulate_scenarios
+from ..evaluation.scenarios.odds import simulate_scenarios
 from ..file import doubtful
-from ..file.code_wording import code_notes
-from ..file.overrides import scaling_notes
+from ..file.descriptions.overrides import scaling_notes
+from ..file.inputs.code_wording import code_notes
 from ..values.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes

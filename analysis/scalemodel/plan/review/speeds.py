@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
-from ..evaluation.speed_wording import scaled_note
-from ..file.differences import value_text
-from ..file.editing import BaseDescription
-from ..file.stated_speeds import MachineChange, machine_changes, scaled_keys
+from ..evaluation.display.speed_wording import scaled_note
+from ..file.inputs.differences import value_text
+from ..file.inputs.editing import BaseDescription
+from ..file.inputs.stated_speeds import MachineChange, machine_changes, scaled_keys
 from ..values.as_toml import toml
 from .plan_review import review_alone
 from .result import Policy, Problem, Review

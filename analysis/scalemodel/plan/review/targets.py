@@ -7,11 +7,11 @@ from typing import Any, NamedTuple
 from ..._planner.checks import COST, Metric, Target
 from ..._planner.situations import LEVELS, Demand, Lost
 from ...display import format_time
-from ..evaluation.confidence import DEFAULT_CONFIDENCE
+from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.verdict import Verdict
-from ..file.differences import current_name
-from ..file.editing import BaseDescription
-from ..file.timeline import MONTH
+from ..file.inputs.differences import current_name
+from ..file.inputs.editing import BaseDescription
+from ..file.tables.timeline import MONTH
 from ..values.text import joined, listed, money
 
 STALE_AFTER = 0.010

@@ -9,7 +9,7 @@ from typing import Any
 
 from ..evaluation.verdict import Verdict, finite
 from ..file import read_tables
-from ..file.differences import KeyValue, inputs_of
+from ..file.inputs.differences import KeyValue, inputs_of
 from ..plan import Plan, plan_of_file
 
 DATING_KEYS = {"as_of", "history", "data_history"}

@@ -13,10 +13,10 @@ from ...stores.quotas import QuotaUse
 from ...topology import RoundTrips
 from ...units import days
 from ...workload import Uniform, Workload
-from ..cluster_model.bill import STATED_PRICE, Bill, bill_of
-from ..cluster_model.design import DEFAULT_NODE, Design
-from ..cluster_model.node import Node
-from ..cluster_model.state import Model
+from ..cluster_model.design.design import DEFAULT_NODE, Design
+from ..cluster_model.design.node import Node
+from ..cluster_model.state.bill import STATED_PRICE, Bill, bill_of
+from ..cluster_model.state.state import Model
 from .store_component import IDLE_LOAD, StoreRules, load_shape, loads_of
 
 

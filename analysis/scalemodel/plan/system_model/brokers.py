@@ -21,12 +21,12 @@ from ...stores.placing import Consistency, Placing
 from ...stores.queues import Brokers
 from ...stores.resources import NETWORK_EFFICIENCY, WHOLE_CORE_SPEEDUP
 from ...workload import Uniform, Workload
-from ..cluster_model.design import Design
+from ..cluster_model.checks.targets import Targets
+from ..cluster_model.design.design import Design
+from ..cluster_model.design.node import Node
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.node import Node
-from ..cluster_model.state import Model
-from ..cluster_model.targets import Targets
-from ..cluster_model.upgrades import hardware_moves
+from ..cluster_model.moves.upgrades import hardware_moves
+from ..cluster_model.state.state import Model
 from .bills import PricedQueue
 from .remedies import ComponentRemedy
 from .sizes import file_key, store_key

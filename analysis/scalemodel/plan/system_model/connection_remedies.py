@@ -12,7 +12,9 @@ from ...services.availability import reached
 from ...services.components import Part, System
 from ...services.pools import PoolLoad, PoolName
 from ...stores.connection_limits import DEFAULT_LIMITS, Pools
-from ..cluster_model.connection_remedies import (
+from ..cluster_model.design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, POOL, ConnectionUse
+from ..cluster_model.design.design import Design
+from ..cluster_model.moves.connection_remedies import (
     LIMIT_TRADEOFF,
     MIN_CLIENT_POOL,
     MIN_POOL_SHARE_WITH_WAITS,
@@ -27,8 +29,6 @@ from ..cluster_model.connection_remedies import (
     pooler_text,
     prefers_pooler,
 )
-from ..cluster_model.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, POOL, ConnectionUse
-from ..cluster_model.design import Design
 from ..values.text import listed
 from .connections import limit_key, pools_to, unpooled_connections
 from .failures import request_of

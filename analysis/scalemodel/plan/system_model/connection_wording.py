@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator
 
 from ..._planner.situations import Situation
 from ...services.state import SystemState
-from ..cluster_model.connection_wording import default_sentence, limit_warnings, use_clause
+from ..cluster_model.wording.connection_wording import default_sentence, limit_warnings, use_clause
 from ..values.text import fails, joined, listed
 from .connections import is_described, limit_key, observed_connections, pools_to, store_limit
 from .measurements import MeasuredSystem

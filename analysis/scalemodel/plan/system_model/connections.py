@@ -6,14 +6,14 @@ from ...services.call_mix import flows_to, in_flight, on_busiest_node
 from ...services.components import Part, System
 from ...services.state import SystemState
 from ...stores.connection_limits import Pools
-from ..cluster_model.connection_load import limit_of
-from ..cluster_model.connections import (
+from ..cluster_model.design.connections import (
     ConnectionLimit,
     Connections,
     ConnectionUse,
     ObservedConnections,
     connection_limit,
 )
+from ..cluster_model.state.connection_load import limit_of
 from .store_component import StoreRules
 
 

@@ -11,7 +11,7 @@ from ...display import format_share, format_time
 from ...services.components import System
 from ...services.saturation import full_at
 from ...services.state import FULL, SystemState
-from ..cluster_model.targets import MEASURES, OVERLOADED, availability_text
+from ..cluster_model.checks.targets import MEASURES, OVERLOADED, availability_text
 from ..values.text import digits_near, per_year
 from .measurements import AVAILABILITY, LAGS, TIMES, UTILISATION, MeasuredSystem
 

@@ -17,10 +17,10 @@ from ...services.situations import demand_of, state_in
 from ...services.state import FULL, ResponseTime, SystemState
 from ...services.users import users_at, without_waiting_users
 from ...stores.quotas import QuotaUse
-from ..cluster_model.bill import Bill, combined
-from ..cluster_model.connections import ConnectionUse
-from ..cluster_model.measurements import METRICS, SURVIVAL_TARGET, MeasuredCluster
-from ..cluster_model.state import Model
+from ..cluster_model.checks.measurements import METRICS, SURVIVAL_TARGET, MeasuredCluster
+from ..cluster_model.design.connections import ConnectionUse
+from ..cluster_model.state.bill import Bill, combined
+from ..cluster_model.state.state import Model
 from .bills import bills_of, named_bill
 from .connections import connection_use, is_described
 from .store_component import StoreRules

@@ -26,14 +26,14 @@ from ...services.availability import reached
 from ...services.components import Part, System
 from ...services.losses import nodes_left
 from ...services.queue_rules import QueueRules
-from ..cluster_model.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
-from ..cluster_model.connections import POOL
-from ..cluster_model.design import DEFAULT_CONNECTIONS, Design
+from ..cluster_model.design.connections import POOL
+from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
+from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves import DesignRemedy, size_moves, zones_for_standbys
-from ..cluster_model.quota_remedies import has_raisable_quotas, raised_defaults
-from ..cluster_model.search_space import choose
-from ..cluster_model.sizes import MAX_NODES, candidate_sizes, likely_size, resized
+from ..cluster_model.moves.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
+from ..cluster_model.moves.moves import DesignRemedy, size_moves, zones_for_standbys
+from ..cluster_model.moves.quota_remedies import has_raisable_quotas, raised_defaults
+from ..cluster_model.moves.sizes import MAX_NODES, candidate_sizes, likely_size, resized
 from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of

@@ -13,9 +13,9 @@ from ...services.queue_rules import QueueRules
 from ...services.saturation import after_failing, overload, recovers
 from ...services.situations import SystemSituation, loss, situations
 from ...services.state import FULL, SystemState
-from ..cluster_model.connections import CONNECTIONS, POOL
-from ..cluster_model.notes import price_note, unchecked_note, vendor_notes
-from ..cluster_model.resources import DATABASE_SIZE, DISK_SPACE, MEMORY, NETWORK_IN, NETWORK_OUT
+from ..cluster_model.design.connections import CONNECTIONS, POOL
+from ..cluster_model.state.resources import DATABASE_SIZE, DISK_SPACE, MEMORY, NETWORK_IN, NETWORK_OUT
+from ..cluster_model.wording.notes import price_note, unchecked_note, vendor_notes
 from ..values.text import joined
 from .connection_wording import unknown_limits_note
 from .connections import connection_use, is_described

@@ -13,8 +13,8 @@ from ...services.availability import reached
 from ...services.components import Part
 from ...services.queue_rules import QueueRules
 from ...stores.queues import Brokers
-from ..cluster_model import moves as cluster_moves
-from ..cluster_model.design import Design
+from ..cluster_model.design.design import Design
+from ..cluster_model.moves import moves as cluster_moves
 from ..values.text import listed
 from .failures import culprits, is_about_failures, request_of
 from .measurements import AVAILABILITY, DISK, UTILISATION, MeasuredSystem

@@ -15,7 +15,7 @@ from ...services.queue_rules import QueueRules
 from ...services.saturation import without_queueing_delay
 from ...services.situations import SystemSituation, max_nodes, nodes_for_partitions, partitions_for, situations
 from ...services.state import FULL, SystemState
-from ..cluster_model.sizes import MAX_NODES
+from ..cluster_model.moves.sizes import MAX_NODES
 
 Sizes = dict[str, int]
 

@@ -14,17 +14,17 @@ from ...services.saturation import without_queueing_delay
 from ...services.state import FULL
 from ...services.traffic import arrivals
 from ...workload import ConstantLoad, DiurnalLoad, Load, Workload
-from ..cluster_model.connection_load import product_of
-from ..cluster_model.design import Design
-from ..cluster_model.index_shards import with_shards_of
-from ..cluster_model.measurements import MeasuredCluster
-from ..cluster_model.search_space import choose
-from ..cluster_model.situations import domains
-from ..cluster_model.sizes import min_valid_size
-from ..cluster_model.split_partitions import split_further
-from ..cluster_model.state import Model
-from ..cluster_model.state import State as ClusterState
-from ..cluster_model.targets import Targets
+from ..cluster_model.checks.measurements import MeasuredCluster
+from ..cluster_model.checks.situations import domains
+from ..cluster_model.checks.targets import Targets
+from ..cluster_model.design.design import Design
+from ..cluster_model.design.search_space import choose
+from ..cluster_model.moves.sizes import min_valid_size
+from ..cluster_model.state.connection_load import product_of
+from ..cluster_model.state.index_shards import with_shards_of
+from ..cluster_model.state.split_partitions import split_further
+from ..cluster_model.state.state import Model
+from ..cluster_model.state.state import State as ClusterState
 
 NEGLIGIBLE_LOAD = 1e-6
 """Share of a load that overloads nothing."""

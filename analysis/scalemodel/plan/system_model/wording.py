@@ -19,10 +19,10 @@ from ...services.components import Part
 from ...services.queue_rules import QueueRules
 from ...services.state import FULL
 from ...stores.quotas import QUANTITIES
-from ..cluster_model.costs import currency_of
-from ..cluster_model.machine_wording import machine_warnings
-from ..cluster_model.notes import crowded_zone, fill_warnings, quota_warnings
-from ..cluster_model.transient_warnings import rebuild_warnings
+from ..cluster_model.state.costs import currency_of
+from ..cluster_model.wording.machine_wording import machine_warnings
+from ..cluster_model.wording.notes import crowded_zone, fill_warnings, quota_warnings
+from ..cluster_model.wording.transient_warnings import rebuild_warnings
 from ..values.catalogue import machine_types
 from ..values.text import digits_near, fails, joined, listed
 from .connection_remedies import lacks_connections

@@ -1,0 +1,1 @@
+"""A cluster's targets and situations, and the value of each target in each situation."""

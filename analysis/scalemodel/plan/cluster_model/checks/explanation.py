@@ -1,0 +1,145 @@
+"""The breakdown of a value into its causes, added one at a time to the simplest case."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+
+import numpy as np
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....cluster import ClusterLatency
+from ....display import Shown, axes, html_table, plot_text
+from ..state.state import Model, State
+from .situations import ClusterSituation
+from .targets import MEASURES, Targets
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Explanation(Shown):
+    """A number as the sum of its causes.
+
+    Attributes
+    ----------
+    promise, situation : str
+    steps : tuple of (str, float)
+        Each cause, and the value with this cause and all earlier ones.
+    """
+
+    promise: str
+    situation: str
+    steps: tuple[tuple[str, float], ...]
+
+    @property
+    def title(self) -> str:
+        """The number, and its largest cause."""
+        measure = MEASURES[self.promise]
+        increases = [
+            (after - before, cause) for (_, before), (cause, after) in zip(self.steps, self.steps[1:], strict=False)
+        ]
+        largest_cause = ""
+        if increases and max(increases)[0] > self.steps[0][1]:
+            cause = max(increases)[1]
+            largest_cause = f" (largest contribution: {cause})"
+        return f"{measure.words}, {self.situation}: {measure.text(self.steps[-1][1])}{largest_cause}"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return one row for each cause: the number with it, and how much it adds; in base units."""
+        frame = pd.DataFrame(self.steps, columns=["cause", "value"])
+        frame["adds"] = frame["value"].diff().fillna(frame["value"])
+        return frame
+
+    def _repr_html_(self) -> str:
+        frame = self.to_frame()
+        format_value = MEASURES[self.promise].text
+        return html_table(
+            frame.assign(**{name: frame[name].map(format_value) for name in ("value", "adds")}), self.title
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw how the number builds up."""
+        ax = axes(ax)
+        names, values = zip(*self.steps, strict=True)
+        before = np.concatenate([[0.0], values[:-1]])
+        ax.barh([plot_text(name) for name in names], np.subtract(values, before), left=before)
+        ax.invert_yaxis()
+        ax.set(title=plot_text(self.title), xlabel=f"{MEASURES[self.promise].words} ({MEASURES[self.promise].unit})")
+        return ax
+
+
+def explain(states: Mapping[ClusterSituation, State], target_name: str, situation: str | None) -> Explanation:
+    """Break a number down; see `Evaluation.explain`."""
+    _check.known(target_name, MEASURES, f"target {_check.quoted(target_name)}")
+    situation_by_name = {candidate.name: candidate for candidate in states}
+    if situation is None:
+        situation = max(
+            (candidate for candidate in states if candidate.lost is None), key=lambda candidate: candidate.rate
+        ).name
+    _check.known(situation, situation_by_name, f"situation {_check.quoted(situation)}")
+    state = states[situation_by_name[situation]]
+    measure = MEASURES[target_name]
+    if measure.percentile is not None:
+        steps = _latency(state, *measure.percentile)
+    elif target_name == "utilisation":
+        steps = _utilisation(state)
+    elif target_name == "availability":
+        steps = _availability(state)
+    else:
+        value = measure.of(state, Targets())
+        steps = [] if value is None else [(measure.words, value)]
+    if not steps:
+        raise ValueError(f"cannot explain {target_name}: set {measure.needs}")
+    return Explanation(target_name, situation, tuple(steps))
+
+
+def _latency(state: State, side: str, share: float) -> list[tuple[str, float]]:
+    cluster_latency: ClusterLatency | None = getattr(state.loaded, side)
+    if cluster_latency is None:
+        return []
+    stages = [
+        ("one replica at low load", replace(cluster_latency.of_one, rate=0.0)),
+        ("waiting for enough replicas", replace(cluster_latency, rate=0.0)),
+        ("queues, if load were balanced", cluster_latency.balanced),
+        ("some nodes are busier than others", cluster_latency),
+    ]
+    steps = [(cause, float(latency.quantile(share))) for cause, latency in stages]
+    if side == "reads" and state.hits is not None and state.reads is not None:
+        steps.append(("the cache serves some", float(state.reads.quantile(share))))
+    return steps
+
+
+def _utilisation(state: State) -> list[tuple[str, float]]:
+    design = state.model.design
+    loaded = state.loaded
+    if design.placing.partition:  # a managed table has limits per partition, not per node
+        return [("the busiest partition", loaded.utilisation.median)]
+    base_utilisation = state.rate / design.speed / design.nodes
+    leader_reads = design.placing.reads_from == "first" and design.replicas > 1
+    leader_clause = (
+        f"reads from the {design.placing.head} only, " if leader_reads and state.model.workload.read_fraction else ""
+    )
+    steps = [
+        ("one operation per request, balanced", base_utilisation),
+        (f"replicas{_other_influences(state)}", state.operations.mean_utilisation),
+    ]
+    if not math.isclose(loaded.mean_utilisation, steps[-1][1], rel_tol=1e-3):
+        steps.append((f"the bottleneck, {state.bottleneck}", loaded.mean_utilisation))
+    return [*steps, (f"{leader_clause}imbalance and hot keys", loaded.utilisation.median)]
+
+
+def _other_influences(state: State) -> str:
+    """Name what else changes the number of operations of a node."""
+    influences = [
+        name for name, value in (("cache hits", state.hits), ("node failures", state.lost)) if value is not None
+    ]
+    return f" (with {' and '.join(influences)})" if influences else ""
+
+
+def _availability(state: State) -> list[tuple[str, float]]:
+    design = state.model.design
+    if state.uptime is None:
+        return []
+    instant_failovers = replace(design, risks=replace(design.risks, failovers_per_year=0))
+    without_failovers = Model(instant_failovers, state.model.workload).under(state.rate, state.lost).uptime
+    steps = [("replicas that are down", without_failovers or 0.0)]
+    return steps if without_failovers == state.uptime else [*steps, ("failovers", state.uptime)]

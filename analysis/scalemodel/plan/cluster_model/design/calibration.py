@@ -1,0 +1,151 @@
+"""The corrections that an observation of a running system makes to the model, and the design on which it was made."""
+
+import re
+from collections.abc import Container, Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any, Literal, NamedTuple
+
+from ...values.catalogue import MachineType
+
+CorrectionKind = Literal["factor", "surplus", "value"]
+
+
+class Correction(NamedTuple):
+    """What one measurement changes in the model.
+
+    Attributes
+    ----------
+    resource : str
+        The key of [observed], such as "cpu" or "iops".
+    observed : float
+    modelled : float, optional
+        The model's figure for the observed design before the correction; None if the model has none.
+    kind : {"factor", "surplus", "value"}
+        A factor multiplies the model's figure, and a surplus is added to each operation. A value is an input that the
+        plan lacks: a node's capacity, the bytes of an operation, the size of the data, or connections per call/s.
+    amount : float
+        The factor, the surplus or the value.
+    """
+
+    resource: str
+    observed: float
+    modelled: float | None
+    kind: CorrectionKind
+    amount: float
+
+
+@dataclass(frozen=True)
+class ObservedDesign:
+    """The design and the load at the time of an observation.
+
+    Attributes
+    ----------
+    rate : float
+        Requests per second.
+    nodes : int, optional
+        None where a provider splits partitions by itself.
+    machine : MachineType, optional
+    operations : float
+        Operations per second of the busiest node.
+    system : str
+    replicas : int, optional
+        None for a component without replicas.
+    consistency : str
+    read_fraction : float, optional
+    has_cache : bool
+    memory, data : float, optional
+        Bytes of memory and of data on the fullest node.
+    overloaded : tuple of (str, float)
+        The resources that were not measured and that the model puts above 100%, with their utilisation.
+    """
+
+    rate: float
+    nodes: int | None
+    machine: MachineType | None = None
+    operations: float = 0.0
+    system: str = ""
+    replicas: int | None = None
+    consistency: str = ""
+    read_fraction: float | None = None
+    has_cache: bool = False
+    memory: float | None = None
+    data: float | None = None
+    overloaded: tuple[tuple[str, float], ...] = ()
+
+
+@dataclass(frozen=True)
+class Calibration:
+    """The corrections from one observation. They apply to every other load, failure, size and machine.
+
+    Attributes
+    ----------
+    design : ObservedDesign
+    corrections : tuple of Correction
+    dropped : tuple of Correction
+        The corrections that do not apply, because a change names another store or states the corrected input.
+    observation : mapping
+        The table [observed], as the plan has it.
+    plan_tables : mapping
+        The tables of the plan as it was read.
+    design_tables : mapping
+        The tables of the observed design: `plan_tables`, with the context of the observation put over them.
+    context_keys : tuple of str
+        The keys of the plan whose values the observation states.
+    """
+
+    design: ObservedDesign
+    corrections: tuple[Correction, ...] = ()
+    dropped: tuple[Correction, ...] = ()
+    observation: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
+    plan_tables: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
+    design_tables: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
+    context_keys: tuple[str, ...] = field(default=(), compare=False, repr=False)
+
+    def of(self, resource: str) -> Correction | None:
+        """Return the correction for a key of [observed], or None if there is none."""
+        return next((correction for correction in self.corrections if correction.resource == resource), None)
+
+    def factor(self, resource: str) -> float:
+        """Return the factor on the model's figure for a key of [observed]; 1 if the correction is not a factor."""
+        correction = self.of(resource)
+        return correction.amount if correction is not None and correction.kind == "factor" else 1.0
+
+    def value(self, resource: str) -> float | None:
+        """Return the input that a key of [observed] defines, or None if it defines none."""
+        correction = self.of(resource)
+        return correction.amount if correction is not None and correction.kind == "value" else None
+
+    def without(self, resources: Container[str]) -> "Calibration":
+        """Return the calibration with all of its corrections in force, except those of some resources."""
+        corrections = sorted(self.corrections + self.dropped, key=lambda correction: correction.resource)
+        return replace(
+            self,
+            corrections=tuple(correction for correction in corrections if correction.resource not in resources),
+            dropped=tuple(correction for correction in corrections if correction.resource in resources),
+        )
+
+    def settles_cpu(self, machine: MachineType | None) -> bool:
+        """Return whether the CPU cost on a machine is measured, which it is within the observed family of machines."""
+        return self.of("cpu") is not None and not self.on_other_family(machine)
+
+    def on_other_family(self, machine: MachineType | None) -> bool:
+        """Return whether a machine is known to have other processors than the observed one."""
+        observed_machine = self.design.machine
+        if machine is None or observed_machine is None:
+            return False
+        return _family(machine.name) != _family(observed_machine.name)
+
+
+def _family(name: str) -> str:
+    """Return the name of a machine without its size.
+
+    Examples
+    --------
+    >>> _family("r6i.2xlarge"), _family("db.r6g.large"), _family("n2-highmem-8"), _family("Standard_E8ds_v5")
+    ('r6i', 'r6g', 'n2', 'Standard_Eds_v5')
+    """
+    if "." in name:
+        return name.split(".")[-2]
+    if name.startswith("Standard_"):
+        return re.sub(r"\d+(-\d+)?", "", name, count=1)
+    return name.partition("-")[0]

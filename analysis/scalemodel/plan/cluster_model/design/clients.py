@@ -1,0 +1,119 @@
+"""The clients of a design, and whether it recovers from an outage under their retries."""
+
+import math
+from dataclasses import dataclass, replace
+from functools import lru_cache
+from typing import TYPE_CHECKING, Self
+
+if TYPE_CHECKING:  # slow to import, and most plans do not need it
+    from ....resilience import Policy
+
+STALL = 10.0
+"""Seconds of an outage, such as a failover or the restart of a switch."""
+
+MAX_RECOVERY_TIME = 600.0
+"""Seconds that are simulated after an outage. A longer recovery is stored as infinite."""
+
+DEFAULT_TIMEOUT = 1.0
+"""Default client timeout in seconds, for a plan without [clients]."""
+
+NO_RETRIES_NOTE = "Clients make a single attempt by default. Most drivers retry: set clients.attempts."
+"""Note for a plan that has [clients] but does not set the number of attempts."""
+
+DEFAULT_ATTEMPTS = 3
+"""Default attempts per request for a plan without [clients], as in the cloud SDKs."""
+
+
+@dataclass(frozen=True)
+class Clients:
+    """The clients and their policy for slow and failed calls.
+
+    Attributes
+    ----------
+    policy : Policy
+        Timeout, retries, budget and breaker; see `scalemodel.resilience`.
+    processes : int, optional
+        Client processes, each with its own budget and breaker. By default, one per 100 requests/s of capacity.
+    """
+
+    policy: "Policy"
+    processes: int | None = None
+
+    @property
+    def with_budget(self) -> Self:
+        """The same clients with a retry budget as in the AWS SDKs."""
+        from ....resilience import TokenBudget
+
+        return replace(self, policy=replace(self.policy, budget=TokenBudget()))
+
+    @property
+    def with_breaker(self) -> Self:
+        """The same clients with a circuit breaker that tries again after 5 seconds."""
+        from ....resilience import Resilience4j
+
+        return replace(self, policy=replace(self.policy, breaker=Resilience4j(wait=5.0)))
+
+    def after_stall(self, servable: float, rate: float, service: float, stall: float = STALL) -> tuple[float, str]:
+        """Return the recovery time after an outage in seconds (infinite without recovery), and an explanation.
+
+        Parameters
+        ----------
+        servable, rate : float
+            The request rate that saturates the busiest node, and the actual request rate.
+        service : float
+            Mean seconds of a response, without queueing.
+        stall : float
+            Seconds of the outage.
+        """
+        return _recovery_time(self, *rounded_arguments(servable, rate, service), float(f"{stall:.2g}"))
+
+
+def rounded_arguments(servable: float, rate: float, service: float) -> tuple[float, float, float]:
+    """Round the arguments of `Clients.after_stall`, so that nearly equal inputs share one cached simulation."""
+    return float(f"{servable:.3g}"), float(f"{rate:.3g}"), float(f"{service:.2g}")
+
+
+@lru_cache(maxsize=256)
+def _recovery_time(
+    clients: Clients, servable_rate: float, rate: float, service_time: float, stall_seconds: float
+) -> tuple[float, str]:
+    from ....resilience import after_stall
+
+    if rate >= servable_rate:
+        return math.inf, "The nodes are overloaded even without an outage"
+    policy = clients.policy
+    processes = clients.processes
+    recovery = after_stall(
+        servable_rate, rate, service_time, policy, stall=stall_seconds, clients=processes, within=MAX_RECOVERY_TIME
+    )
+    return recovery.seconds, recovery.title
+
+
+def risk_of_retries(clients: Clients | None, servable: float, rate: float) -> str:
+    """Return a warning if retries can keep the nodes overloaded after an outage, or an empty string.
+
+    Examples
+    --------
+    >>> risk_of_retries(None, 1000.0, 300.0)
+    ''
+    >>> risk_of_retries(None, 1000.0, 600.0).partition(". ")[0]
+    'Risk: after an outage at peak, client retries (3 attempts by default) can keep the nodes overloaded'
+    """
+    if not rate < servable < math.inf:
+        return ""
+    if clients is None:
+        calls = DEFAULT_ATTEMPTS * rate
+        retries_text = f"client retries ({DEFAULT_ATTEMPTS} attempts by default)"
+    else:
+        calls = clients.policy.calls_when_down(rate, clients.processes or max(1, round(servable / 100)))
+        retries_text = "retries"
+    if calls <= servable:
+        return ""
+    return (
+        f"Risk: after an outage at peak, {retries_text} can keep the nodes overloaded. See `scalemodel ask recovery`."
+    )
+
+
+def client_timeout(clients: Clients | None) -> float:
+    """Return the client timeout in seconds."""
+    return (None if clients is None else clients.policy.timeout) or DEFAULT_TIMEOUT

@@ -1,0 +1,593 @@
+"""A design: a cluster, its data placement and its consistency levels."""
+
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
+from typing import TYPE_CHECKING, Literal
+
+import numpy as np
+
+from .... import _check
+from ...._mapping import FrozenMapping
+from ....cluster import Cluster, HotKey, Need
+from ....failures import FAILOVERS_PER_YEAR, Failures
+from ....latency import Latency
+from ....replication import answers_needed
+from ....stores.listings import Listing
+from ....stores.placing import IN_SYNC, Consistency, Placing
+from ....stores.tables import cluster_tables
+from ....topology import RoundTrips, Topology
+from ...values.catalogue import MachineType
+from ...values.managed_machines import known_machine, system_machine
+from .clients import Clients
+from .connections import Connections
+from .even_cluster import EvenCluster
+from .node import Node
+
+if TYPE_CHECKING:  # slow to import, and most answers do not need them
+    from ....consensus import RaftElection
+    from ....placement import Placement
+
+
+MAJORITY = Consistency("QUORUM", "QUORUM")
+DEFAULT_PLACING = Placing()
+DEFAULT_NODE = Node()
+DEFAULT_CONNECTIONS = Connections()
+"""Defaults of a design."""
+
+
+@dataclass(frozen=True)
+class Cache:
+    """A cache in front of the nodes. Each region has one of this size, and every write reaches all of them.
+
+    Attributes
+    ----------
+    size : float
+        Capacity in objects or bytes.
+    by : {"objects", "bytes"}
+    policy : str
+        An eviction policy that `scalemodel.cache.che` supports.
+    ttl : float
+        Time to live in seconds (LRU only).
+    writes : str
+        The write policy, as in `scalemodel.cache.expiring_lru`. Writes always reach the nodes. Eviction policies other
+        than LRU support only write-through.
+    price : float, optional
+        Yearly price of the cache; by default, the price of its memory.
+    """
+
+    size: float
+    by: Literal["objects", "bytes"] = "objects"
+    policy: str = "lru"
+    ttl: float = math.inf
+    writes: str = "write-through"
+    price: float | None = None
+
+    def __post_init__(self) -> None:
+        _check.positive(self.size, "the size of the cache")
+        if self.policy != "lru" and (self.ttl < math.inf or self.writes != "write-through"):
+            raise ValueError(
+                f"the cache policy must be lru for a TTL or for writes other than write-through (got {self.policy!r}): "
+                "use lru, or remove these settings"
+            )
+
+
+@dataclass(frozen=True)
+class Latencies:
+    """The latency distributions of a replica and of the cache.
+
+    Attributes
+    ----------
+    read, write : Latency, optional
+        Response time of one replica without queueing. By default, a write takes as long as a read.
+    hit : Latency, optional
+        Time of a cache lookup. A miss also takes this time before it reaches the nodes.
+    """
+
+    read: Latency | None = None
+    write: Latency | None = None
+    hit: Latency | None = None
+
+
+@dataclass(frozen=True)
+class OtherTable:
+    """A table on the same nodes, with replicas and a consistency of its own.
+
+    Attributes
+    ----------
+    name : str
+    share : float
+        The table's share of all requests.
+    replicas : int, optional
+        By default, replicas and consistency are those of the design.
+    consistency : Consistency, optional
+    read_fraction : float, optional
+        By default, that of the workload.
+    data : float, optional
+        The table's share of the data; by default, its share of the requests.
+    """
+
+    name: str
+    share: float
+    replicas: int | None = None
+    consistency: Consistency | None = None
+    read_fraction: float | None = None
+    data: float | None = None
+
+
+@dataclass(frozen=True)
+class Risks:
+    """How often things fail, and how fast they are repaired.
+
+    Attributes
+    ----------
+    failures : Failures, optional
+        How often nodes and domains are down.
+    failures_per_year : float, optional
+        Failures with data loss per node and year.
+    repair : float, optional
+        Mean seconds to restore a lost replica.
+    election : RaftElection, optional
+        How a leader is elected, if there is one.
+    errors : float
+        Fraction of requests that fail while all nodes are up.
+    failovers_per_year : float
+        How often the leader of a key fails or restarts, and must be replaced.
+    """
+
+    failures: Failures | None = None
+    failures_per_year: float | None = None
+    repair: float | None = None
+    election: "RaftElection | None" = None
+    errors: float = 0.0
+    failovers_per_year: float = FAILOVERS_PER_YEAR
+
+    def __post_init__(self) -> None:
+        if (self.failures_per_year is None) != (self.repair is None):
+            raise ValueError("durability needs both failures_per_year and repair: set both, or neither")
+
+
+@dataclass(frozen=True)
+class Design(EvenCluster):
+    """A cluster with its replication, consistency and placement settings.
+
+    Attributes
+    ----------
+    nodes : int
+        Total number of nodes.
+    capacity : float
+        Operations per second of one node. A request costs one operation on each replica that it is sent to.
+    zones : int
+        Zones per region.
+    replicas : int
+        Replicas of each key, summed over all regions.
+    consistency : Consistency, str, int or pair
+        How many replicas a request waits for.
+    latency : Latencies
+    placing : Placing
+    cache : Cache, optional
+        Serves reads before they reach a node.
+    risks : Risks
+    price : float, optional
+        Yearly price of a node.
+    disk : float, optional
+        Bytes that a node can store.
+    machine : str
+        The machine type. For a type in the catalogue, its network and disk limits apply.
+    bandwidth : float, optional
+        Bytes per second that a node may spend on moving data.
+    regions : tuple of str
+        Region names; latency is judged from the first. Empty for a single region.
+    round_trips : RoundTrips, optional
+        Round-trip times between the regions.
+    clients : Clients, optional
+        The clients and their retry policy.
+    nodes_in : tuple of tuple of int
+        Nodes in each zone of each region, where they are uneven.
+    replicas_in : tuple of int
+        Replicas of each key in each region, where they are uneven.
+    sent_from : tuple of float
+        Share of the requests sent from each region; equal by default.
+    zone_names : tuple of str
+    item_bytes : float
+        Mean size of an item, where a provider's limits depend on it.
+    listing : Listing, optional
+        The nodes as listed by the store's own tools. Ownership is exact while the node count is unchanged.
+    splits : bool
+        Whether the provider splits busy shards, so that `nodes` follows the load.
+    hot_keys : mapping of str to float
+        Request shares of named keys. With a listing, the name also determines the key's shard.
+    others : tuple of OtherTable
+        Tables on the same nodes that differ in replicas or consistency.
+    unit_prices : mapping of str to float
+        Provider prices: ``"read_unit"`` and ``"write_unit"`` per hour, ``"byte"`` per month.
+    traffic_prices : mapping of str to float
+        Price per byte sent between zones (``"zone"``) and between regions (``"region"``).
+    node : Node
+        The CPU costs, memory, network and disks of a node.
+    has_default_single_copy : bool
+        Whether the plan has one replica only because it has one node. With more nodes, the default is higher.
+    connections : Connections
+        The connection limit of a node, and the pools in front of it.
+
+    Examples
+    --------
+    >>> from dataclasses import replace
+    >>> design = Design(nodes=36, capacity=15_000, zones=3, replicas=3, consistency="LOCAL_QUORUM")
+    >>> str(replace(design, consistency=("ONE", "ALL")).consistency)
+    'reads ONE, writes ALL'
+    """
+
+    nodes: int
+    capacity: float
+    zones: int = 1
+    replicas: int = 3
+    consistency: Consistency = MAJORITY
+    latency: Latencies = Latencies()
+    placing: Placing = DEFAULT_PLACING
+    cache: Cache | None = None
+    risks: Risks = Risks()
+    price: float | None = None
+    disk: float | None = None
+    machine: str = ""
+    bandwidth: float | None = None
+    regions: tuple[str, ...] = ()
+    round_trips: RoundTrips | None = None
+    clients: Clients | None = None
+    nodes_in: tuple[tuple[int, ...], ...] = ()
+    replicas_in: tuple[int, ...] = ()
+    sent_from: tuple[float, ...] = ()
+    zone_names: tuple[str, ...] = ()
+    item_bytes: float = 1.0
+    listing: Listing | None = None
+    hot_keys: Mapping[str, float] = FrozenMapping({})
+    others: tuple[OtherTable, ...] = ()
+    unit_prices: Mapping[str, float] = FrozenMapping({})
+    traffic_prices: Mapping[str, float] = FrozenMapping({})
+    splits: bool = False
+    node: Node = DEFAULT_NODE
+    has_default_single_copy: bool = False
+    connections: Connections = DEFAULT_CONNECTIONS
+
+    def __post_init__(self) -> None:
+        for name in ("nodes", "zones", "replicas"):
+            object.__setattr__(self, name, _check.whole(getattr(self, name), name, 1, 1_000_000))
+        placing = self.placing
+        region_count = max(len(self.regions), 1)
+        if self.machine != (self.node.machine.name if self.node.machine else ""):
+            object.__setattr__(self, "node", self._node_of(known_machine(self.machine, self.machine_system)))
+        if placing.everywhere:
+            object.__setattr__(self, "replicas", self.nodes)
+        elif placing.reads_from == "all_shards" and placing.searched_shards is None:
+            object.__setattr__(self, "placing", replace(placing, default_shards=self.nodes / self.replicas))
+        object.__setattr__(self, "consistency", Consistency.of(self.consistency))
+        for name in ("unit_prices", "traffic_prices", "hot_keys"):
+            object.__setattr__(self, name, FrozenMapping(getattr(self, name)))
+        _check.positive(self.capacity, "capacity", " of operations per second of one node")
+        for region in self.regions[1:]:
+            if self.round_trips is None or self.round_trips.get(self.regions[0], region) is None:
+                raise ValueError(
+                    "a cluster in several regions needs round_trips, such as "
+                    f'[{{ between = ["{self.regions[0]}", "{region}"], seconds = "70 ms" }}]'
+                )
+        if self.others and not 0 <= math.fsum(table.share for table in self.others) < 1:
+            raise ValueError("the shares of the tables must add up to less than 100%: lower a share")
+        for side in ("reads", "writes"):  # reject levels that need more replicas than there are
+            self.needed(side)
+        if placing.hosted:
+            return
+        if self.nodes < region_count * self.zones and not self.nodes_in:
+            raise ValueError(
+                f"there must be at least one node per zone (got {self.nodes} nodes in "
+                f"{region_count * self.zones} zones): add nodes, or use fewer zones"
+            )
+        if self.replicas > self.nodes:
+            raise ValueError(
+                f"{self.replicas} replicas need at least {self.replicas} nodes (got {self.nodes}): add nodes, or set "
+                "placement.replicas"
+            )
+        if len(self.regions) > 1 and not placing.everywhere and not self.in_groups and self.listed is None:
+            for zones, (region, copies) in zip(self.sizes, self.held.items(), strict=True):
+                if copies > sum(zones):
+                    raise ValueError(
+                        f"{copies} replicas in {region} need at least {copies} nodes there (got {sum(zones)})"
+                    )
+        if placing.reads_from == "all_shards":  # shards are rebalanced, so any node count works
+            return
+        if placing.shards and not placing.everywhere and not self.replicas_in and self.replicas % region_count:
+            raise ValueError(f"replicas must be a multiple of the {region_count} regions (got {self.replicas})")
+        if placing.shards and self.nodes % self.replicas and self.listed is None:
+            raise ValueError(
+                f"nodes must be a multiple of the {self.replicas} replicas per shard (got {self.nodes}): change "
+                "cluster.nodes, or set placement.replicas"
+            )
+
+    @property
+    def listed(self) -> Listing | None:
+        """The node listing, if it still matches the node count."""
+        return self.listing if self.listing is not None and len(self.listing.members) == self.nodes else None
+
+    @property
+    def step(self) -> int:
+        """The increment in which the cluster grows: one shard with its replicas, one node per zone, or one node."""
+        if self.in_groups:
+            return self.replicas
+        grows_by_one = self.placing.shards or self.placing.everywhere or self.placing.hosted or self.nodes_in
+        return 1 if grows_by_one else self.zones * max(len(self.regions), 1)
+
+    @property
+    def machine_system(self) -> str:
+        """The system whose machines the design can use."""
+        return (self.node.machine.product if self.node.machine else "") or self.placing.system
+
+    def _node_of(self, machine: MachineType | None) -> Node:
+        """Return the node of a design that was given a machine by its name, with a price and a disk."""
+        node = replace(self.node, machine=machine, price=self.price, disk=None)
+        return node if node.space(self.placing) == self.disk else replace(node, disk=self.disk)
+
+    def on_machine(self, name: str, price_list: str = "") -> "Design":
+        """Return the design on another machine; a given capacity changes with the cores that the store uses."""
+        if name == self.machine:
+            return self
+        system = self.machine_system
+        old_node = self.node if self.node.machine else self._node_of(system_machine(self.machine, system, price_list))
+        new_node = old_node.on_machine(system_machine(name, system, price_list), self.placing)
+        placing = self.placing
+        capacity = self.capacity * (new_node.cores(placing) or 1) / (old_node.cores(placing) or 1)
+        old_cost = old_node.cpu_cost(placing)
+        new_cost = new_node.cpu_cost(placing)
+        if old_cost is not None and new_cost is not None:
+            capacity *= old_node.operation_time(old_cost, self.item_bytes) / new_node.operation_time(
+                new_cost, self.item_bytes
+            )
+        price = new_node.yearly_price
+        disk = new_node.space(placing)
+        return replace(self, machine=name, node=new_node, capacity=capacity, price=price, disk=disk)
+
+    def worded(self, text: str) -> str:
+        """Replace generic terms in a text by those of the store, such as partitions. Kept for compatibility."""
+        if self.placing.in_memory:
+            text = text.replace("fullest disk", "memory use").replace("times the disk", "times the memory")
+        if self.placing.partition is None:
+            return text
+        for generic_term, store_term in (("busiest node", "busiest partition"), ("that node", "that partition")):
+            text = text.replace(generic_term, store_term)
+        return text.replace("node down", "replica down").replace("nodes down", "replicas down")
+
+    @property
+    def in_groups(self) -> bool:
+        """Whether the nodes form groups, each for the replicas of a shard."""
+        placing = self.placing
+        return placing.shards and not placing.everywhere and placing.reads_from != "all_shards"
+
+    @cached_property
+    def sizes(self) -> tuple[tuple[int, ...], ...]:
+        """Nodes in each zone of each region; those of a provider work in all zones of the replicas."""
+        if self.placing.hosted:
+            return tuple((self.nodes,) * copies for copies in self.held.values())
+        if self.in_groups and self.listed is None and len(self.regions) > 1:
+            totals = tuple(self.nodes // self.replicas * copies for copies in self.held.values())
+            if totals != tuple(map(sum, self.nodes_in)):  # nodes_in was given for another number of shards
+                return tuple(evenly(total, self.zones) for total in totals)
+        if self.nodes_in:
+            min_nodes = [1] * len(self.nodes_in) if self.placing.everywhere else list(self.held.values())
+            return _resized(self.nodes_in, self.nodes, min_nodes)
+        return tuple(evenly(region_nodes, self.zones) for region_nodes in evenly(self.nodes, max(len(self.regions), 1)))
+
+    @cached_property
+    def held(self) -> Mapping[str, int]:
+        """Replicas of a key in each region."""
+        regions = self.regions or ("here",)
+        if self.placing.everywhere:
+            return {region: sum(zones) for region, zones in zip(regions, self.sizes, strict=True)}
+        if sum(self.replicas_in) == self.replicas:
+            return dict(zip(regions, self.replicas_in, strict=True))
+        return dict(zip(regions, evenly(self.replicas, len(regions)), strict=True))
+
+    def needed(self, side: str, seen_from: str = "") -> Mapping[str, int]:
+        """Return how many replicas ``"reads"`` or ``"writes"`` wait for: by region, or of any under ``"any"``.
+
+        The counts apply to a client in one region, by default the first. 0 means all replicas that are up.
+        """
+        level = getattr(self.consistency, side)
+        if level == IN_SYNC:
+            return {"any": 0}
+        if not isinstance(level, int):
+            return answers_needed(level, self.held, seen_from or next(iter(self.held)))
+        if level > self.replicas:
+            raise ValueError(
+                f"{side} must wait for at most {self.replicas} replicas (got {level}): lower the consistency level, or "
+                "add replicas"
+            )
+        return {"any": level}
+
+    @cached_property
+    def parts(self) -> "tuple[tuple[float, Design, float | None], ...]":
+        """Each table on the nodes: its share of the requests, the design for it alone, and its share of reads."""
+        parts: list[tuple[float, Design, float | None]] = []
+        for table in self.others:
+            replicas = table.replicas or self.replicas
+            level = table.consistency or self.consistency
+            table_design = replace(self, replicas=replicas, consistency=level, others=(), replicas_in=(), listing=None)
+            parts.append((table.share, table_design, table.read_fraction))
+        return (1 - math.fsum(table.share for table in self.others), self, None), *parts
+
+    @property
+    def copies(self) -> float:
+        """Replicas of a byte of the data, over all tables."""
+        other_tables = [
+            (table.share if table.data is None else table.data, table.replicas or self.replicas)
+            for table in self.others
+        ]
+        return self.replicas + math.fsum(share * (replicas - self.replicas) for share, replicas in other_tables)
+
+    @cached_property
+    def tables(self) -> Cluster:
+        """The nodes, the shards and the routes of the requests; capacities are in those of a node."""
+        region_names = tuple(self.held)
+        region_index = {"any": -1, **{name: i for i, name in enumerate(region_names)}}
+        reads, writes = (
+            tuple(
+                tuple(Need(count, region_index[name]) for name, count in self.needed(side, client_region).items())
+                for client_region in region_names
+            )
+            for side in ("reads", "writes")
+        )
+        trips = tuple(
+            tuple(self.trip(region, client_region) for region in region_names) for client_region in region_names
+        )
+        client_shares = self.sent_from or (1 / len(region_names),) * len(region_names)
+        replicas = tuple(self.held.values())
+        placing = self.placing
+        listing = self.listed
+        hot_keys = tuple(
+            HotKey(share, -1 if listing is None else listing.shard_of(key)) for key, share in self.hot_keys.items()
+        )
+        item_bytes = self.item_bytes if placing.partition else 1.0  # other designs share tables across object sizes
+        return cluster_tables(
+            placing, self.sizes, replicas, reads, writes, trips, client_shares, item_bytes, listing, hot_keys
+        )
+
+    @property
+    def speed(self) -> float:
+        """Operations per second of one node; 1 where limits are shares of what a provider allows."""
+        return 1.0 if self.placing.partition else self.capacity
+
+    @cached_property
+    def trips(self) -> tuple[float, ...]:
+        """Round trips from the first region to each, in seconds; 0 to itself."""
+        return tuple(map(self.trip, self.held))
+
+    def trip(self, region: str, seen_from: str = "") -> float:
+        """Return the extra response time in seconds of a replica in a region, relative to the client's region."""
+        first = next(iter(self.regions), region)
+        start = seen_from or first
+        if self.round_trips is None or region == start:
+            return 0.0
+        if first in (region, start) or self.round_trips.get(start, region) is not None:
+            return self.round_trips.between(start, region)
+        return self.trip(start) + self.trip(region)  # by way of the first region, if nothing else is known
+
+    @cached_property
+    def topology(self) -> Topology:
+        """The nodes and where they are."""
+        if self.listed is not None:
+            nodes = self.listed.members
+            places = {"region": [member.region for member in nodes]} if self.regions else {}
+            places["zone"] = [f"{member.region}{member.zone}" or "a" for member in nodes]
+            return Topology([member.name for member in nodes], None, places, self.round_trips)
+        if not (self.nodes_in or self.placing.hosted):
+            zones = list(self.zone_names) or self.zones
+            return Topology.grid(self.nodes, regions=list(self.regions) or 1, zones=zones, round_trips=self.round_trips)
+        regions = self.regions or ("",)
+        names = []
+        node_regions = []
+        node_zones = []
+        for region, sizes in zip(regions, self.sizes, strict=True):
+            # a provider has a zone for each replica, which may be more than the plan names
+            zones = list(self.zone_names if len(self.zone_names) >= len(sizes) else _zone_names(len(sizes)))
+            for zone, size in zip(zones, sizes, strict=False):
+                names += [f"{region}{zone}-{i + 1}" for i in range(size)]
+                node_regions += [region] * size
+                node_zones += [f"{region}{zone}"] * size
+        places = {"region": node_regions, "zone": node_zones} if self.regions else {"zone": node_zones}
+        return Topology(names, None, places, self.round_trips)
+
+    @cached_property
+    def placement(self) -> "Placement":
+        """The nodes of each key, built on first use."""
+        from ....placement import build, scheme_options
+
+        placing = self.placing
+        listing = self.listed
+        options = dict(placing.options)
+        scheme = "redis" if placing.scheme == "redis_slots" else placing.scheme
+        if scheme == "cassandra" and listing is not None and listing.tokens:
+            options["tokens"] = listing.tokens
+        elif scheme == "cassandra" and options.get("allocation") == "replicas":
+            if not placing.allocates(self.zones * max(len(self.regions), 1), self.replicas):
+                options["allocation"] = "random"
+            else:
+                options = {"replication_factor": self.replicas, "spread": self.spread} | options
+        elif "replicas" in scheme_options(scheme):
+            spread = self.spread if self.zones * max(len(self.regions), 1) >= self.replicas else None
+            options = {"replicas": self.replicas, "spread": spread} | options
+        return build(scheme, self.topology, **options)
+
+    @cached_property
+    def election(self) -> "RaftElection | None":
+        """The election that the plan describes, its members in the regions of the replicas."""
+        election = self.risks.election
+        if election is None or len(self.regions) < 2 or election.members.round_trips is not None:
+            return election
+        replica_regions = [region for region, copies in self.held.items() for _ in range(copies)]
+        member_regions = [replica_regions[i % len(replica_regions)] for i in range(len(election.members))]
+        trips = RoundTrips({(a, b): self.trip(b, a) for a in self.held for b in self.held}, within=0.0)
+        members = Topology(election.members.nodes, None, {"region": member_regions}, trips)
+        return replace(election, members=members)
+
+    @cached_property
+    def takeover(self) -> float | None:
+        """Mean seconds until a lost leader is replaced: those of the election, if one is described; None if unknown."""
+        return self.placing.takeover if self.election is None else _election_time(self.election)
+
+    @property
+    def spread(self) -> str | None:
+        """The topology level over which the replicas of a key are spread."""
+        return "zone" if self.placing.apart and self.zones > 1 else None
+
+    @property
+    def replica_sets(self) -> float:
+        """Number of distinct replica sets. Losing a whole set loses data."""
+        if self.placing.shards:
+            return self.nodes / self.replicas
+        tokens = self.placing.options.get("num_tokens", self.placing.options.get("vnodes", math.inf))
+        combinations = 1.0
+        for sizes, copies in zip(self.sizes, self.held.values(), strict=True):
+            one_per_zone = self.placing.apart and copies <= len(
+                sizes
+            )  # at most one replica per zone: a coefficient of ∏(x + size)
+            combinations *= (
+                float(np.poly(np.negative(sizes))[copies]) if one_per_zone else math.comb(sum(sizes), copies)
+            )
+        return min(combinations, self.nodes * float(tokens))
+
+
+@lru_cache(maxsize=64)
+def _election_time(election: "RaftElection") -> float:
+    from ....consensus import election_downtime
+
+    return election_downtime(replace(election, until="commit"), trials=20_000).mean
+
+
+def evenly(total: int, parts: int) -> tuple[int, ...]:
+    """Divide a number as evenly as possible, with the larger parts first."""
+    size, remainder = divmod(total, parts)
+    return tuple(size + (i < remainder) for i in range(parts))
+
+
+def _zone_names(count: int) -> tuple[str, ...]:
+    return tuple(chr(ord("a") + i) if count <= 26 else str(i + 1) for i in range(count))
+
+
+def _resized(sizes: tuple[tuple[int, ...], ...], nodes: int, min_nodes: Sequence[int]) -> tuple[tuple[int, ...], ...]:
+    """Add nodes to the smallest zones or remove them from the largest; regions keep their shares.
+
+    No region shrinks below its entry in `min_nodes`, the number of replicas that it holds.
+    """
+    new_sizes = [list(zones) for zones in sizes]
+    old_totals = [sum(zones) for zones in sizes]
+    extra_nodes = nodes - sum(old_totals)
+    for _ in range(abs(extra_nodes)):
+        growth_ratios = [sum(zones) / old_total for zones, old_total in zip(new_sizes, old_totals, strict=True)]
+        shrinkable_ratios = [
+            ratio if sum(new_sizes[i]) > min_nodes[i] else 0.0 for i, ratio in enumerate(growth_ratios)
+        ]
+        zones = new_sizes[
+            growth_ratios.index(min(growth_ratios))
+            if extra_nodes > 0
+            else shrinkable_ratios.index(max(shrinkable_ratios))
+        ]
+        zones[zones.index(min(zones) if extra_nodes > 0 else max(zones))] += 1 if extra_nodes > 0 else -1
+    return tuple(map(tuple, new_sizes))

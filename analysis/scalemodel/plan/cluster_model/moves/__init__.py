@@ -1,0 +1,1 @@
+"""The changes that a cluster proposes: sizes, machines, volumes and other remedies."""

@@ -1,0 +1,562 @@
+"""The moves of a cluster besides its nodes, each with its class and its trade-off. The planner checks them."""
+
+import math
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Any, NamedTuple
+
+from ...._planner import moves
+from ...._planner.interface import SizeMove
+from ...._planner.moves import Move, rank_of
+from ....stores.placing import Consistency
+from ....units import GB, MB, TB
+from ....workload import Workload
+from ...values.text import listed
+from ..checks.targets import Targets
+from ..design.design import Cache, Design
+from ..design.machine_families import architecture_of, family_of
+from ..design.node import LOCAL_DISK_TOLERANCE, NODE_KEYS
+from ..design.search_space import choose
+from ..state.costs import billed_on_demand, has_request_prices
+from ..state.index_shards import max_useful_nodes, min_reindexed_shards, more_shards
+from ..state.state import Model
+from .sizes import by_region, min_valid_size, size_text
+from .tradeoffs import machine_tradeoff
+
+HOT_KEY_CACHE_SIZES = (10, 100, 1000)
+
+MIN_HOT_KEY_LOAD = 1e-4
+"""Share of an average node's requests below which the hottest key is not worth a cache."""
+
+LARGE_CACHE_SHARE = 0.01
+"""Share of all objects in the cache that is tried where nothing else is enough."""
+
+MIN_REPLICAS_PER_REGION = 3
+"""No remedy goes below this. With two replicas, a majority needs both."""
+
+MAX_EXTRA_REPLICAS = 4
+"""Replicas that a remedy adds in each region. Tolerating two more failures by majority takes four."""
+
+MAX_EXTRA_SEARCH_REPLICAS = 16
+"""Replicas that a remedy adds to an index, where each copy of the shards takes a share of the searches."""
+
+NODES_PER_REPLICA_WHEN_GROWN = 4
+"""More replicas must also meet the availability target with this many nodes for each."""
+
+MIN_ZONES = 3
+"""The fewest zones of which a majority survives one failure."""
+
+PARTITION_FACTORS = (2, 4, 16, 64)
+"""Multiples of a stated number of partitions that are tried."""
+
+STALE_READS = "reads may be stale"
+CACHE_TRADEOFF = f"{STALE_READS}, and the cache is another service to run"
+ZONES_TRADEOFF = "nodes move to other zones, and traffic between zones can add latency and cost"
+MORE_REPLICAS_TRADEOFF = "every write goes to more replicas"
+OTHER_WAITS_TRADEOFF = "requests wait for another number of replicas"
+SHARDING_TRADEOFF = "the data must be sharded, so the application needs a shard key"
+
+
+class DesignRemedy(NamedTuple):
+    """A remedy for a design, with the fields of the planner's `Remedy`."""
+
+    label: str
+    change: Mapping[str, Any]
+    apply: Callable[[Design], Design]
+    tradeoff: str
+    move: Move
+    summary: str
+
+
+def design_remedy(
+    move: Move,
+    summary: str,
+    change: Mapping[str, Any],
+    apply: Callable[[Design], Design],
+    tradeoff: str = "",
+    *,
+    detail: str = "",
+) -> DesignRemedy:
+    """Return a remedy whose label is its summary, followed by some detail such as the keys to set."""
+    label = f"{summary} ({detail})" if detail else summary
+    return DesignRemedy(label=label, change=change, apply=apply, tradeoff=tradeoff, move=move, summary=summary)
+
+
+def remedies(design: Design, workload: Workload, targets: Targets) -> list[DesignRemedy]:
+    """Return the changes to try on today's hardware where no number of nodes is enough, the least disruptive first."""
+    can_cache = _can_cache(design, workload)
+    replica_remedies = () if _shard_overfills_disk(design, workload, targets) else _replicas(design)
+    candidates = [
+        *relayouts(design),
+        *_client_settings(design),
+        *_partitions(design, workload),
+        *_coordinator(design, targets),
+        *first_replicas(design),
+        *_zones(design, targets),
+        *map(hot_key_cache, HOT_KEY_CACHE_SIZES if can_cache else ()),
+        *_settings(design),
+        *(remedy for remedy in replica_remedies if _survives_growth(design, remedy, workload, targets)),
+        *(_leader_reads(design) if design.placing.led else _levels(design)),
+    ]
+    if can_cache and workload.popularity is not None and not design.placing.in_memory:
+        candidates.append(_large_cache(max(round(LARGE_CACHE_SHARE * workload.popularity.n), 1)))
+    return sorted(candidates, key=lambda remedy: rank_of(remedy.move.disruption))
+
+
+def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[DesignRemedy]:
+    """Yield the changes that may spare nodes or cost."""
+    if _can_cache(design, workload) and _has_hot_keys(design, workload):
+        yield hot_key_cache(HOT_KEY_CACHE_SIZES[0])
+    if targets.recovery is not None:
+        yield from _client_settings(design)
+    shard_count = design.placing.searched_shards or 0
+    fewer_shards = max(math.floor(shard_count / 2), min_reindexed_shards(design, workload))
+    if shard_count >= 2 and fewer_shards < shard_count:
+        yield _shard_count(design, fewer_shards)
+    yield from other_billing(design)
+
+
+def size_moves(current: Design, proposed: Design) -> list[SizeMove]:
+    """Describe another number of nodes. It is routine, unless it shards a single replica set."""
+    if proposed.splits or (proposed.nodes == current.nodes and by_region(proposed) == by_region(current)):
+        return []
+    if is_unsharded(current) and proposed.nodes > proposed.replicas:
+        return [SizeMove(size_text(proposed), moves.NODES.classed("redesign"), SHARDING_TRADEOFF)]
+    return [SizeMove(size_text(proposed), moves.NODES)]
+
+
+def is_unsharded(design: Design) -> bool:
+    """Return whether a store that can be sharded runs as a single replica set."""
+    placing = design.placing
+    return design.in_groups and design.nodes == design.replicas and not (placing.partition or placing.hosted)
+
+
+# ---- machines and volumes
+
+
+def on_machine(design: Design, name: str) -> Design:
+    """Return a design on another machine. A stated share of the local disks or of the memory stays that share."""
+    old_node = design.node
+    moved_design = design.on_machine(name, old_node.price_list)
+    old_machine = old_node.machine
+    machine = moved_design.node.machine
+    if old_machine is None or machine is None or old_node.disk is None or name == design.machine:
+        return moved_design
+    if design.placing.in_memory:
+        return with_node(moved_design, disk=round(old_node.disk * machine.memory / old_machine.memory))
+    if old_machine.disk is None or machine.disk is None:
+        return moved_design
+    if not old_node.on_volume:
+        return with_node(moved_design, disk=round(min(old_node.disk / old_machine.disk, 1.0) * machine.disk))
+    if old_node.disk > LOCAL_DISK_TOLERANCE * machine.disk:  # the data stays on volumes beside the local disks
+        return with_node(moved_design, disk=old_node.disk, iops=old_node.iops, disk_bandwidth=old_node.disk_bandwidth)
+    return moved_design
+
+
+def with_node(design: Design, **fields: Any) -> Design:
+    """Return a design whose nodes have other specifications."""
+    node = replace(design.node, **fields)
+    return replace(design, node=node, disk=node.space(design.placing) if "disk" in fields else design.disk)
+
+
+def keeps_data_on_nodes(design: Design) -> bool:
+    """Return whether the data is on the nodes' own disks or volumes, and not in memory or in shared storage."""
+    return not design.placing.in_memory and design.placing.storage is None
+
+
+def machine_move(current: Design, proposed: Design) -> Move:
+    """Return the kind and the class of a change of machine."""
+    has_local_data = keeps_data_on_nodes(proposed) and not proposed.node.on_volume
+    move = moves.MACHINE_FAMILY
+    if family_of(proposed.machine) == family_of(current.machine):
+        move = moves.MACHINE_SIZE
+    elif architecture_of(proposed.machine) != architecture_of(current.machine):
+        move = moves.ARCHITECTURE
+    if not has_local_data:
+        return move
+    return move.classed("redesign" if current.node.on_volume and current.placing.everywhere else "migrate")
+
+
+def machine_remedy(current: Design, name: str) -> DesignRemedy:
+    """Return the change to another machine."""
+    proposed = on_machine(current, name)
+    move = machine_move(current, proposed)
+    return DesignRemedy(
+        label=f"machine {name} (now {current.machine})",
+        change=machine_change(current, proposed),
+        apply=partial(on_machine, name=name),
+        tradeoff="" if move.disruption == "resize" else _migration_tradeoff(current, proposed),
+        move=move,
+        summary=name,
+    )
+
+
+def machine_change(current: Design, proposed: Design) -> dict[str, Any]:
+    """Return the plan keys that put a design on another machine."""
+    if proposed.machine == current.machine:
+        return {}
+    change: dict[str, Any] = {"cluster.machine": proposed.machine}
+    for key in NODE_KEYS:
+        if getattr(proposed.node, key) != getattr(current.node, key):
+            change[f"cluster.{key}"] = getattr(proposed.node, key)
+    if current.node.given_capacity and proposed.capacity != current.capacity:
+        change["cluster.capacity"] = float(f"{proposed.capacity:.6g}")
+    return change
+
+
+def _migration_tradeoff(current: Design, proposed: Design) -> str:
+    clauses = []
+    if (architecture := architecture_of(proposed.machine)) != architecture_of(current.machine):
+        clauses.append(f"{architecture} instead of {architecture_of(current.machine)}")
+    if local_disk_clause := machine_tradeoff(current, proposed):
+        clauses.append(local_disk_clause)
+    elif keeps_data_on_nodes(current) and not current.node.on_volume:
+        destination = "network volumes, which respond more slowly" if proposed.node.on_volume else "the new nodes"
+        clauses.append(f"all data is copied to {destination}")
+    return "; ".join(clauses) or "another machine family needs a load test"
+
+
+def volume_remedy(specifications: Mapping[str, Any]) -> DesignRemedy:
+    """Return the change to volumes with another `disk`, `iops` or `disk_bandwidth`."""
+    texts = [volume_text(key, value) for key, value in specifications.items()]
+    return DesignRemedy(
+        label=f"volumes with {listed(texts)}",
+        change={f"cluster.{key}": value for key, value in specifications.items()},
+        apply=partial(with_node, **specifications),
+        tradeoff="",
+        move=moves.VOLUME,
+        summary=", ".join([f"{texts[0]} volumes", *texts[1:]] if "disk" in specifications else texts),
+    )
+
+
+def volume_text(key: str, value: float) -> str:
+    """Write the size or a speed of a volume as it is ordered.
+
+    Examples
+    --------
+    >>> volume_text("disk", 1.5e12), volume_text("iops", 15_000), volume_text("disk_bandwidth", 2.5e8)
+    ('1.5 TB', '15,000 IOPS', '250 MB/s')
+    """
+    if key == "iops":
+        return f"{value:,.0f} IOPS"
+    if key == "disk_bandwidth":
+        return f"{value / MB:,.0f} MB/s"
+    return f"{value / TB:g} TB" if value >= TB else f"{value / GB:g} GB"
+
+
+# ---- layout, clients and guarantees
+
+
+def other_billing(design: Design) -> Iterator[DesignRemedy]:
+    """Yield the other capacity mode of a provider's table."""
+    if not has_request_prices(design):
+        return
+    summary = "capacity provisioned for the peak" if billed_on_demand(design) else "on-demand billing"
+    pricing = "reserved" if billed_on_demand(design) else "on-demand"
+    apply = partial(with_node, pricing=pricing)
+    change = {"cluster.pricing": pricing}
+    yield design_remedy(moves.BILLING, summary, change, apply, detail=f'cluster.pricing = "{pricing}"')
+
+
+def relayouts(design: Design) -> Iterator[DesignRemedy]:
+    """Yield the nodes of an imported cluster in an even layout, where its own layout is a likely cause."""
+    listing = design.listed
+    if listing is None or (design.in_groups and design.nodes % design.replicas):
+        return
+    if same_zone_shards := listing.in_one_zone:
+        primary, replica, *_ = same_zone_shards[0]
+        label = f"move {replica} out of the zone of its primary {primary}"
+        if len(same_zone_shards) > 1:
+            label += f", and do the same for {len(same_zone_shards) - 1:,} more shards"
+        summary = "replicas in other zones than their primaries"
+    elif listing.slots:
+        label = "give every primary the same number of slots (redis-cli --cluster rebalance)"
+        summary = "rebalanced slots"
+    else:
+        return
+    yield design_remedy(moves.REBALANCING, summary, {}, _without_listing)._replace(label=label)
+
+
+def _without_listing(design: Design) -> Design:
+    return replace(design, listing=None, nodes_in=design.nodes_in if design.regions else ())
+
+
+def _with_fields(design: Design, **fields: Any) -> Design:
+    return replace(design, **fields)
+
+
+def _with_placing(design: Design, **fields: Any) -> Design:
+    return replace(design, placing=replace(design.placing, **fields))
+
+
+def _can_cache(design: Design, workload: Workload) -> bool:
+    return design.cache is None and workload.popularity is not None and design.placing.cacheable
+
+
+def _has_hot_keys(design: Design, workload: Workload) -> bool:
+    hottest_share = 0.0 if workload.popularity is None else float(workload.popularity.pmf(0))
+    return bool(design.hot_keys) or hottest_share * design.nodes >= MIN_HOT_KEY_LOAD
+
+
+def hot_key_cache(key_count: int) -> DesignRemedy:
+    """Return the change to a small cache that keeps the most popular keys."""
+    return design_remedy(
+        moves.HOT_KEY_CACHE,
+        f"a cache for the {key_count:,} hottest keys",
+        {"cache.objects": key_count, "cache.policy": "lfu"},
+        partial(_with_fields, cache=Cache(key_count, policy="lfu")),
+        CACHE_TRADEOFF,
+        detail=f'cache.objects = {key_count}, cache.policy = "lfu"',
+    )
+
+
+def _large_cache(objects: int) -> DesignRemedy:
+    return design_remedy(
+        moves.CACHE,
+        f"a cache of {objects:,} objects",
+        {"cache.objects": objects},
+        partial(_with_fields, cache=Cache(objects, writes="cache-aside")),  # the default of a plan file
+        CACHE_TRADEOFF,
+        detail=f"cache.objects = {objects}",
+    )
+
+
+def _is_single_node(design: Design) -> bool:
+    return design.nodes == design.zones == 1 and not (design.placing.hosted or design.placing.partition)
+
+
+def first_replicas(design: Design) -> Iterator[DesignRemedy]:
+    """Yield the replicas that a single node lacks, in other zones. Where the nodes vote, they need three zones."""
+    placing = design.placing
+    if not _is_single_node(design):
+        return
+    if placing.everywhere:
+        yield from (_standbys(zones) for zones in ((MIN_ZONES,) if placing.elects else (2, MIN_ZONES)))
+        return
+    for replicas in (2, MIN_ZONES):
+        has_enough_voters = replicas * placing.least_shards >= MIN_ZONES
+        if has_enough_voters or not placing.elects:
+            zones = MIN_ZONES if has_enough_voters else replicas
+            yield design_remedy(
+                moves.REPLICAS,
+                f"{replicas} replicas in {zones} zones",
+                {"placement.replicas": replicas, "cluster.zones": zones},
+                partial(_replicated, replicas, zones),
+                MORE_REPLICAS_TRADEOFF,
+            )
+
+
+def _replicated(replicas: int, zones: int, design: Design) -> Design:
+    replicated_design = choose(choose(design, replicas=replicas), zones=zones)
+    return replace(replicated_design, nodes=max(replicated_design.nodes, min_valid_size(replicated_design)))
+
+
+def zones_for_standbys(current: Design, proposed: Design) -> Iterator[DesignRemedy]:
+    """Yield other zones for the copies that a single node gains, if they would all be in its zone."""
+    if _is_single_node(current) and current.placing.everywhere and proposed.nodes > proposed.zones == 1:
+        yield _standbys(min(proposed.nodes, MIN_ZONES))
+
+
+def _standbys(zones: int) -> DesignRemedy:
+    """Return a copy of a single node in each further zone. No node moves, so it is as routine as a new one."""
+    summary = "a standby in a second zone" if zones == 2 else f"replicas in {zones - 1} more zones"
+    change = {"cluster.zones": zones, "cluster.nodes": zones}
+    return design_remedy(moves.NODES, summary, change, partial(choose, zones=zones))
+
+
+def _zones(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
+    """Yield zone counts with which a majority survives the tolerated failures. A pair first gets a zone for each."""
+    failures = [lost for lost in (targets.lost, *targets.survive_during.values()) if "zone" in lost]
+    is_pair = design.nodes == design.replicas == 2 and len(design.regions) <= 1
+    pair_zones = [2] if is_pair and not design.placing.elects else []
+    for zones in dict.fromkeys((*pair_zones, MIN_ZONES, 2 * max(map(len, failures), default=1) + 1)):
+        if design.zones < zones and not design.placing.hosted:
+            apply = partial(choose, zones=zones)
+            yield design_remedy(moves.ZONES, f"{zones} zones", {"cluster.zones": zones}, apply, ZONES_TRADEOFF)
+
+
+def _partitions(design: Design, workload: Workload) -> Iterator[DesignRemedy]:
+    """Yield more partitions, where their number is fixed."""
+    min_count = min_reindexed_shards(design, workload)
+    counts = sorted({max(count, min_count) for count in more_shards(design, PARTITION_FACTORS)})
+    return (_shard_count(design, count) for count in counts)
+
+
+def _shard_count(design: Design, count: int) -> DesignRemedy:
+    """Return another number of partitions. A log can add some in place; other data must be rewritten."""
+    placing = design.placing
+    move = moves.PARTITIONS
+    summary = f"{count:,} partitions"
+    tradeoff = "the data must be repartitioned"
+    if placing.searched_shards:
+        summary = f"a reindex into {count:,} {'shard' if count == 1 else 'shards'}"
+        tradeoff = "the data must be reindexed"
+    elif placing.sequential:
+        move = move.classed("resize")
+        tradeoff = "keys move to other partitions, which breaks their order once"
+    apply = partial(_with_placing, options={**placing.options, "partitions": count})
+    change = {"placement.partitions": count}
+    return design_remedy(move, summary, change, apply, tradeoff, detail=f"placement.partitions = {count}")
+
+
+def _coordinator(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
+    """Yield a coordinator in enough sites to keep its majority."""
+    coordinator = design.placing.coordinator
+    lost = targets.lost
+    if coordinator is None or coordinator.keeps_majority(lost.count("zone"), lost.count("region")):
+        return
+    site_count = 2 * (len(lost) - lost.count("node")) + 1
+    level = "regions" if "region" in lost else "zones"
+    spread_coordinator = coordinator._replace(**{"members": site_count, level: site_count})
+    yield design_remedy(
+        moves.ZONES,
+        f"a coordinator with one member in each of {site_count} {level}",
+        {"placement.coordinator": spread_coordinator._asdict()},
+        partial(_with_placing, coordinator=spread_coordinator),
+        "the coordinator's members must be moved",
+        detail="placement.coordinator",
+    )
+
+
+def _client_settings(design: Design) -> Iterator[DesignRemedy]:
+    clients = design.clients
+    if clients is not None and clients.policy.budget is None and clients.policy.retries is not None:
+        yield design_remedy(
+            moves.CLIENT_SETTINGS,
+            "a retry budget",
+            {"clients.budget": "tokens"},
+            partial(_with_fields, clients=clients.with_budget),
+            detail='clients.budget = "tokens"',
+        )
+    if clients is not None and clients.policy.breaker is None:
+        yield design_remedy(
+            moves.CLIENT_SETTINGS,
+            "a circuit breaker",
+            {"clients.breaker": "resilience4j"},
+            partial(_with_fields, clients=clients.with_breaker),
+            detail='clients.breaker = "resilience4j"',
+        )
+
+
+def _settings(design: Design) -> Iterator[DesignRemedy]:
+    if design.placing.min_in_sync > 2:  # with only one, a failure can lose acknowledged writes
+        yield design_remedy(
+            moves.SETTINGS,
+            "a minimum of 2 in-sync replicas",
+            {"placement.min_in_sync": 2},
+            partial(_with_placing, min_in_sync=2),
+            "an acknowledged write may be on only 2 replicas",
+            detail="placement.min_in_sync = 2",
+        )
+    if design.placing.full_coverage:
+        yield design_remedy(
+            moves.SETTINGS,
+            "a cluster that keeps serving while a shard is down",
+            {"placement.full_coverage": False},
+            partial(_with_placing, full_coverage=False),
+            "the application must cope with some keys being unavailable",
+            detail="placement.full_coverage = false",
+        )
+
+
+def _replicas(design: Design) -> Iterator[DesignRemedy]:
+    """Yield more replicas, then fewer, which need a smaller majority. More replicas of an index are routine."""
+    placing = design.placing
+    regions = max(len(design.regions), 1)
+    if placing.everywhere or placing.partition or placing.hosted:
+        return
+    regional_replicas = list(design.held.values())
+    serves_searches = placing.reads_from == "all_shards"
+    max_extra = MAX_EXTRA_SEARCH_REPLICAS if serves_searches else MAX_EXTRA_REPLICAS
+    for extra in (*range(1, max_extra + 1), *range(-1, MIN_REPLICAS_PER_REGION - min(regional_replicas) - 1, -1)):
+        total = design.replicas + extra * regions
+        move = moves.REPLICAS
+        tradeoff = "the data has fewer replicas" if extra < 0 else MORE_REPLICAS_TRADEOFF
+        if serves_searches and extra > 0:
+            move = move.classed("resize")
+            tradeoff = ""
+        if not design.replicas_in:
+            apply = partial(choose, replicas=total)
+            summary = f"{total} replicas"
+            if placing.searched_shards:  # the store's own setting does not count the primary
+                summary += f" (number_of_replicas: {total - 1})"
+            yield design_remedy(move, summary, {"placement.replicas": total}, apply, tradeoff)
+            continue
+        replicas_by_region = {region: copies + extra for region, copies in design.held.items()}
+        summary = " and ".join(f"{copies} replicas in {region}" for region, copies in replicas_by_region.items())
+        if len(set(regional_replicas)) == 1:
+            summary = f"{regional_replicas[0] + extra} replicas in each region"
+        apply = partial(choose, replicas=total, replicas_in=tuple(replicas_by_region.values()))
+        yield design_remedy(move, summary, {"placement.replicas": replicas_by_region}, apply, tradeoff)
+
+
+def _shard_overfills_disk(design: Design, workload: Workload, targets: Targets) -> bool:
+    """Return whether one shard of an index is too large for a node of its own. No number of replicas changes that."""
+    shard_count = design.placing.searched_shards
+    if shard_count is None or max_useful_nodes(design) is None:
+        return False
+    spread_design = replace(design, nodes=max(design.nodes, math.ceil(shard_count * design.replicas)))
+    return (Model(spread_design, workload).fullest_disk or 0.0) > (targets.disk or design.placing.max_fill or 1.0)
+
+
+def _survives_growth(design: Design, remedy: DesignRemedy, workload: Workload, targets: Targets) -> bool:
+    """Return False for replicas that meet the availability target only while a zone has too few nodes for its share."""
+    if targets.availability is None or design.placing.shards:
+        return True
+    try:
+        changed = remedy.apply(design)
+        steps = math.ceil(NODES_PER_REPLICA_WHEN_GROWN * changed.replicas / changed.step)
+        grown = replace(changed, nodes=max(changed.nodes, steps * changed.step))
+    except ValueError:  # no such design can exist
+        return True
+    meets_now, meets_when_grown = (
+        (Model(candidate, workload).yearly_unavailability or 0.0) <= 1 - targets.availability
+        for candidate in (changed, grown)
+    )
+    return meets_when_grown or not meets_now
+
+
+def _leader_reads(design: Design) -> Iterator[DesignRemedy]:
+    placing = design.placing
+    if placing.reads_from == "first" and (design.replicas > 1 or placing.everywhere) and not placing.fresh:
+        yield design_remedy(
+            moves.REPLICA_READS,
+            "reads from all replicas",
+            {"placement.reads_from": "any"},
+            partial(_with_placing, reads_from="any", primary=True),
+            STALE_READS,
+            detail='placement.reads_from = "any"',
+        )
+    if placing.fresh:
+        yield design_remedy(
+            moves.CONSISTENCY,
+            "non-linearizable reads",
+            {"placement.fresh": False},
+            partial(_with_placing, fresh=False, primary=True),
+            STALE_READS,
+            detail="placement.fresh = false",
+        )
+
+
+def _levels(design: Design) -> Iterator[DesignRemedy]:
+    pairs = [("LOCAL_QUORUM", "LOCAL_QUORUM"), ("QUORUM", "QUORUM")]
+    if len(design.regions) > 1:
+        pairs.append(("LOCAL_QUORUM", "EACH_QUORUM"))
+    for reads, writes in (*pairs, ("ONE", "ONE")):
+        level = Consistency.of((reads, writes))
+        if level == design.consistency:
+            continue
+        summary = f"consistency level {reads}" if reads == writes else f"reads at {reads} and writes at {writes}"
+        move = moves.CONSISTENCY
+        tradeoff = OTHER_WAITS_TRADEOFF
+        if reads == "ONE":
+            move = moves.WEAK_CONSISTENCY
+            tradeoff = f"{STALE_READS}, and a node failure can lose acknowledged writes"
+        elif len(design.regions) > 1:
+            is_local = writes == "LOCAL_QUORUM"
+            tradeoff = (
+                "reads may miss recent writes from another region" if is_local else "writes wait for other regions"
+            )
+        change = {"consistency": {"reads": reads, "writes": writes}}
+        yield design_remedy(move, summary, change, partial(_with_fields, consistency=level), tradeoff)

@@ -1,0 +1,299 @@
+"""The node counts of a design: bounds and candidates for a search, and the plan keys and text for a new size."""
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...._planner.checks import Check, checks, holds
+from ...._planner.sizing import MAX_SIZES_SCANNED
+from ....capacity import MOST_TIMES
+from ....workload import Workload
+from ..checks.measurements import SURVIVAL_TARGET, MeasuredCluster, highest_rates
+from ..checks.situations import ClusterSituation, situations
+from ..checks.targets import Targets
+from ..design.design import Design
+from ..state.index_shards import max_useful_nodes
+from ..state.key_availability import counted_failovers
+from ..state.resources import PER_NODE_QUOTAS
+from ..state.split_partitions import MAX_PARTITIONS
+from ..state.state import Model
+
+MAX_NODES = 100_000
+"""The largest cluster that a search tries."""
+
+MAX_NODES_FOR_EXACT_NOTES = 200
+MAX_NODES_FOR_NOTES = 2_500
+"""A note gives an exact size up to the first limit, an approximate one up to the second, and none beyond."""
+
+
+def candidate_sizes(cluster: MeasuredCluster, allowed: Sequence[int] | None = None) -> Sequence[int]:
+    """Return the numbers of nodes that are worth trying, in ascending order. There are none if no number can help."""
+    design = cluster.design
+    placing = cluster.design.placing
+    step = cluster.design.step
+    votes_per_key = not placing.elects or (placing.elects == "members" and not design.nodes_in)
+    if not placing.everywhere and _no_size_helps(cluster, votes_per_key=votes_per_key):
+        return ()
+    if failovers_exceed_target(cluster) or (placing.everywhere and _full_copies_cannot_help(cluster)):
+        return ()
+    min_nodes = max(least_nodes(design, cluster.workload, cluster.limits), _min_nodes_for_advised_fill(cluster))
+    max_nodes = min(placing.most_nodes or MOST_TIMES * max(min_nodes, design.nodes), max(MAX_NODES, design.nodes))
+    max_nodes = min(max_nodes, placing.max_cluster_nodes or max_nodes, max_useful_nodes(design) or max_nodes)
+    if placing.everywhere and placing.reads_from == "first":  # more replicas only keep a majority
+        max_nodes = min(max_nodes, max(design.nodes, min_nodes + MAX_SIZES_SCANNED))
+    if placing.partition is not None:
+        max_nodes = max(max_nodes, MAX_PARTITIONS * design.replicas)
+    sizes: Sequence[int] = range(min_nodes, max_nodes + 1, step)
+    if allowed is not None:
+        sizes = sorted(size for size in allowed if min_nodes <= size <= max_nodes)
+        sizes = [size for size in sizes if size % step == 0] or sizes
+    if (not votes_per_key or (placing.elects and placing.everywhere)) and cluster.demand.tolerated:
+        # a larger cluster can lose a majority that a smaller one keeps
+        small_sizes = _sizes_with_quorum(cluster, sizes[:MAX_SIZES_SCANNED])
+        return [*small_sizes, *sizes[MAX_SIZES_SCANNED:]] if small_sizes or len(set(design.sizes[0])) > 1 else ()
+    return sizes
+
+
+def sizes_for_note(design: Design, min_nodes: int, precision: float) -> list[int] | None:
+    """Return the sizes that a note tries from `min_nodes` on, which differ by a share of `precision`.
+
+    None stands for all sizes. Only large clusters skip sizes, because each trial costs as much as their verdict.
+    """
+    if min_nodes <= MAX_NODES_FOR_EXACT_NOTES or design.splits:
+        return None
+    sizes = []
+    size = math.ceil(min_nodes / design.step) * design.step
+    while size <= MAX_NODES_FOR_NOTES:
+        sizes.append(size)
+        size += design.step * max(math.floor(precision * size / design.step), 1)
+    return sizes
+
+
+def failovers_exceed_target(cluster: MeasuredCluster) -> bool:
+    """Return whether failovers alone take more time than the availability target allows, whatever the size."""
+    target = cluster.limits.availability
+    return target is not None and counted_failovers(cluster.design, cluster.workload.read_fraction) > 1 - target + 1e-12
+
+
+def _full_copies_cannot_help(cluster: MeasuredCluster) -> bool:
+    """Return whether a store whose nodes all hold all data is too full, or has a primary that is too busy."""
+    design = cluster.design
+    smallest_design = replace(design, nodes=min(design.nodes, min_valid_size(design)))
+    smallest = MeasuredCluster(Model(smallest_design, cluster.workload), cluster.stated_targets)
+    names = ("disk", "utilisation") if design.placing.reads_from == "first" else ("disk",)
+    peak = cluster.demand.at_peak
+    return all(any(Check(model, model.target(name), peak).missed for name in names) for model in (cluster, smallest))
+
+
+def _sizes_with_quorum(cluster: MeasuredCluster, sizes: Sequence[int]) -> list[int]:
+    """Return the sizes that keep a quorum. Once a full round of the zones has, the larger sizes are taken to."""
+    design = cluster.design
+    round_length = design.zones * max(len(design.regions), 1) + 1
+    sizes_with_quorum: list[int] = []
+    for index, size in enumerate(sizes):
+        if index >= round_length and sizes_with_quorum[-round_length:] == [*sizes[index - round_length : index]]:
+            return [*sizes_with_quorum, *sizes[index:]]
+        if keeps_quorum(replace(design, nodes=size), cluster.limits):
+            sizes_with_quorum.append(size)
+    return sizes_with_quorum
+
+
+def _min_nodes_for_advised_fill(cluster: MeasuredCluster) -> int:
+    """Return the size below which a cluster must not shrink, as its disks would be fuller than the vendor advises."""
+    design = cluster.design
+    fill = cluster.model.fullest_disk
+    advised_fill = cluster.design.placing.advised_fill
+    if fill is None or advised_fill is None or design.placing.everywhere or not cluster.stated_targets.has_default_disk:
+        return 0
+    nodes = min(design.nodes * fill / advised_fill * (1 - 1e-9), design.nodes)
+    return math.ceil(nodes / design.step) * design.step
+
+
+def _no_size_helps(cluster: MeasuredCluster, *, votes_per_key: bool) -> bool:
+    """Return whether no number of nodes helps. Where nodes vote, their number can restore a quorum."""
+    if not votes_per_key and not holds(cluster, [SURVIVAL_TARGET, cluster.target("without_quorum")]):
+        return False
+    unfixable_check = check_that_no_size_meets(cluster)
+    if unfixable_check is not None and (votes_per_key or not unfixable_check.target.metric.yearly):
+        return True
+    return hottest_key(cluster)[0] > 1
+
+
+def likely_size(cluster: MeasuredCluster) -> float:
+    """Estimate the nodes needed: the busiest node has the hottest key and its share of all others."""
+    design = cluster.design
+    estimated_nodes = 0.0
+    for _, state in cluster.binding_states:
+        if state.rate:
+            profile = state.loaded.profile
+            spare_capacity = (cluster.limits.utilisation or 1.0) * state.loaded.capacity / state.rate - profile.hottest
+            if spare_capacity > 0:
+                estimated_nodes = max(estimated_nodes, profile.mean / spare_capacity * design.nodes)
+    return estimated_nodes
+
+
+def min_valid_size(design: Design) -> int:
+    """Return the fewest nodes that a design may have."""
+    placing = design.placing
+    regions = max(len(design.regions), 1)
+    zone_count = design.zones * regions
+    if placing.hosted:
+        return 1
+    if design.nodes_in:  # a listed zone may have no nodes
+        zone_count = min(zone_count, design.nodes)
+    if placing.everywhere:
+        return max(zone_count, *(level for level in vars(design.consistency).values() if isinstance(level, int)), 1)
+    replicas = max(design.replicas, *(table.replicas or 1 for table in design.others), 1)
+    min_nodes = max(replicas * placing.least_shards, zone_count)
+    if not design.nodes_in and not design.in_groups:  # the regions are equally large
+        min_nodes = max(min_nodes, regions * max(design.held.values()))
+    return math.ceil(min_nodes / design.step) * design.step
+
+
+def keeps_quorum(design: Design, targets: Targets) -> bool:
+    """Return whether every key keeps its quorum in the failures that must be tolerated, whatever the load."""
+    idle_workload = Workload(1e-9 * design.capacity, 0.5, events=dict.fromkeys(targets.survive_during, 1.0))
+    cluster = MeasuredCluster(Model(design, idle_workload), targets)
+    return holds(cluster, [SURVIVAL_TARGET, cluster.target("without_quorum")])
+
+
+def check_that_no_size_meets(cluster: MeasuredCluster) -> Check | None:
+    """Return a check that is missed at any load, cannot be measured, or needs more zones or regions."""
+    for check in checks(cluster):
+        name = check.target.metric.name
+        situation = ClusterSituation.under(cluster.workload, check.situation)
+        if not check.binding or name in ("cost", "recovery"):
+            continue
+        if check.target == SURVIVAL_TARGET:
+            if any(cluster.demand.exhausted(lost) in ("zone", "region") for lost in cluster.demand.tolerated):
+                return check
+        elif name == "quota" and check.missed and (quota := cluster.model.closest_quota):
+            if quota.key not in (*PER_NODE_QUOTAS, "max_cluster_nodes") and not cluster.design.placing.everywhere:
+                return check
+        elif check.missed and (
+            check.met is None
+            or highest_rates(situation.then(cluster.model), cluster.limits, situation.lost).get(name) == 0
+        ):
+            return check
+    return None
+
+
+def hottest_key(cluster: MeasuredCluster) -> tuple[float, str]:
+    """Return the share of a node's utilisation limit that the hottest key alone needs, and when it needs most."""
+    limit = cluster.limits.utilisation or 1.0
+    return max((state.loaded.hottest / limit, situation.when) for situation, state in cluster.binding_states)
+
+
+def least_nodes(design: Design, workload: Workload, targets: Targets) -> int:
+    """Return a lower bound on the nodes: the minimum valid size, or the size needed with perfect balance."""
+    return max(
+        min_valid_size(design), math.ceil(nodes_if_balanced(design, workload, targets) / design.step) * design.step
+    )
+
+
+def nodes_if_balanced(design: Design, workload: Workload, targets: Targets) -> float:
+    """Return the nodes needed with perfect balance, which is a lower bound."""
+    model = Model(design, workload)
+    tables = design.tables
+    limit = targets.utilisation or 1.0
+    read_fraction = workload.read_fraction
+    nodes_for_load = 0.0
+    for situation in situations(design, workload, targets):
+        if not situation.asked or situation.lost is not None:
+            continue
+        hits = situation.then(model).hits(situation.rate)
+        node_read_fraction = read_fraction * (1.0 if hits is None else hits.miss_ratio)
+        partition_use = max(
+            (node_read_fraction * quota.reads + (1 - read_fraction) * quota.writes for quota in tables.limits),
+            default=0.0,
+        )
+        if partition_use:
+            nodes_for_load = max(nodes_for_load, situation.rate * partition_use * design.replicas / limit)
+        elif not design.placing.everywhere:
+            nodes_for_load = max(nodes_for_load, situation.then(model).nodes_if_even(situation.rate, limit))
+    if design.placing.partition is not None:  # the service splits a partition when it is full
+        has_data_size = workload.object_size is not None and workload.popularity is not None
+        nodes_for_data = (
+            design.replicas * workload.data_bytes / design.placing.partition.bytes if has_data_size else 0.0
+        )
+        nodes_for_data = min(nodes_for_data, MAX_PARTITIONS * design.replicas)
+    else:
+        nodes_per_table_row = design.nodes / len(tables.nodes)  # a provider's node stores the replicas of all its zones
+        nodes_for_data = (
+            0.0
+            if design.placing.everywhere
+            else nodes_per_table_row * (model.disks or 0.0) / (targets.least.disk or 1.0)
+        )
+        if design.placing.hosted:
+            nodes_for_load = max(nodes_for_load, design.nodes * (model.database_use or 0.0))
+    return max(nodes_for_load, nodes_for_data * workload.data_growth) * (1 - 1e-9)
+
+
+def resized(current: Design, proposed: Design) -> dict[str, Any]:
+    """Return the plan keys for the number and location of the nodes, if these differ from the current design."""
+    if proposed.splits:
+        return {}
+    if current.listing is not None and proposed.listing is None:
+        layout_change: dict[str, Any] = {"cluster.from": [], "cluster.zones": proposed.zones}
+        if not proposed.placing.everywhere and not proposed.replicas_in:
+            layout_change["placement.replicas"] = proposed.replicas
+        return layout_change | (_regions(proposed) if proposed.regions else {"cluster.nodes": proposed.nodes})
+    if (
+        proposed.nodes == current.nodes
+        and proposed.zone_names == current.zone_names
+        and by_region(proposed) == by_region(current)
+    ):
+        return {}
+    if not proposed.nodes_in or proposed.listing is not None:
+        replicas_change = {"placement.replicas": proposed.replicas} if current.has_default_single_copy else {}
+        return {"cluster.nodes": proposed.nodes} | replicas_change
+    zone_names_change: dict[str, Any] = {"cluster.zones": list(proposed.zone_names)} if proposed.zone_names else {}
+    if proposed.placing.hosted:  # each node works in all zones and regions
+        return (zone_names_change or {"cluster.regions": list(proposed.regions)}) | {"cluster.nodes": proposed.nodes}
+    if len(set(proposed.sizes)) == 1 and proposed.zone_names:
+        return {"cluster.zones": dict(zip(proposed.zone_names, proposed.sizes[0], strict=True))}
+    return zone_names_change | _regions(proposed)
+
+
+def _regions(design: Design) -> dict[str, Any]:
+    return {"cluster.regions": dict(zip(design.regions, map(sum, design.sizes), strict=True))}
+
+
+def by_region(design: Design) -> str:
+    """Write the nodes of each region, where the plan states them. Otherwise return an empty text."""
+    if not (design.nodes_in and design.regions) or design.placing.hosted:
+        return ""
+    return ", ".join(f"{sum(zones):,} in {region}" for region, zones in zip(design.regions, design.sizes, strict=True))
+
+
+def count(design: Design) -> int:
+    """Return the number of nodes, or of the partitions of a provider."""
+    return design.nodes // design.replicas if design.placing.partition else design.nodes
+
+
+def size_text(design: Design) -> str:
+    """Write the size of a design: "48 nodes", "1 partition", "8 in eu, 3 in us"."""
+    unit = "partition" if design.placing.partition else "node"
+    return by_region(design) or (f"1 {unit}" if count(design) == 1 else f"{count(design):,} {unit}s")
+
+
+def growth_text(current: Design, proposed: Design) -> str:
+    """Write a new size beside today's, with the zones that grow if they do not grow alike."""
+    if not resized(current, proposed) or (
+        proposed.nodes == current.nodes and by_region(proposed) == by_region(current)
+    ):
+        return ""
+    text = f"{size_text(proposed)} (now {by_region(current) or f'{count(current):,}'})"
+    if (
+        not (current.nodes_in and current.zone_names)
+        or current.regions
+        or current.placing.hosted
+        or current.zone_names != proposed.zone_names
+    ):
+        return text
+    zones = list(zip(current.zone_names, proposed.sizes[0], current.sizes[0], strict=True))
+    if len({new - old for _, new, old in zones}) == 1:
+        return text
+    changed_zone_texts = [f"{new:,} in {zone} (now {old:,})" for zone, new, old in zones if new != old]
+    return f"{text}: {' and '.join(changed_zone_texts)}"

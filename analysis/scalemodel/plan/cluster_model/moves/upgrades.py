@@ -1,0 +1,311 @@
+"""The best machines and volumes of each class of disruption for a cluster. The planner checks these proposals."""
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, NamedTuple, Protocol, Self
+
+from ...._planner.checks import Check, holds, missed_checks, without_cost
+from ...._planner.interface import CapacityModel, Remedy
+from ...._planner.moves import (
+    ARCHITECTURE,
+    DISRUPTIONS,
+    MACHINE_FAMILY,
+    MACHINE_SIZE,
+    VOLUME,
+    Disruption,
+    Move,
+    MoveChoice,
+    highest_disruption,
+)
+from ...._planner.repair import repair, with_remedies
+from ...._planner.rule import TIE_COST_RATIO, best_of
+from ...._planner.sizing import resize
+from ....workload import Workload
+from ...values.catalogue import MachineType
+from ...values.managed_machines import system_machine, system_machines
+from ..checks.targets import Targets
+from ..design.design import DEFAULT_CONNECTIONS, Design
+from ..design.machine_choice import candidate_machines, objection_to
+from ..design.machine_families import family_of
+from ..design.node import Node
+from ..state.resources import CPU_CREDITS, stored_bytes
+from ..state.state import Model
+from .machines import can_change_machine, has_known_limits, within_advised_fill
+from .moves import (
+    DesignRemedy,
+    is_unsharded,
+    keeps_data_on_nodes,
+    machine_move,
+    machine_remedy,
+    on_machine,
+    remedies,
+    volume_remedy,
+)
+from .screen import MAX_DISK, MAX_SPEEDUP, Screen
+from .volumes import (
+    VOLUME_MARGINS,
+    has_volumes,
+    needed_volume,
+    with_best_volumes,
+    with_free_volumes,
+)
+
+MIN_LOAD_RELIEVED = 0.1
+"""Share of the overload that a remedy must remove to be combined with other hardware."""
+
+
+class UpgradedCluster(CapacityModel, Protocol):
+    """What the search for hardware needs of the planner's model of a cluster."""
+
+    @property
+    def model(self) -> Model:
+        """The design under its workload."""
+
+    @property
+    def design(self) -> Design:
+        """The design."""
+
+    @property
+    def workload(self) -> Workload:
+        """The workload."""
+
+    @property
+    def stated_targets(self) -> Targets:
+        """The targets of the plan."""
+
+    def of(self, design: Design, workload: Workload, promises: Targets) -> Self:
+        """Return the model of a design."""
+
+    def having(self, design: Design) -> Self:
+        """Return the model with another design."""
+
+    def with_nodes(self, nodes: int) -> Self:
+        """Return the model with another number of nodes."""
+
+    def remedy_of(self, edit: DesignRemedy) -> Remedy[Self]:
+        """Return a remedy for a design as one for the model."""
+
+
+class Upgrade(NamedTuple):
+    """Other hardware with which a cluster meets its targets, as the rule rates it."""
+
+    remedies: tuple[DesignRemedy, ...]
+    hardware_cost: float
+    nodes: int
+    chance: float | None = None
+
+    @property
+    def moves(self) -> list[Move]:
+        """The change of machine, of volume, or both."""
+        return [remedy.move for remedy in self.remedies]
+
+    @property
+    def disruption(self) -> Disruption:
+        """The class of the change."""
+        return highest_disruption(self.moves)
+
+
+def hardware_moves(design: Design) -> list[Move]:
+    """Return the moves that change the hardware of a design."""
+    if not can_change_machine(design):
+        return []
+    if has_volumes(design):
+        return [VOLUME, MACHINE_SIZE, MACHINE_FAMILY, ARCHITECTURE]
+    size_move = MACHINE_SIZE.classed("migrate") if keeps_data_on_nodes(design) else MACHINE_SIZE
+    return [size_move, MACHINE_FAMILY, ARCHITECTURE]
+
+
+def upgrades(cluster: UpgradedCluster, choice: MoveChoice, max_cost: float) -> Iterator[list[Remedy[Any]]]:
+    """Yield the best hardware of each class, with the remedies that the cluster needs on any hardware.
+
+    Pools are left out here, because they are sized for the hardware. Where no hardware is enough, it is combined with
+    the first remedy that relieves the nodes enough.
+    """
+    if not any(map(choice.allows, hardware_moves(cluster.design))):
+        return
+    cluster = cluster.having(replace(cluster.design, connections=DEFAULT_CONNECTIONS))
+    unlimited_attempt = repair(_unlimited(cluster), choice)
+    if unlimited_attempt.blocked:  # such as a lost quorum, which no machine restores
+        return
+    layout = unlimited_attempt.remedies
+    cluster = with_remedies(cluster, layout)
+    unlimited_cluster = unlimited_attempt.model
+    if choice.shrink:
+        unlimited_cluster = unlimited_cluster.minimal() or unlimited_cluster
+    min_nodes = unlimited_cluster.design.nodes
+    if not choice.shrink and holds(cluster.with_nodes(min_nodes), without_cost(cluster)):
+        return
+    for relief in _reliefs(cluster, choice):
+        search = HardwareSearch(with_remedies(cluster, relief), choice, min_nodes)
+        best_upgrades = search.best_of_each_class(max_cost)
+        for upgrade in best_upgrades:
+            yield [*layout, *relief, *map(cluster.remedy_of, upgrade.remedies)]
+        if best_upgrades or math.isfinite(max_cost):
+            return
+
+
+def _unlimited(cluster: UpgradedCluster) -> UpgradedCluster:
+    """Return a cluster on nodes that are faster and larger than any machine."""
+    design = cluster.design
+    return cluster.having(
+        replace(design, machine="", node=Node(), capacity=MAX_SPEEDUP * design.capacity, disk=MAX_DISK)
+    )
+
+
+def _reliefs(cluster: UpgradedCluster, choice: MoveChoice) -> Iterator[list[Remedy[Any]]]:
+    """Yield no remedy at all, and then each that clearly lowers the use of the limit that is exceeded most."""
+    yield []
+    worst_check = max(missed_checks(cluster, without_cost(cluster)), key=lambda check: check.used, default=None)
+    for edit in remedies(cluster.design, cluster.workload, cluster.stated_targets):
+        if worst_check is None or not choice.allows(edit.move):
+            continue
+        try:
+            design = edit.apply(cluster.design)
+        except ValueError:  # no such design can exist
+            continue
+        used_share = Check(cluster.having(design), worst_check.target, worst_check.situation).used
+        if used_share < (1 - MIN_LOAD_RELIEVED) * worst_check.used:
+            yield [cluster.remedy_of(edit)]
+
+
+@dataclass(frozen=True, eq=False)
+class HardwareSearch:
+    """The search over the machines of a cluster's cloud or price list, each with the volume that it needs."""
+
+    cluster: UpgradedCluster
+    choice: MoveChoice
+    min_nodes: int
+
+    def best_of_each_class(self, max_cost: float) -> list[Upgrade]:
+        """Return the best and the cheapest hardware of each class that costs less than all milder classes.
+
+        A single replica set gets a second shard only if no machine is enough without one.
+        """
+        design = self.cluster.design
+        if is_unsharded(design) and (unsharded_upgrades := self._best_with(max_cost, [design.nodes])):
+            return unsharded_upgrades
+        return self._best_with(max_cost, None)
+
+    def _best_with(self, max_cost: float, allowed_sizes: Sequence[int] | None) -> list[Upgrade]:
+        best_upgrades = []
+        for disruption in DISRUPTIONS[1:]:
+            designs = [design for design in self._designs if self._move_to(design).disruption == disruption]
+            max_class_cost = TIE_COST_RATIO * max_cost if disruption == "resize" else max_cost
+            if class_upgrades := self._cheapest_ties(designs, max_class_cost, allowed_sizes):
+                best = best_of(class_upgrades)
+                cheapest = min(class_upgrades, key=lambda upgrade: upgrade.hardware_cost)
+                best_upgrades += [best] if cheapest is best else [best, cheapest]
+                max_cost = min(max_cost, cheapest.hardware_cost)
+        return [upgrade for upgrade in best_upgrades if upgrade.remedies]
+
+    def _cheapest_ties(
+        self, designs: Sequence[Design], max_cost: float, allowed_sizes: Sequence[int] | None
+    ) -> list[Upgrade]:
+        """Size the designs in the order of a lower bound of their cost, for as long as they can tie with the best."""
+        screen = Screen(
+            [with_free_volumes(design) for design in designs],
+            self.cluster.workload,
+            self._within_advised_fill.stated_targets,
+            objective="hardware",
+            allowed=allowed_sizes,
+            min_nodes=self.min_nodes,
+        )
+        class_upgrades = []
+        while (screened := screen.pop(up_to=max_cost)) is not None:
+            upgrade = self._sized(designs[screened.machine], max(screened.min_nodes, self.min_nodes))
+            if upgrade is None or upgrade.hardware_cost > max_cost:
+                continue
+            if allowed_sizes is None or upgrade.nodes in allowed_sizes:
+                class_upgrades.append(upgrade)
+                max_cost = min(max_cost, TIE_COST_RATIO * upgrade.hardware_cost)
+        return class_upgrades
+
+    @cached_property
+    def _within_advised_fill(self) -> UpgradedCluster:
+        cluster = self.cluster
+        return cluster.of(cluster.design, cluster.workload, within_advised_fill(cluster.model, cluster.stated_targets))
+
+    def _sized(self, design: Design, min_nodes: int) -> Upgrade | None:
+        """Return a machine with its fewest nodes and the volume that these need, or None if no size is enough."""
+        current = self.cluster.design
+        can_change_volume = self.choice.allows(VOLUME)
+        best_design = with_best_volumes(design) if can_change_volume else design
+        sized_cluster, blocked_checks = resize(self._within_advised_fill.having(best_design).with_nodes(min_nodes))
+        if blocked_checks or sized_cluster.node_count < self.min_nodes:
+            return None
+        cluster = sized_cluster.having(design).with_nodes(sized_cluster.design.nodes)
+        machine_remedies = [] if design.machine == current.machine else [machine_remedy(current, design.machine)]
+        for margin in VOLUME_MARGINS:
+            specifications = needed_volume(
+                cluster.model, cluster.stated_targets, current, margin, shrink=self.choice.shrink
+            )
+            volume_remedies = [volume_remedy(specifications)] if specifications and can_change_volume else []
+            upgraded = cluster.having(volume_remedies[0].apply(cluster.design)) if volume_remedies else cluster
+            if holds(upgraded, without_cost(upgraded)):
+                if machine_remedies and not has_known_limits(upgraded.design, upgraded.workload):
+                    return None
+                return Upgrade(
+                    (*machine_remedies, *volume_remedies), upgraded.hardware_cost or 0.0, upgraded.node_count
+                )
+        return None
+
+    def _move_to(self, design: Design) -> Move:
+        current = self.cluster.design
+        return VOLUME if design.machine == current.machine else machine_move(current, design)
+
+    @cached_property
+    def _designs(self) -> list[Design]:
+        """The cluster on today's machine if its volume can change, and on each other machine that may be proposed."""
+        current = self.cluster.design
+        designs = [current] if has_volumes(current) else []
+        if current.node.price is None or resize(self.cluster).blocked:  # list prices do not compare with a stated one
+            moved_designs = (on_machine(current, machine.name) for machine in self._other_machines())
+            designs += filter(self._can_hold_the_data, moved_designs)
+        return [design for design in designs if self.choice.allows(self._move_to(design))]
+
+    def _other_machines(self) -> Iterator[MachineType]:
+        """Yield the machines that may be proposed. Unless sizes may shrink, they have today's vCPUs and memory."""
+        current = self.cluster.design.node.machine
+        assert current is not None
+        for machine in self._allowed_machines(current):
+            is_smaller = machine.vcpu < current.vcpu or machine.memory < current.memory
+            if machine.name != current.name and (self.choice.shrink or not is_smaller):
+                yield machine
+
+    def _allowed_machines(self, current: MachineType) -> list[MachineType]:
+        """Return the machines that the choice names and that can be ordered; by default, those that suit the store."""
+        design = self.cluster.design
+        system = design.machine_system
+        price_list = design.node.price_list
+        if self.choice.machines is not None:
+            named_machines = (system_machine(name, system, price_list) for name in self.choice.machines)
+            return [machine for machine in named_machines if machine.offered]
+        usual_names = set(candidate_machines(["*"], design, current, price_list))
+        family = family_of(current.name)
+        machines = [
+            machine
+            for name, machine in system_machines(system, price_list, current.name).items()
+            if (name in usual_names or family_of(name) == family) and not objection_to(machine, design.placing.system)
+        ]
+        steady_machines = [machine for machine in machines if machine.baseline is None]
+        return steady_machines if steady_machines and self._leaves_burstable_machines else machines
+
+    @property
+    def _leaves_burstable_machines(self) -> bool:
+        """Whether the mean load uses up the CPU credits, and the cluster may move to a family that needs none."""
+        cluster = self.cluster
+        if cluster.design.node.sustained_vcpu is None or not self.choice.allows(MACHINE_FAMILY):
+            return False
+        credit_use = cluster.model.under(cluster.workload.load.peak()).resources.get(CPU_CREDITS, 0.0)
+        return credit_use > (cluster.stated_targets.utilisation or 1.0)
+
+    def _can_hold_the_data(self, design: Design) -> bool:
+        """Return whether a machine's disks are no smaller than today's, and of today's kind if the data is unknown."""
+        current = self.cluster.design
+        if not keeps_data_on_nodes(current):
+            return True
+        if design.node.on_volume != current.node.on_volume and stored_bytes(current, self.cluster.workload) is None:
+            return False
+        return design.node.on_volume or self.choice.shrink or (design.disk or 0.0) >= (current.disk or 0.0)

@@ -1,0 +1,1 @@
+"""A design under a load and a failure: its resource use, latency, availability and cost."""

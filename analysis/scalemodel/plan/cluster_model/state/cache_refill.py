@@ -1,0 +1,81 @@
+"""What the nodes go through while a cache refills, and while its hottest key is fetched again."""
+
+import math
+
+from ....cache import WarmUp, stampede
+from ....units import minutes
+from ..design.clients import client_timeout
+from .state import State
+
+DEFAULT_FETCH_TIME = 0.005
+"""Seconds that a miss takes if the latency of a node is unknown."""
+
+DEFAULT_TTL = 1 * minutes
+"""The TTL for which a stampede is calculated if the cache has none."""
+
+
+def fetch_time(warm: State) -> float:
+    """Return the median seconds from a miss until the object is in the cache."""
+    reads = warm.loaded.reads
+    seconds = DEFAULT_FETCH_TIME if reads is None else float(reads.quantile(0.5))
+    return seconds if math.isfinite(seconds) else client_timeout(warm.model.design.clients)
+
+
+def refill(warm: State, cold: State, lost: float = 1.0) -> WarmUp:
+    """Return the warm-up of the cache in one region after it has lost a share of its contents."""
+    hits = warm.hits
+    assert hits is not None
+    read_rate = _read_rate(warm)
+    warm_utilisation = warm.utilisation.median
+    # The share of the cache's hits that the spare capacity of the nodes could serve.
+    absorbable_share = max(0.0, (1 - warm_utilisation) / max(cold.utilisation.median - warm_utilisation, 1e-9))
+    return WarmUp(
+        rate=read_rate,
+        size=float(hits.counts @ hits.hits),
+        lost=lost,
+        steady_hit_ratio=hits.hit_ratio,
+        fill_time=math.inf,
+        capacity=read_rate * (1 - warm.hit_ratio * (1 - absorbable_share)),
+        counts=hits.counts,
+        probabilities=hits.probabilities,
+        hits=hits.hits,  # the model's hit ratios, which include writes and the TTL
+        fetch_time=fetch_time(warm),
+    )
+
+
+def survives_refill(warm: State, warm_up: WarmUp) -> bool:
+    """Return whether every read is answered before its timeout. A provider rejects what a node would queue."""
+    design = warm.model.design
+    return warm_up.longest_wait <= (0.0 if design.placing.partition else client_timeout(design.clients))
+
+
+def with_warm_cache(cold: State) -> State:
+    """Return the state at the same load before the cache was lost."""
+    return cold.model.under(cold.rate, cold.lost)
+
+
+def fails_while_cold(cold: State) -> bool:
+    """Return whether requests fail before a cold cache has refilled."""
+    if cold.utilisation.median <= 1:
+        return False
+    warm = with_warm_cache(cold)
+    return warm.hits is None or not survives_refill(warm, refill(warm, cold))
+
+
+def expiry_arguments(warm: State) -> tuple[float, float, float]:
+    """Return the reads per second of the hottest key in one region, its TTL and its fetch time."""
+    cache = warm.model.design.cache
+    ttl = cache.ttl if cache is not None and warm.model.expires else DEFAULT_TTL
+    return _read_rate(warm) * warm.model.hottest, ttl, fetch_time(warm)
+
+
+def overloading_stampede(cold: State) -> float | None:
+    """Return the requests that refresh the hottest key when it expires, if they overload its nodes meanwhile."""
+    warm = with_warm_cache(cold)
+    if not warm.model.expires or warm.hits is None or cold.loaded.hottest <= 1:
+        return None
+    return stampede(*expiry_arguments(warm), "plain").regenerations
+
+
+def _read_rate(state: State) -> float:
+    return state.rate * state.model.workload.read_fraction / max(len(state.model.design.regions), 1)

@@ -1,0 +1,224 @@
+"""The consistency levels that a store offers, and the share of stale reads at a level."""
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import product
+from typing import Any
+
+import numpy as np
+
+from ....cluster import Cluster, ClusterLatency
+from ....cluster.routes import serve
+from ....latency import Constant, Latency, from_percentiles
+from ....replication import Replication
+from ....stores.placing import IN_SYNC
+from ..design.design import Consistency, Design
+
+PERCENTILES = (0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.99, 0.999)
+"""Percentiles that describe the latency of one replica to the staleness model."""
+
+
+def consistencies(design: Design) -> dict[str, Design]:
+    """Return a design with each consistency that its store offers, by name; its own comes first."""
+    designs = {level_name(design): design}
+    known_waits = {waits_of(design)}
+    for name, variant in _leader_levels(design) if design.placing.led else _quorum_levels(design):
+        if waits_of(variant) not in known_waits:
+            known_waits.add(waits_of(variant))
+            designs[name] = variant
+    return designs
+
+
+def waits_of(design: Design) -> tuple[Any, ...]:
+    """Return a key that is equal for designs whose consistency levels behave alike."""
+    sides = [tuple(design.needed(side).items()) for side in ("reads", "writes")]
+    counts = [sum(count for _, count in side) if len(design.held) == 1 else side for side in sides]
+    return *counts, design.placing.reads_from, design.placing.fresh
+
+
+def _quorum_levels(design: Design) -> Iterator[tuple[str, Design]]:
+    """Yield the levels of a leaderless store, up to the weakest ones at which reads see the last write."""
+    copies = design.replicas
+    current_consistency = design.consistency
+    pairs: list[tuple[Any, Any]]
+    if len(design.held) > 1:
+        local_one = "LOCAL_ONE"
+        local_quorum = "LOCAL_QUORUM"
+        every_region = "EACH_QUORUM"
+        pairs = [
+            (local_one, local_one),
+            (local_one, local_quorum),
+            (local_quorum, local_quorum),
+            (local_quorum, every_region),
+            ("QUORUM", "QUORUM"),
+        ]
+    else:
+        prefix = "LOCAL_" if "LOCAL" in str(current_consistency) else ""
+        level_by_count = {2: "TWO", 3: "THREE", copies: "ALL", copies // 2 + 1: f"{prefix}QUORUM", 1: f"{prefix}ONE"}
+        counts = sorted(count for count in level_by_count if count <= copies)
+        levels: dict[int, Any] = {
+            count: level_by_count[count] if isinstance(current_consistency.reads, str) else count for count in counts
+        }
+        pairs = [(levels[r], levels[w]) for r, w in product(counts, counts) if r + w <= copies + 1]
+    for pair in pairs:
+        variant = replace(design, consistency=Consistency.of(pair))
+        yield str(variant.consistency), variant
+
+
+def _leader_levels(design: Design) -> Iterator[tuple[str, Design]]:
+    """Yield the levels of a leader-based store: which replicas serve reads, and how many acknowledge writes."""
+    current = design.placing
+    if current.reads_from == "all_shards":
+        return
+    write_levels: list[Any] = [design.consistency.writes]
+    if not (current.elects == "members" or current.partition or current.storage or current.hosted):
+        write_levels += [1] if write_levels == [IN_SYNC] else [1, 2]
+    if current.fresh or current.reads_from != "any":
+        other_placing = replace(current, reads_from="first" if current.reads_from == "replicas" else "any", fresh=False)
+    elif current.elects == "members":  # such as a sync of ZooKeeper
+        other_placing = replace(current, fresh="leader")
+    else:  # such as a strongly consistent read of DynamoDB
+        other_placing = replace(current, reads_from="first")
+    for placing, writes in product((current, other_placing), write_levels):
+        variant = replace(design, placing=placing, consistency=Consistency(design.consistency.reads, writes))
+        yield level_name(variant), variant
+
+
+def level_name(design: Design) -> str:
+    """Name a consistency level by the replicas that serve reads and the replicas that a write waits for."""
+    placing = design.placing
+    writes = design.consistency.writes
+    if not placing.led:
+        return str(design.consistency)
+    read_source = {"first": f"the {placing.head}", "replicas": "followers"}.get(placing.reads_from, "any replica")
+    freshness_clause = ""
+    if placing.fresh:
+        freshness_clause = f", which asks {'the leader' if placing.fresh == 'leader' else 'a majority'} first"
+    replicas_text = "1 replica" if writes == 1 else f"{writes} replicas"
+    if writes == IN_SYNC:
+        replicas_text = "all in-sync replicas"
+    wait_clause = (
+        f", writes wait for {replicas_text}"
+        if (isinstance(writes, int) or writes == IN_SYNC) and not placing.storage
+        else ""
+    )
+    return f"reads from {read_source}{freshness_clause}{wait_clause}"
+
+
+def always_fresh(design: Design) -> bool:
+    """Return whether a read always sees the last write, in whichever region each of them is made."""
+    if design.placing.fresh or design.placing.reads_from == "first":
+        return True  # the leader has every write, or confirms it
+    if design.placing.reads_from == "replicas" and design.replicas > 1:
+        return False
+    reads, writes = (design.needed(side) for side in ("reads", "writes"))
+    if "any" in reads or "any" in writes:
+        return sum(reads.values()) + sum(writes.values()) > design.replicas
+    if len(reads) == len(writes) == 1 < len(design.held):
+        return False  # the reader and the writer can each use the quorum of a different region
+    read_count, write_count = (next(iter(side.values())) for side in (reads, writes))
+    return all(read_count + write_count > replicas for replicas in design.held.values())
+
+
+def stale_share(design: Design, cluster: Cluster, writes: ClusterLatency, after: float) -> float:
+    """Return the share of the reads that miss a write, some seconds after it was acknowledged.
+
+    Every region that is up sends its share of the reads and writes. A write reaches another region after half a round
+    trip.
+    """
+    if always_fresh(design):
+        return 0.0
+    times = np.asarray(writes.of_one.quantile(np.array(PERCENTILES)))
+    if not np.isfinite(times).all():
+        return 1.0
+    replica_latency = from_percentiles(dict(zip(PERCENTILES, times.tolist(), strict=True)))
+    regions = [i for i, share in enumerate(cluster.clients) if share]
+    live_replicas = [
+        int(np.median((cluster.up & (cluster.region == i)).sum(axis=1))) for i in range(len(cluster.clients))
+    ]
+    contacted_by_reader = {reader: _replicas_contacted(cluster, reader) for reader in regions}
+    return math.fsum(
+        cluster.clients[writer]
+        * cluster.clients[reader]
+        * _miss_probability(
+            cluster,
+            live_replicas,
+            regions[0] if design.placing.led else writer,
+            reader,
+            contacted_by_reader[reader],
+            replica_latency,
+            after,
+        )
+        for writer in regions
+        for reader in regions
+    )
+
+
+def _replicas_contacted(cluster: Cluster, reader: int) -> Sequence[float]:
+    """Return how many replicas a read asks in each region."""
+    served = serve(cluster, cluster.reads, cluster.up, client=reader)
+    row = int(served.ok.argmax())
+    return np.bincount(cluster.region[row], served.work[row], len(cluster.clients)).tolist()
+
+
+def _miss_probability(
+    cluster: Cluster,
+    live_replicas: Sequence[int],
+    writer: int,
+    reader: int,
+    contacted_by_region: Sequence[float],
+    replica_latency: Latency,
+    seconds_after_write: float,
+) -> float:
+    """Return the probability that a read from region `reader` misses a write coordinated in region `writer`."""
+    local_acks, remote_wait = _write_waits(cluster, live_replicas, writer)
+    miss_probability = 1.0
+    for region, count in enumerate(contacted_by_region):
+        if not count:
+            continue
+        one_way_delay = cluster.trips[reader][region] / 2
+        if region == writer:
+            miss_probability *= _local_miss_probability(
+                live_replicas[region],
+                math.ceil(count),
+                min(local_acks, live_replicas[region]),
+                replica_latency,
+                seconds_after_write + one_way_delay + remote_wait,
+            )
+        else:
+            time_to_apply = (
+                seconds_after_write
+                + one_way_delay
+                + remote_wait
+                + float(replica_latency.quantile(0.5))
+                - cluster.trips[writer][region] / 2
+            )
+            miss_probability *= float(replica_latency.sf(time_to_apply)) ** count if time_to_apply > 0 else 1.0
+    return miss_probability
+
+
+def _write_waits(cluster: Cluster, live_replicas: Sequence[int], writer: int) -> tuple[int, float]:
+    """Return how many replicas of its own region a write waits for, and how long it waits for other regions."""
+    trips: list[float] = []
+    for count, place in cluster.writes.needs[writer]:
+        replica_trips = sorted(
+            float(cluster.trips[writer][region])
+            for region, replicas in enumerate(live_replicas)
+            if place in (-1, region)
+            for _ in range(replicas)
+        )
+        trips += replica_trips[:count] if count else replica_trips
+    return trips.count(0.0), max(trips, default=0.0)
+
+
+def _local_miss_probability(
+    copies: int, contacted: int, local_acks: int, replica_latency: Latency, seconds_after_write: float
+) -> float:
+    """Return the probability that a read in the writer's region contacts no replica that has the write."""
+    if contacted + local_acks > copies:
+        return 0.0
+    instant = Constant(0.0)  # instant reads are the worst case for staleness
+    return Replication(
+        copies, contacted, local_acks, write=replica_latency, ack=instant, read=instant, response=instant
+    ).staleness(seconds_after_write)

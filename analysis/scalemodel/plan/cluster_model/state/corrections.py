@@ -1,0 +1,188 @@
+"""Deriving a correction from each measurement of a running cluster, and applying corrections to a design."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import lru_cache
+
+from ....cluster import fullest
+from ....cluster.resources import ResourceDemand
+from ....display import format_share, format_time
+from ....latency import Latency
+from ..design.calibration import Calibration, Correction
+from ..design.connections import ObservedConnections
+from ..design.design import Design
+from .resources import NETWORK_IN, NETWORK_OUT, OBSERVED_KEYS, io_resources, network_demands
+from .state import Model, State
+
+LATENCY_KEYS = {"read_p99": "reads", "write_p99": "writes"}
+"""The observed latencies, each with the requests that it describes."""
+
+MAX_STEPS = 12
+"""Iterations in the search for a surplus or for a latency factor."""
+
+PRECISION = 1e-3
+"""Relative error at which the search for a latency factor stops."""
+
+MAX_ERROR = 0.01
+"""Relative error above which an observed latency counts as not reproduced."""
+
+MAX_LATENCY_STEP = 10.0
+"""The most by which one iteration multiplies or divides a latency."""
+
+MIN_LATENCY_FACTOR = 1e-3
+"""Below this factor, the latency of a replica no longer matters, and the search stops."""
+
+MIN_ELASTICITY = 0.05
+"""Lower bound of the relative change of a percentile per relative change of the replica's latency."""
+
+
+def calibrated(design: Design, calibration: Calibration) -> Design:
+    """Return an uncalibrated design with the corrections of an observation."""
+    latency = design.latency
+    read = latency.read
+    write = latency.write
+    if read is not None and calibration.of("read_p99"):
+        read = _scaled(read, calibration.factor("read_p99"))
+    if (uncorrected_write := latency.write or latency.read) is not None and calibration.of("write_p99"):
+        write = _scaled(uncorrected_write, calibration.factor("write_p99"))
+    connections = design.connections
+    if (count_correction := calibration.of("connections")) is not None:
+        node_rate = count_correction.observed / count_correction.amount
+        observed = ObservedConnections(count_correction.observed, node_rate, calibration.design.memory)
+        connections = replace(connections, observed=observed)
+    return replace(
+        design,
+        connections=connections,
+        capacity=design.capacity / calibration.factor("cpu"),
+        latency=replace(latency, read=read, write=write),
+        node=replace(design.node, calibration=calibration),
+    )
+
+
+@lru_cache(maxsize=64)
+def _scaled(latency: Latency, factor: float) -> Latency:
+    """Return a multiple of a latency. Equal arguments give the same object, which keeps its caches."""
+    return latency * factor
+
+
+def data_correction(design: Design, observed: float) -> Correction:
+    """Return the size of one copy of the data, given the bytes on the fullest node or in a serverless table."""
+    share = 1.0 if design.placing.partition else fullest(design.tables) * design.copies
+    return Correction("disk", observed, None, "value", observed / share)
+
+
+def cpu_correction(state: State, observed: float, *, defines_capacity: bool) -> Correction:
+    """Return the factor on the CPU times, or the capacity at which the busiest node has the observed utilisation."""
+    modelled = state.cpu.utilisation.median
+    if not modelled:
+        raise ValueError("observed.cpu cannot be used, because no request reaches the nodes: remove it")
+    if defines_capacity:
+        return Correction("cpu", observed, None, "value", state.model.design.capacity * modelled / observed)
+    return Correction("cpu", observed, modelled, "factor", observed / modelled)
+
+
+def connection_correction(state: State, observed: float) -> Correction:
+    """Return the connections of the busiest node for each call per second that it receives."""
+    modelled = state.model.design.connections.pooled
+    return Correction("connections", observed, modelled, "value", observed / state.connections.node_rate)
+
+
+def network_correction(state: State, observed: float) -> Correction:
+    """Return the factor on both directions, or the bytes per operation if the object size is unknown."""
+    demands = _demands(state)
+    if demands[NETWORK_IN] is None:
+        operations = max(map(state.busiest_use, network_demands(1.0)))
+        return Correction("network", observed, None, "value", observed / operations)
+    modelled = max(state.busiest_use(demands[name] or ResourceDemand()) for name in (NETWORK_IN, NETWORK_OUT))
+    return Correction("network", observed, modelled, "factor", observed / modelled)
+
+
+def disk_correction(state: State, key: str, observed: float) -> Correction:
+    """Return the correction of the disk operations or the disk bandwidth.
+
+    Use above the model's figure comes from logs, checkpoints and compaction, which the page cache does not reduce. It
+    is therefore added to each operation. A factor would multiply it with the cache misses of more data.
+    """
+    demand = next((demand for name, demand in _demands(state).items() if OBSERVED_KEYS.get(name) == key), None)
+    modelled = None if demand is None else state.busiest_use(demand)
+    if modelled and observed <= modelled:
+        return Correction(key, observed, modelled, "factor", observed / modelled)
+    demand = demand or ResourceDemand()
+    operations = state.busiest_use(ResourceDemand(read=1.0, write=1.0))
+    surplus = 0.0
+    for _ in range(MAX_STEPS):  # the node with the most operations may not be the one with the most cache misses
+        with_surplus = demand._replace(read=demand.read + surplus, write=demand.write + surplus)
+        surplus += (observed - state.busiest_use(with_surplus)) / operations
+    return Correction(key, observed, modelled, "surplus", surplus)
+
+
+def _demands(state: State) -> dict[str, ResourceDemand | None]:
+    """Return what each task uses of the network and the disk, whether or not their limits are known."""
+    model = state.model
+    resources = io_resources(model.design, model.workload, fullest(model.design.tables), state.hits)
+    return {resource.name: resource.demand for resource in resources}
+
+
+def latency_corrections(
+    model: Model, calibration: Calibration, observed: Mapping[str, float]
+) -> tuple[Correction, ...]:
+    """Return the factors on the replica's latencies with which clients see the observed percentiles.
+
+    Parameters
+    ----------
+    model : Model
+        The observed design, uncalibrated.
+    calibration : Calibration
+        The corrections of the other resources, which decide how long requests wait.
+    observed : mapping of str to float
+        Seconds, by the keys of `LATENCY_KEYS`.
+    """
+
+    def percentiles_with(factors: Mapping[str, float]) -> dict[str, float]:
+        corrections = tuple(Correction(key, observed[key], None, "factor", factors[key]) for key in observed)
+        design = calibrated(model.design, replace(calibration, corrections=calibration.corrections + corrections))
+        state = Model(design, model.workload).under(calibration.design.rate)
+        return {key: _p99(state, key) for key in observed}
+
+    factors = dict.fromkeys(observed, 1.0)
+    modelled = percentiles_with(factors)
+    percentiles = modelled
+    elasticities = dict.fromkeys(observed, 1.0)
+    for _ in range(MAX_STEPS):
+        errors = {key: math.log(observed[key] / percentiles[key]) for key in observed}
+        if max(map(abs, errors.values())) < PRECISION:
+            break
+        max_step = math.log(MAX_LATENCY_STEP)
+        steps = {key: min(max(errors[key] / elasticities[key], -max_step), max_step) for key in observed}
+        factors = {key: factors[key] * math.exp(steps[key]) for key in observed}
+        if min(factors.values()) < MIN_LATENCY_FACTOR:
+            break
+        previous = percentiles
+        percentiles = percentiles_with(factors)
+        for key in (key for key in observed if abs(steps[key]) > PRECISION):
+            elasticity = math.log(percentiles[key] / previous[key]) / steps[key]
+            elasticities[key] = min(max(elasticity, MIN_ELASTICITY), 1.0)
+    for key, seconds in observed.items():
+        if abs(percentiles[key] / seconds - 1) > MAX_ERROR:
+            raise ValueError(
+                f"observed.{key} is {format_time(seconds)}, but the round trips, the cache and the waiting of the "
+                f"observed design give {format_time(percentiles[key])}: check these inputs, or set [latency] instead"
+            )
+    return tuple(Correction(key, observed[key], modelled[key], "factor", factors[key]) for key in observed)
+
+
+def _p99(state: State, key: str) -> float:
+    """Return the 99th percentile of the reads or the writes; refuse a state in which they are not served."""
+    latency = getattr(state, LATENCY_KEYS[key])
+    seconds = math.inf if latency is None else float(latency.quantile(0.99))
+    if math.isfinite(seconds):
+        return seconds
+    if state.utilisation.median < 1:
+        raise ValueError(f"observed.{key} cannot be reproduced by the model of this design: set [latency] instead")
+    measurement = OBSERVED_KEYS.get(state.bottleneck)
+    advice = f"remove observed.{key}" if measurement is None else f"add observed.{measurement}"
+    raise ValueError(
+        f"observed.{key} cannot be used, because the model puts the {state.bottleneck} of the observed design at "
+        f"{format_share(state.utilisation.median)}: {advice}"
+    )

@@ -1,0 +1,259 @@
+"""The yearly cost of a design: machines, provisioned units, storage, I/O, cache, and traffic between zones."""
+
+import math
+
+from ....cache import CheResult
+from ....cluster.resources import total_demand
+from ....cluster.traffic import crossed
+from ....stores import STORES, store_of
+from ....stores.service_terms import (
+    MEMORYDB_VALKEY_FREE_WRITE_BYTES,
+    MEMORYDB_VALKEY_WRITE_BYTE_PRICE,
+    ServiceTerms,
+    terms_of,
+)
+from ....units import GB, MiB, years
+from ....workload import Workload
+from ...values.catalogue import Volume
+from ...values.price_list import VOLUME_PRICE, machines, memory_price
+from ..design.design import Design
+from .resources import DISK_BANDWIDTH, DISK_OPERATIONS, io_resources, page_cache_misses, stored_bytes, units_per_request
+
+VOLUME_HEADROOM = 2.0
+"""IOPS and bandwidth that a volume is provisioned with by default, as a multiple of the mean node's peak demand."""
+
+BUFFER_CACHE_SHARE = 0.75
+"""Share of an instance's memory that caches pages of shared storage, as in Aurora's default settings."""
+
+PAGE_BYTES = 8192
+LOG_WRITE_BYTES = 4096
+"""The bytes that one billed operation on shared storage reads, and writes."""
+
+STRIPES = 4
+"""The volumes over which a managed product stripes a large disk."""
+
+HARDWARE_COSTS = ("nodes", "volumes", "provisioned volumes", "I/O")
+"""Parts of the cost that depend on the machine and on the number of nodes."""
+
+HOURS_PER_YEAR = 8766.0
+MONTHS_PER_YEAR = 12.0
+
+
+def costs_of(design: Design, workload: Workload, hits: CheResult | None) -> dict[str, float] | None:
+    """Return the cost by item, given the cache hits; None if the node price is unknown."""
+    return None if design.price is None and not billed_by_units(design) else itemised_costs(design, workload, hits)
+
+
+def itemised_costs(design: Design, workload: Workload, hits: CheResult | None) -> dict[str, float]:
+    """Return the cost of each item that has a price."""
+    miss_ratio = 1.0 if hits is None else hits.miss_ratio
+    if billed_by_units(design):
+        cost_by_item = _unit_costs(design, workload, miss_ratio)
+    else:
+        cost_by_item = {
+            "nodes": design.nodes * (design.price or 0.0),
+            "volumes": volume_cost(design, workload),
+            "provisioned volumes": sum(provisioned_volume_costs(design, workload, hits)),
+            "storage": _storage_cost(design, workload),
+            "I/O": min(io_costs(design, workload, hits)),
+            "bytes written": _write_cost(design, workload),
+            "traffic": traffic_cost(design, workload, miss_ratio),
+        }
+    cache = design.cache
+    if cache is not None and cache.price is not None:
+        cost_by_item["cache"] = cache.price
+    elif cache is not None and (cache.by == "bytes" or workload.object_size is not None):  # else its size is unknown
+        cost_by_item["cache"] = (
+            cache.size * (1.0 if cache.by == "bytes" else workload.mean_object_size) * memory_price()
+        )
+    return {name: value for name, value in cost_by_item.items() if value}
+
+
+def service_terms(design: Design) -> ServiceTerms:
+    """Return the terms of the managed product that runs a design: its store, or the owner of its machine class."""
+    return terms_of(design.machine_system)
+
+
+def _volume(design: Design, volume: Volume, size: float) -> Volume:
+    """Return a machine's volume of some size, at the prices of the design's product."""
+    prices = service_terms(design).volume
+    if prices is None:
+        return volume
+    stripes = STRIPES if prices.striped_from is not None and size >= prices.striped_from else 1
+    throughput = service_terms(design).volume_throughput
+    return volume._replace(
+        byte_price=MONTHS_PER_YEAR * prices.per_gb / GB,
+        iops_price=MONTHS_PER_YEAR * prices.per_iops,
+        bandwidth_price=MONTHS_PER_YEAR * prices.per_mib_s / MiB,
+        included_iops=stripes * volume.included_iops,
+        included_bandwidth=throughput.default if throughput else stripes * volume.included_bandwidth,
+    )
+
+
+def volume_cost(design: Design, workload: Workload) -> float:
+    """Return the cost of network volumes for the data, on machines without local disks."""
+    if not design.machine or design.disk is not None or design.placing.storage is not None:
+        return 0.0
+    machine = design.node.machine
+    price = _volume(design, machine.volume, 0.0).byte_price if machine is not None and machine.source else VOLUME_PRICE
+    return (stored_bytes(design, workload) or 0.0) * price
+
+
+def volume_performance(design: Design, workload: Workload, hits: CheResult | None) -> dict[str, float]:
+    """Return the disk operations and the disk bandwidth to provision for each node's volume. Empty without one."""
+    node = design.node
+    if node.machine is None or not node.on_volume:
+        return {}
+    stated_limits = {DISK_OPERATIONS: node.iops, DISK_BANDWIDTH: node.disk_bandwidth}
+    if node.has_elastic_storage:
+        return dict.fromkeys(stated_limits, 0.0)
+    peak = workload.load.peak()
+    read_fraction = workload.read_fraction
+    rates = peak * read_fraction * (1.0 if hits is None else hits.miss_ratio), peak * (1 - read_fraction)
+    provisioned_by_resource = {}
+    for resource in io_resources(design, workload, 1 / design.nodes, hits):
+        if resource.name in stated_limits:
+            total = 0.0 if resource.demand is None else total_demand(design.tables, resource.demand, *rates)
+            needed_supply = min(VOLUME_HEADROOM * total / design.nodes, resource.read_supply or math.inf)
+            provisioned_by_resource[resource.name] = stated_limits[resource.name] or needed_supply
+    return provisioned_by_resource
+
+
+def provisioned_volume_costs(design: Design, workload: Workload, hits: CheResult | None) -> tuple[float, float]:
+    """Return what volumes cost for a given size, and what they cost for IOPS and bandwidth beyond what is included."""
+    node = design.node
+    if node.machine is None or not node.machine.source or node.price is not None:  # the user's prices are complete
+        return 0.0, 0.0
+    provisioned_by_resource = volume_performance(design, workload, hits)
+    if not provisioned_by_resource:
+        return 0.0, 0.0
+    volume = _volume(design, node.machine.volume, node.disk or (stored_bytes(design, workload) or 0.0) / design.nodes)
+    extra_iops = max(provisioned_by_resource.get(DISK_OPERATIONS, 0.0) - volume.included_iops, 0.0)
+    extra_bandwidth = max(provisioned_by_resource[DISK_BANDWIDTH] - volume.included_bandwidth, 0.0)
+    size = node.disk or 0.0
+    performance_price = extra_iops * volume.iops_price + extra_bandwidth * volume.bandwidth_price
+    return design.nodes * size * volume.byte_price, design.nodes * performance_price
+
+
+def io_operations(design: Design, workload: Workload, hits: CheResult | None) -> float | None:
+    """Return the billed operations on shared storage of a mean request; None if the data size or memory is unknown.
+
+    A request for an object that is not in the buffer cache reads its pages. A write also sends its log records.
+    """
+    memory = design.node.usable_memory
+    if workload.object_size is None or workload.popularity is None or memory is None:
+        return None
+    size = workload.mean_object_size / design.node.compression
+    cached_share = BUFFER_CACHE_SHARE * memory / (size * workload.popularity.n)
+    pages = design.placing.io_per_read * math.ceil(size / PAGE_BYTES)
+    reads = workload.read_fraction * (1.0 if hits is None else hits.miss_ratio)
+    per_read = pages * page_cache_misses(workload.popularity, cached_share, hits)
+    per_write = pages * page_cache_misses(workload.popularity, cached_share) + math.ceil(size / LOG_WRITE_BYTES)
+    return reads * per_read + (1 - workload.read_fraction) * per_write
+
+
+def io_costs(design: Design, workload: Workload, hits: CheResult | None) -> tuple[float, float]:
+    """Return the charge for operations on shared storage, and the surcharge of the configuration without that charge.
+
+    The cheaper of the two is billed, because a cluster can switch between the configurations.
+    """
+    if "io" not in design.unit_prices:
+        return 0.0, math.inf
+    charge = workload.load.mean() * years * (io_operations(design, workload, hits) or 0.0) * design.unit_prices["io"]
+    factors = service_terms(design).io_optimized_price_factors
+    if factors is None or not has_list_unit_prices(design):
+        return charge, math.inf
+    node_factor, storage_factor = factors
+    node_surcharge = (node_factor - 1) * design.nodes * (design.price or 0.0)
+    return charge, node_surcharge + (storage_factor - 1) * _storage_cost(design, workload)
+
+
+def _write_cost(design: Design, workload: Workload) -> float:
+    """Return what a provider charges for the bytes that are written."""
+    if workload.object_size is None:
+        return 0.0
+    yearly_bytes_written = workload.load.mean() * years * (1 - workload.read_fraction) * workload.mean_object_size
+    if design.machine_system == "memorydb valkey" and has_list_unit_prices(design):
+        return (
+            max(yearly_bytes_written - MONTHS_PER_YEAR * MEMORYDB_VALKEY_FREE_WRITE_BYTES, 0.0)
+            * MEMORYDB_VALKEY_WRITE_BYTE_PRICE
+        )
+    return yearly_bytes_written * design.unit_prices.get("byte_written", 0.0)
+
+
+def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float:
+    """Return the cost of traffic between zones and regions; 0 if the object size is unknown."""
+    if workload.object_size is None or not design.traffic_prices:
+        return 0.0
+    node_read_fraction = workload.read_fraction * miss_ratio
+    reads, writes = crossed(design.tables)
+    write_fraction = 1 - workload.read_fraction
+    free_copies = writes.replicated if service_terms(design).free_replication else 0.0
+    cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
+    cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions
+    prices = design.traffic_prices
+    price = cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)
+    return workload.load.mean() * years * workload.mean_object_size * price
+
+
+def billed_by_units(design: Design) -> bool:
+    """Return whether a provider bills read and write units instead of nodes."""
+    return design.placing.partition is not None and bool(design.unit_prices)
+
+
+def has_request_prices(design: Design) -> bool:
+    """Return whether a provider's table can be billed by the request."""
+    return design.placing.partition is not None and {"read_request", "write_request"} <= design.unit_prices.keys()
+
+
+def billed_on_demand(design: Design) -> bool:
+    """Return whether a provider's table is billed by the request, and not by units for the peak."""
+    return design.node.pricing == "on-demand" and has_request_prices(design)
+
+
+def _unit_costs(design: Design, workload: Workload, miss_ratio: float) -> dict[str, float]:
+    """Return what read and write units cost, provisioned for the peak or on demand, and storage."""
+    reads, writes = units_per_request(design, workload, miss_ratio)
+    units = {"read": reads / float(design.tables.clients.max()), "write": writes * max(len(design.regions), 1)}
+    if billed_on_demand(design):
+        price_unit = "request"
+        billed_quantity = workload.load.mean() * years
+    else:
+        price_unit = "unit"
+        billed_quantity = math.ceil(round(workload.load.peak(), 6)) * HOURS_PER_YEAR
+    costs = {
+        f"{side} units": billed_quantity * n * design.unit_prices.get(f"{side}_{price_unit}", 0.0)
+        for side, n in units.items()
+    }
+    return costs | {"storage": _storage_cost(design, workload)}
+
+
+def _storage_cost(design: Design, workload: Workload) -> float:
+    """Return the storage cost of a managed service."""
+    if workload.object_size is None or workload.popularity is None:
+        return 0.0
+    return workload.data_bytes * max(len(design.regions), 1) * design.unit_prices.get("byte", 0.0) * MONTHS_PER_YEAR
+
+
+def has_list_unit_prices(design: Design) -> bool:
+    """Return whether a design's unit prices are the defaults of a store."""
+    stores = (*STORES.values(), store_of(design.placing.system))
+    defaults = [rule.value for store in stores for rule in store.rules if rule.key == "cluster.unit_prices"]
+    return dict(design.unit_prices) in defaults
+
+
+def currency_of(design: Design) -> str:
+    """Return the currency of a design's costs: USD where its prices are those of the price list, else nothing."""
+    machine = design.node.machine
+    if design.unit_prices:
+        in_usd = has_list_unit_prices(design)
+    elif machine is not None and machine.source and design.price == machine.price(design.node.pricing):
+        in_usd = True
+    else:
+        volume_price = VOLUME_PRICE * (design.disk or 0.0)
+        in_usd = design.price in {
+            listed_machine.price + surcharge
+            for listed_machine in machines().values()
+            for surcharge in (0.0, volume_price)
+        }
+    return "USD" if in_usd else ""

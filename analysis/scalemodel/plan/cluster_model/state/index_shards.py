@@ -1,0 +1,72 @@
+"""The shards of a searched index. Their number is fixed for a plan: only a reindex changes it."""
+
+import math
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ....units import GB
+from ....workload import Workload
+from ..design.design import Design
+from .resources import stored_bytes
+
+MAX_SHARD_BYTES = 50 * GB
+"""The largest shard that Elastic recommends: https://www.elastic.co/docs/reference/autoops-insights/oversized_shards"""
+
+SPARE_NODES_PER_ZONE = 2
+MIN_SPARE_NODES = 4
+"""The nodes without a shard that a search tries. Four more voters tolerate two more failures."""
+
+
+def with_shards_of(earlier: Design, changed: Design) -> Design:
+    """Return a changed design with the shards of the earlier one, unless it states its own."""
+    shard_count = earlier.placing.searched_shards
+    if shard_count is None or changed.placing.default_shards in (None, shard_count):
+        return changed
+    return replace(changed, placing=replace(changed.placing, default_shards=shard_count))
+
+
+def max_useful_nodes(design: Design) -> int | None:
+    """Return the size beyond which nodes do nothing for an index with fixed shards; None for any other design.
+
+    A few nodes without a shard still help: they vote for the master, and take the shards of a lost node.
+    """
+    placing = design.placing
+    shard_count = placing.searched_shards
+    if shard_count is None or not placing.shards or (placing.has_rolling_indices and placing.partitions is None):
+        return None
+    spare_nodes = SPARE_NODES_PER_ZONE * design.zones * max(len(design.regions), 1)
+    return max(math.ceil(shard_count * design.replicas), design.nodes) + max(spare_nodes, MIN_SPARE_NODES)
+
+
+def more_shards(design: Design, factors: Sequence[int]) -> list[int]:
+    """Return larger counts of the shards or partitions, in ascending order; none if the count is not fixed."""
+    placing = design.placing
+    if placing.everywhere:
+        return []
+    if placing.partitions is not None:
+        return [factor * placing.partitions for factor in factors]
+    if placing.default_shards is None or placing.scheme != "table":
+        return []
+    multiples = (math.ceil(factor * placing.default_shards) for factor in factors)
+    return sorted({math.floor(placing.default_shards) + 1, *multiples})
+
+
+def min_reindexed_shards(design: Design, workload: Workload) -> int:
+    """Return the fewest shards of an index that are within the recommended size; 1 for any other store."""
+    if not design.placing.searched_shards:
+        return 1
+    primary_bytes = (stored_bytes(design, workload) or 0.0) * workload.data_growth / design.copies
+    return max(math.ceil(primary_bytes / MAX_SHARD_BYTES - 1e-9), 1)
+
+
+def default_shards_note(design: Design, name: str = "") -> str:
+    """Say how many shards an index is assumed to have. `name` is that of a store in a system."""
+    placing = design.placing
+    if placing.default_shards is None or placing.partitions is not None:
+        return ""
+    owner = f" of {name}" if name else ""
+    key = f"stores.{name}.partitions" if name else "placement.partitions"
+    return (
+        f"The shard count{owner} is not set, so one shard copy per node of the original plan is assumed. Set {key} to "
+        "the primary shards that a search queries."
+    )

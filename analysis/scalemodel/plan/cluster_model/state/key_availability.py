@@ -1,0 +1,306 @@
+"""The yearly availability of the worst-placed key for clients in the worst region, including failovers."""
+
+from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from ...._arrays import Ints
+from ....cluster import Cluster, Route
+from ....failures import Failures
+from ....stores.service_terms import terms_of
+from ....topology import Topology
+from ....units import years
+from .failures import Lost, after_losses, losses
+
+if TYPE_CHECKING:
+    from ....availability import SystemUnavailability
+    from ....quorum import Node
+    from ..design.design import Design
+
+MAX_EXACT_VOTERS = 15
+"""With more voters, only the failure of a zone that holds half of them counts as losing the majority."""
+
+MAX_PLACEMENTS = 16
+"""Placements of a key that are evaluated for the clients of a region: the most crowded ones, and the most spread."""
+
+
+class QuorumLoss(NamedTuple):
+    """How often one key has too few replicas for the clients of one region.
+
+    Attributes
+    ----------
+    read, write : float
+    client : int
+        The index of the clients' region.
+    causes : SystemUnavailability, optional
+        None if too few replicas are left for any request.
+    """
+
+    read: float
+    write: float
+    client: int
+    causes: "SystemUnavailability | None"
+
+
+def unavailable(design: "Design", lost: Lost | None) -> tuple[float, float] | None:
+    """Return the read and write unavailability of the worst key in the worst region; None without failure rates.
+
+    Both include lost quorums, failovers if the request needs the leader, and errors that occur without a failure.
+    Neither includes overload.
+    """
+    if design.risks.failures is None:
+        return None
+    read, write = _without_failovers(design, lost)
+    read_failovers, write_failovers = failover_unavailability(design)
+    return _either(read, read_failovers), _either(write, write_failovers)
+
+
+def yearly_unavailability(design: "Design", read_fraction: float, lost: Lost | None = None) -> float | None:
+    """Return the unavailability by which a plan is judged: that of reads or of writes, whichever is higher.
+
+    The failovers of writes do not count if the workload only reads.
+    """
+    if design.risks.failures is None:
+        return None
+    read, write = _without_failovers(design, lost)
+    read_failovers = failover_unavailability(design)[0]
+    return max(_either(read, read_failovers), _either(write, counted_failovers(design, read_fraction)))
+
+
+def has_failovers(design: "Design") -> bool:
+    """Return whether a key has a leader that another replica replaces."""
+    placing = design.placing
+    return placing.led and not placing.successors and (design.replicas > 1 or placing.hosted)
+
+
+def failover_unavailability(design: "Design") -> tuple[float, float]:
+    """Return the share of a year in which reads, and writes, wait for a new leader; 0 if its duration is unknown."""
+    if not has_failovers(design) or not design.risks.failovers_per_year:
+        return 0.0, 0.0
+    leaderless_share = min(design.risks.failovers_per_year * (design.takeover or 0.0) / years, 1.0)
+    return leaderless_share if design.placing.reads_need_leader else 0.0, leaderless_share
+
+
+def counted_failovers(design: "Design", read_fraction: float) -> float:
+    """Return the share of a year in which some request of a workload waits for a new leader."""
+    read, write = failover_unavailability(design)
+    has_writes = any((read_fraction if share is None else share) < 1 for _, _, share in design.parts)
+    return write if has_writes else read
+
+
+def worst_quorum_loss(design: "Design") -> QuorumLoss:
+    """Return the key and the clients with the most downtime, for a design with failure rates."""
+    return max(_all_quorum_losses(design, None), key=lambda loss: round(max(loss.read, loss.write), 15))
+
+
+def system_unavailability(design: "Design") -> "SystemUnavailability | None":
+    """Return the worst key's lost quorums with their causes; None without failure rates, or if it has no quorum."""
+    return None if design.risks.failures is None else worst_quorum_loss(design).causes
+
+
+def coverage_refusals(design: "Design") -> float:
+    """Return the share of a year in which a cluster that needs full coverage refuses a key for another shard's sake."""
+    return _refusal_probability(design.tables, design.topology, design.risks.failures, design, None)
+
+
+def sla_of(design: "Design") -> float | None:
+    """Return the availability that the provider of a managed product promises at most."""
+    terms = terms_of(design.machine_system)
+    return (terms.multi_region_sla if len(design.regions) > 1 else None) or terms.sla
+
+
+def _either(first: float, second: float) -> float:
+    """Return the probability of at least one of two independent events."""
+    return first + (1 - first) * second
+
+
+def _without_failovers(design: "Design", lost: Lost | None) -> tuple[float, float]:
+    """Return the read and write unavailability if a leader were replaced at once."""
+    quorum_losses = _all_quorum_losses(design, lost)
+    refusals = _refusal_probability(design.tables, design.topology, design.risks.failures, design, lost)
+    base_unavailability = _either(design.risks.errors, refusals)
+    read = max(loss.read for loss in quorum_losses)
+    write = max(loss.write for loss in quorum_losses)
+    return _either(base_unavailability, read), _either(base_unavailability, write)
+
+
+def _all_quorum_losses(design: "Design", lost: Lost | None) -> list[QuorumLoss]:
+    return [loss for _, table_design, _ in design.parts for loss in _quorum_losses(table_design, lost)]
+
+
+@lru_cache(maxsize=256)
+def _quorum_losses(design: "Design", lost: Lost | None) -> tuple[QuorumLoss, ...]:
+    """Return the downtime of each placement of a key, for each region whose clients need other replicas."""
+    domain_losses, extra_node_fails = losses(design, lost)
+    cluster = after_losses(design.tables, domain_losses)[0]
+    client_by_needs: dict[object, int] = {}
+    for client in np.flatnonzero(cluster.clients).tolist() or [0]:
+        client_by_needs.setdefault((cluster.reads.needs[client], cluster.writes.needs[client]), client)
+    return tuple(
+        _quorum_loss(design, cluster, shard, client, extra_node_fails=extra_node_fails)
+        for client in client_by_needs.values()
+        for shard in _distinct_placements(cluster, design.risks.failures, client)
+    )
+
+
+def _distinct_placements(cluster: Cluster, failures: Failures | None, client: int) -> list[int]:
+    """Return one shard for each spread of live replicas over the zones that some clients need, the worst first.
+
+    Zones of one region are interchangeable, unless they differ in their failure rate or in their votes.
+    """
+    nodes = cluster.nodes
+    members = cluster.shards.members
+    zone_count = int(nodes.zone.max()) + 1
+    slots = np.arange(len(members))[:, None] * zone_count + nodes.zone[members]
+    copies = np.bincount(slots[cluster.up], minlength=len(members) * zone_count).reshape(-1, zone_count)
+    zone_kind = np.zeros(zone_count, np.int64)
+    if failures is not None and isinstance(failures.levels.get("zone"), Mapping):
+        zone_kind = np.arange(zone_count)
+    elif cluster.majority not in ("", "members"):
+        voters = cluster.leaders if cluster.majority == "leaders" else slice(None)
+        zone_kind = np.bincount(nodes.zone[voters], minlength=zone_count)
+    labels = copies + (members.shape[1] + 1) * zone_kind
+    zones_by_region = [np.unique(nodes.zone[nodes.region == region]) for region in _needed_regions(cluster, client)]
+    rows = np.ascontiguousarray(np.hstack([np.sort(labels[:, zones], axis=1) for zones in zones_by_region]))
+    shards = np.sort(np.unique(rows.view(f"V{rows[0].nbytes}").ravel(), return_index=True)[1])
+    needed_copies = copies[shards][:, np.concatenate(zones_by_region)]
+    order = np.lexsort((-(needed_copies**2).sum(axis=1), -needed_copies.max(axis=1), needed_copies.sum(axis=1)))
+    ranked_shards: list[int] = shards[order].tolist()
+    return ranked_shards[: MAX_PLACEMENTS - 1] + ranked_shards[MAX_PLACEMENTS - 1 :][-1:]
+
+
+def _needed_regions(cluster: Cluster, client: int) -> list[int]:
+    """Return the regions whose replicas decide whether the clients of a region are served."""
+    regions = {need.region for route in (cluster.reads, cluster.writes) for need in route.needs[client]}
+    return np.unique(cluster.nodes.region).tolist() if -1 in regions or cluster.majority else sorted(regions)
+
+
+def _quorum_loss(design: "Design", cluster: Cluster, shard: int, client: int, *, extra_node_fails: bool) -> QuorumLoss:
+    """Return how often the quorums of one shard are missing for the clients of one region."""
+    from ....availability import unavailability  # imported here because they are slow to import
+    from ....quorum import Node, choose
+    from ....quorum.expression import gate
+
+    failures = design.risks.failures
+    assert failures is not None
+    table = cluster.nodes
+    names = _node_names(cluster, design.topology)
+    shard_members = cluster.shards.members[shard]
+    live_members = shard_members[cluster.up[shard]]
+    if extra_node_fails and len(live_members):
+        is_needed = np.isin(table.region[live_members], _needed_regions(cluster, client))
+        live_members = np.delete(live_members, is_needed.argmax())
+    nodes = [Node(names[i], place=str(table.zone[i])) for i in live_members]
+    sides = [
+        list(_required_quorums(cluster, route, nodes, table.region[live_members], client))
+        for route in (cluster.reads, cluster.writes)
+    ]
+    for count, members in _voters(cluster, shard_members, live_members):
+        voters = [Node(names[i], place=str(table.zone[i])) for i in members]
+        for side in sides:
+            side.append((count, voters))
+    quorums = [
+        gate(None, [choose(count, members) for count, members in side]) for side in sides if _has_enough_nodes(side)
+    ]
+    if not quorums:
+        return QuorumLoss(read=1.0, write=1.0, client=client, causes=None)
+    can_read, can_write = map(_has_enough_nodes, sides)
+    causes = unavailability((quorums[0], quorums[-1]), _with_levels(design.topology, failures), failures)
+    return QuorumLoss(
+        read=causes.read if can_read else 1.0, write=causes.write if can_write else 1.0, client=client, causes=causes
+    )
+
+
+@lru_cache(maxsize=256)
+def _refusal_probability(
+    tables: Cluster, topology: Topology, failures: Failures, design: "Design", lost: Lost | None
+) -> float:
+    """Return the probability that another shard is down, for a cluster that then rejects all requests."""
+    if not tables.all_or_none:
+        return 0.0
+    from ....availability import unavailability
+    from ....quorum import Node, choose
+    from ....quorum.expression import gate
+
+    cluster = after_losses(tables, losses(design, lost)[0])[0]
+    worst_shard = _worst_shard(cluster)
+    names = _node_names(tables, topology)
+    other_shards = [
+        members for members in np.unique(tables.shards.members, axis=0) if not np.isin(members, worst_shard).all()
+    ]
+    live_replicas = [
+        [Node(names[i], place=str(tables.nodes.zone[i])) for i in members[~cluster.down[members]]]
+        for members in other_shards
+    ]
+    if not live_replicas or not all(live_replicas):
+        return float(len(live_replicas) > 0)
+    quorum = gate(None, [choose(1, replicas) for replicas in live_replicas])
+    return unavailability(quorum, _with_levels(topology, failures), failures).read
+
+
+def _with_levels(topology: Topology, failures: Failures) -> Topology:
+    """Return the topology with each level that can fail: where it has no zones, each region is one."""
+    places = dict(topology.places)
+    for level in ("region", "zone"):
+        if level in failures.levels and level not in places:
+            places[level] = places.get("region", ("here",) * len(topology))
+    return topology if len(places) == len(topology.places) else Topology(topology.nodes, None, places)
+
+
+def _node_names(tables: Cluster, topology: Topology) -> NDArray[np.object_]:
+    """Return the names of the nodes in the order of the table: the topology lists them zone by zone."""
+    names = np.empty(len(topology), object)
+    names[np.argsort(tables.nodes.zone, kind="stable")] = topology.nodes
+    return names
+
+
+def _worst_shard(cluster: Cluster) -> Ints:
+    """Return the members of the shard with the fewest live members. Ties go to the most members in one zone."""
+    members = cluster.shards.members
+    zone = cluster.nodes.zone[members]
+    max_in_one_zone = (zone[:, :, None] == zone[:, None]).sum(axis=2).max(axis=1)
+    return members[np.lexsort((-max_in_one_zone, cluster.up.sum(axis=1)))[0]]
+
+
+def _required_quorums(
+    cluster: Cluster, route: Route, nodes: "list[Node]", region: Ints, client: int
+) -> Iterator[tuple[int, "list[Node]"]]:
+    """Yield how many of which nodes must be up for a request from a region."""
+    replicas = cluster.shards.members.shape[1]
+    needs_majority = cluster.majority == "members" and route.needs_leader
+    majority = replicas // 2 + 1 if needs_majority or route.check == "majority" else 1
+    for count, place in route.needs[client]:
+        candidates = [node for node, node_region in zip(nodes, region, strict=True) if place in (-1, node_region)]
+        yield max(count, route.least, majority if place < 0 else 1), candidates
+
+
+def _voters(cluster: Cluster, shard: Ints, live_members: Ints) -> Iterator[tuple[int, Ints]]:
+    """Yield further quorums that must be up, given the remaining members of a key's shard."""
+    if cluster.majority in ("", "members"):
+        return
+    leaders_vote = cluster.majority == "leaders"
+    zone = cluster.nodes.zone
+    voters = cluster.leaders if leaders_vote else np.arange(len(cluster.nodes))
+    is_down = cluster.down if leaders_vote else cluster.down | np.isin(voters, np.setdiff1d(shard, live_members))
+    majority_size = len(voters) // 2 + 1
+    live_voters = voters[~is_down[voters]]
+    if (
+        cluster.majority == "voters"
+        and len(live_members)
+        and (len(live_voters) >= majority_size or live_members[0] == shard[0])
+    ):
+        live_voters = np.append(
+            live_voters, np.repeat(live_members[0], majority_size - 1)
+        )  # no vote is needed while the primary is up
+    if len(voters) <= MAX_EXACT_VOTERS or len(live_voters) < majority_size:
+        yield majority_size, live_voters
+        return
+    for large_zone in np.flatnonzero(2 * np.bincount(zone[voters]) >= len(voters)):
+        yield 1, live_voters[zone[live_voters] == large_zone]
+
+
+def _has_enough_nodes(quorums: "list[tuple[int, list[Node]]]") -> bool:
+    return all(count <= len(nodes) for count, nodes in quorums)

@@ -1,0 +1,302 @@
+"""Demand and supply of a node's CPU, network, disk operations, disk bandwidth and space, and of the store's quotas."""
+
+import math
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import NamedTuple
+
+import numpy as np
+
+from ....cache import CheResult, che
+from ....cluster.resources import READ_TASKS, ResourceDemand
+from ....stores import store_of
+from ....stores.class_limits import class_limits
+from ....stores.kafka import KAFKA
+from ....stores.quotas import QUANTITIES, QuotaUse
+from ....stores.resources import NETWORK_EFFICIENCY, PAGE_CACHE_SHARE
+from ....units import MB
+from ....workload import Popularity, Uniform, Workload
+from ..design.calibration import Calibration
+from ..design.design import Design
+
+CPU = "CPU"
+CPU_CREDITS = "CPU credits"
+NETWORK_IN = "network in"
+NETWORK_OUT = "network out"
+DISK_OPERATIONS = "disk operations"
+DISK_BANDWIDTH = "disk bandwidth"
+DISK_SPACE = "disk space"
+MEMORY = "memory"
+DATABASE_SIZE = "database size"
+PARTITION_THROUGHPUT = "partition throughput"
+
+OBSERVED_KEYS = {
+    CPU: "cpu",
+    NETWORK_IN: "network",
+    NETWORK_OUT: "network",
+    DISK_OPERATIONS: "iops",
+    DISK_BANDWIDTH: "disk_bandwidth",
+}
+"""The key of [observed] that measures each resource."""
+
+SLOWEST_SUPPLY = {NETWORK_IN: 50 * MB, NETWORK_OUT: 50 * MB, DISK_OPERATIONS: 2500.0, DISK_BANDWIDTH: 40 * MB}
+"""Approximate limits of the slowest machine that is not burstable. An unknown limit is assumed to be at least this."""
+
+CACHE_SIZES_PER_DECADE = 8
+"""Sizes of a page cache at which Che's model is solved; the miss ratio between them is interpolated."""
+
+STATIC_QUOTAS = ("max_item", "max_replicas", "max_cluster_nodes", "max_node_shards", "max_disk")
+"""Limits that growth does not bring closer. They count only where they are exceeded."""
+
+RATE_QUOTAS = ("max_shard_writes", "max_read_units", "max_write_units", "max_ingress", "max_egress")
+"""Limits on the load."""
+
+PER_NODE_QUOTAS = ("max_data", "max_volume", "max_shard_writes", "max_node_shards", "max_ingress", "max_egress")
+"""Limits of each node or shard."""
+
+
+class Resource(NamedTuple):
+    """A resource that requests use.
+
+    Attributes
+    ----------
+    name : str
+    demand : ResourceDemand, optional
+        What each task uses, in the unit of the supply; None where that is unknown.
+    read_supply, write_supply : float, optional
+        What a node has per second if it only reads, or only writes; None where that is unknown.
+    demand_keys, supply_key : tuple of str, str
+        Keys of the plan that would make the demand known, and the supply.
+    """
+
+    name: str
+    demand: ResourceDemand | None
+    read_supply: float | None
+    write_supply: float | None
+    demand_keys: tuple[str, ...] = ()
+    supply_key: str = ""
+
+    def shares(self, unknown_supply: float = math.inf) -> ResourceDemand:
+        """Return the share of the resource that one of each task per second uses."""
+        amounts = zip(ResourceDemand._fields, self.demand or ResourceDemand(), strict=True)
+        return ResourceDemand(*(amount / (self._supply(task) or unknown_supply) for task, amount in amounts))
+
+    def _supply(self, task: str) -> float | None:
+        return self.read_supply if task in READ_TASKS else self.write_supply
+
+    @property
+    def lacks_supply(self) -> bool:
+        """Whether requests use the resource and its limit is unknown."""
+        if self.demand is None:
+            return self.read_supply is None
+        return any(amount and self._supply(task) is None for task, amount in self.demand._asdict().items())
+
+    @property
+    def checked(self) -> bool:
+        """Whether demand and supply are known, at least for reads or for writes."""
+        return self.demand is not None and (self.read_supply or self.write_supply) is not None
+
+
+def stored_bytes(design: Design, workload: Workload) -> float | None:
+    """Return the bytes that all replicas take together; None where the workload does not say how much there is."""
+    if workload.object_size is None or workload.popularity is None:
+        return None
+    return workload.popularity.n * bytes_per_object(design, workload.mean_object_size)
+
+
+def bytes_per_object(design: Design, size: float) -> float:
+    """Return the bytes that all replicas of an object of some size take together."""
+    placing = design.placing
+    return (size / design.node.compression * (1 + placing.index_overhead) + placing.object_overhead) * design.copies
+
+
+def cpu_demand(design: Design, workload: Workload) -> ResourceDemand | None:
+    """Return reads and writes in mean operations of the design's capacity; None where each is one operation."""
+    cost = design.node.cpu_cost(design.placing)
+    if cost is None:
+        return None
+    read, write = cost.at(design.item_bytes if workload.object_size is None else workload.mean_object_size)
+    return ResourceDemand(read, write).scaled(1 / design.node.operation_time(cost, design.item_bytes))
+
+
+def io_resources(
+    design: Design, workload: Workload, data_share: float, hits: CheResult | None = None
+) -> tuple[Resource, ...]:
+    """Return the network, disk and CPU credits of a node that holds a share of all stored bytes.
+
+    `hits` is what a cache in front of the nodes answers. A provider's nodes and storage have no such limits.
+    """
+    placing = design.placing
+    if placing.hosted or placing.partition is not None:
+        return ()
+    resources = _network(design, workload)
+    if not placing.in_memory and placing.storage is None:
+        resources += _disk(design, workload, data_share, hits)
+    calibration = design.node.calibration
+    if calibration is not None:
+        resources = tuple(_corrected(resource, calibration) for resource in resources)
+    return resources + _cpu_credits(design, workload)
+
+
+def _corrected(resource: Resource, calibration: Calibration) -> Resource:
+    """Return a resource with the demand that an observation shows."""
+    correction = calibration.of(OBSERVED_KEYS[resource.name])
+    if correction is None:
+        return resource
+    demand = resource.demand or ResourceDemand()
+    amount = correction.amount
+    if correction.kind == "factor":
+        return resource._replace(demand=None if resource.demand is None else demand.scaled(amount))
+    if correction.kind == "surplus":
+        return resource._replace(demand=demand._replace(read=demand.read + amount, write=demand.write + amount))
+    received, sent = network_demands(amount)
+    return resource._replace(demand=received if resource.name == NETWORK_IN else sent)
+
+
+def network_demands(size: float) -> tuple[ResourceDemand, ResourceDemand]:
+    """Return the bytes that each task receives and sends, for messages of some size."""
+    return ResourceDemand(write=size), ResourceDemand(response=size, copy=size)
+
+
+def _cpu_credits(design: Design, workload: Workload) -> tuple[Resource, ...]:
+    """Return the baseline of a burstable machine. Credits last a day, so at peak the mean load counts against it."""
+    sustained_vcpu = design.node.sustained_vcpu
+    if sustained_vcpu is None:
+        return ()
+    operations = cpu_demand(design, workload) or ResourceDemand(read=1.0, write=design.tables.writes.cost)
+    supply = design.capacity * sustained_vcpu / (design.node.cores(design.placing) or 1)
+    return (Resource(CPU_CREDITS, operations.scaled(1 / workload.load.peak_to_mean), supply, supply),)
+
+
+def _network(design: Design, workload: Workload) -> tuple[Resource, ...]:
+    limit = design.node.network_limit
+    supply = None if limit is None else NETWORK_EFFICIENCY * limit
+    received = sent = None
+    if workload.object_size is not None:
+        received, sent = network_demands(workload.mean_object_size + design.placing.request_overhead)
+    keys = ("workload.object_bytes",), "cluster.network"
+    return Resource(NETWORK_IN, received, supply, supply, *keys), Resource(NETWORK_OUT, sent, supply, supply, *keys)
+
+
+def _disk(design: Design, workload: Workload, data_share: float, hits: CheResult | None) -> tuple[Resource, ...]:
+    node = design.node
+    placing = design.placing
+    total_bytes = stored_bytes(design, workload)
+    memory = node.usable_memory
+    missing_keys = missing_data_keys(workload)
+    operation_demand = bandwidth_demand = None
+    read_misses = 0.0
+    if total_bytes is not None and memory is not None and workload.popularity is not None:
+        cached_share = PAGE_CACHE_SHARE * memory / (total_bytes * data_share)
+        read_misses = page_cache_misses(workload.popularity, cached_share, hits)
+        write_misses = page_cache_misses(workload.popularity, cached_share) if placing.io_per_write else 0.0
+        operation_demand = ResourceDemand(
+            cold_read=read_misses * placing.io_per_read, cold_write=write_misses * placing.io_per_write
+        )
+    elif memory is None and node.iops is not None:
+        missing_keys += ("cluster.memory",)
+    if workload.object_size is not None:
+        size = workload.mean_object_size / node.compression
+        read_bytes = read_misses * size if placing.io_per_read else 0.0
+        bandwidth_demand = ResourceDemand(cold_read=read_bytes, write=size * placing.write_amplification)
+    bandwidth = Resource(
+        DISK_BANDWIDTH, bandwidth_demand, *node.bandwidth_limits, ("workload.object_bytes",), "cluster.disk_bandwidth"
+    )
+    has_observed_iops = node.calibration is not None and node.calibration.of("iops") is not None
+    if not placing.io_per_read and not placing.io_per_write and not has_observed_iops:
+        return (bandwidth,)
+    return Resource(DISK_OPERATIONS, operation_demand, *node.iops_limits, missing_keys, "cluster.iops"), bandwidth
+
+
+def missing_data_keys(workload: Workload) -> tuple[str, ...]:
+    """Return the keys without which the size of the data is unknown."""
+    inputs = {"workload.objects": workload.popularity, "workload.object_bytes": workload.object_size}
+    return tuple(key for key, value in inputs.items() if value is None)
+
+
+def page_cache_misses(popularity: Popularity, cached: float, hits: CheResult | None = None) -> float:
+    """Return the miss ratio of an LRU cache for a share of the objects, behind another cache if there is one.
+
+    Examples
+    --------
+    >>> from scalemodel.workload import Zipf
+    >>> page_cache_misses(Uniform(10**9), 0.25), round(page_cache_misses(Zipf(10**9, 0.99), 0.25), 2)
+    (0.75, 0.1)
+    """
+    if cached >= 1:
+        return 0.0
+    if isinstance(popularity, Uniform):
+        return 1 - cached
+    step = math.floor(CACHE_SIZES_PER_DECADE * math.log10(cached))
+    sizes = [10 ** (grid_step / CACHE_SIZES_PER_DECADE) for grid_step in (step, step + 1)]
+    return float(np.interp(cached, sizes, [_lru_misses(popularity, size, hits) for size in sizes]))
+
+
+@lru_cache(maxsize=1024)
+def _lru_misses(popularity: Popularity, cached_share: float, hits: CheResult | None) -> float:
+    if cached_share >= 1:
+        return 0.0
+    page_cache = che(popularity, cached_share * popularity.n)
+    if hits is None or hits.hits.shape != page_cache.hits.shape:  # named hot keys change the grouping of the keys
+        return min(page_cache.miss_ratio / (1.0 if hits is None else max(hits.miss_ratio, 1e-300)), 1.0)
+    arrival_shares = page_cache.counts * page_cache.probabilities * (1 - hits.hits)
+    return float(arrival_shares @ (1 - page_cache.hits)) / max(float(arrival_shares.sum()), 1e-300)
+
+
+def units_per_request(design: Design, workload: Workload, miss_ratio: float) -> tuple[float, float]:
+    """Return the read units in the busiest region and the write units in each region, for a mean request."""
+    partition = design.placing.partition
+    read_fraction = workload.read_fraction
+    assert partition is not None
+    reads, writes = design.tables.limits
+    return read_fraction * miss_ratio * reads.reads * partition.reads, (
+        1 - read_fraction
+    ) * writes.writes * partition.writes
+
+
+def quota_amounts(
+    design: Design, workload: Workload, largest_node: float | None, miss_ratio: float
+) -> dict[str, float]:
+    """Return the known usage of each quota at peak, by the key of the quota. `miss_ratio` is that of the cache."""
+    peak = workload.load.peak()
+    usage: dict[str, float] = {"max_replicas": design.replicas, "max_cluster_nodes": design.nodes}
+    if shard_count := design.placing.partitions or design.placing.default_shards:
+        usage["max_node_shards"] = shard_count * design.replicas / design.nodes
+    if largest_node is not None:
+        usage["max_data"] = largest_node
+    if design.node.disk is not None:
+        usage["max_disk"] = design.node.disk
+    elif largest_node is not None:
+        usage["max_volume"] = largest_node / (design.placing.max_fill or 1.0)
+    if workload.object_size is not None:
+        write_bandwidth = peak * (1 - workload.read_fraction) * workload.mean_object_size
+        usage["max_item"] = workload.mean_object_size
+        usage["max_shard_writes"] = write_bandwidth * design.replicas / design.nodes
+        usage["max_ingress"] = write_bandwidth / design.nodes
+        usage["max_egress"] = peak * workload.read_fraction * workload.mean_object_size / design.nodes
+    if design.placing.partition is not None:
+        reads, writes = units_per_request(design, workload, miss_ratio)
+        usage |= {"max_read_units": peak * reads, "max_write_units": peak * writes}
+    return usage
+
+
+def quota_limits(design: Design) -> dict[str, float]:
+    """Return the fixed and stated limits by their keys. A stated `max_data` replaces the largest volume of a class."""
+    limits = {key: limit for key in QUANTITIES if (limit := getattr(design.placing, key, None))}
+    machine = design.node.machine
+    product = (machine.product if machine else "") or design.placing.system
+    for key, limit in class_limits(product, machine.name if machine else "").items():
+        if key not in ("max_volume", "max_disk") or "max_data" not in limits:
+            limits[key] = min(limit, limits.get(key, limit))
+    return limits
+
+
+def quota_uses(design: Design, amounts: Mapping[str, float]) -> list[QuotaUse]:
+    """Return the use of each fixed or stated limit whose amount is known."""
+    return [QuotaUse(key, amounts[key], limit) for key, limit in quota_limits(design).items() if key in amounts]
+
+
+def is_kafka(system: str) -> bool:
+    """Return whether a store is Kafka, or a product with its rules."""
+    store = store_of(system or "custom")
+    return KAFKA in (store, store.base)

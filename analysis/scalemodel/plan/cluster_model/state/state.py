@@ -1,0 +1,574 @@
+"""The utilisation, latency, availability and cost of a design under a workload, in any situation."""
+
+import math
+from bisect import bisect_left
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property, lru_cache
+from typing import Any
+
+import numpy as np
+
+from ...._array_cache import array_cache
+from ....cache import CheResult, ExpiringResult, che, expiring_lru
+from ....cluster import Band, Cluster, ClusterLatency, Keys, Loaded, Profile, fullest, profile, together
+from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
+from ....latency import Constant, Latency
+from ....stores.quotas import QuotaUse
+from ....workload import ObjectSize, Popularity, Workload
+from ....workload.traced import Traced
+from ..design.connections import CONNECTIONS, POOL
+from ..design.design import Cache, Design
+from .connection_load import ConnectionLoad, missing_connection_keys
+from .consistency import always_fresh, stale_share
+from .costs import costs_of, volume_cost
+from .failures import Lost, after_losses, losses
+from .hot_keys import KnownKeys
+from .key_availability import unavailable, yearly_unavailability
+from .resources import (
+    CPU,
+    DATABASE_SIZE,
+    DISK_SPACE,
+    MEMORY,
+    PARTITION_THROUGHPUT,
+    SLOWEST_SUPPLY,
+    STATIC_QUOTAS,
+    Resource,
+    cpu_demand,
+    io_resources,
+    missing_data_keys,
+    quota_amounts,
+    quota_uses,
+    stored_bytes,
+)
+from .split_partitions import is_fully_split, with_further_splits
+from .through_cache import ThroughCache
+
+MAX_NODES = 1_000_000
+
+NEGLIGIBLE_SHARE = 1e-6
+"""Share of the keys without a quorum that counts as none."""
+
+
+@dataclass(frozen=True, eq=False)
+class Model:
+    """A design under a workload.
+
+    Examples
+    --------
+    >>> from scalemodel.workload import Workload, Zipf
+    >>> design = Design(nodes=36, capacity=15_000, zones=3)
+    >>> model = Model(design, Workload(150_000, 0.7, Zipf(400_000_000, 0.99)))
+    >>> f"{model.under(150_000).utilisation.median:.0%}, and {model.under(150_000, 'zone').utilisation.median:.0%}"
+    '100%, and 127%'
+    """
+
+    design: Design
+    workload: Workload
+
+    def under(self, rate: float, lost: Lost | None = None, cold: bool = False) -> "State":
+        """Return the state at a request rate, with something down or with a cold cache."""
+        return State(self, rate, lost, cold or self.design.cache is None)
+
+    @cached_property
+    def popularity(self) -> Popularity | None:
+        """The popularity of all keys, those that the plan knows by name included."""
+        popularity = self.workload.popularity
+        hot_shares = tuple(filter(None, self.design.hot_keys.values()))
+        return popularity if popularity is None or not hot_shares else KnownKeys(hot_shares, popularity)
+
+    @property
+    def hottest(self) -> float:
+        """Share of the requests for the hottest key; 0 where that is not known."""
+        popularity = self.popularity
+        hot_count = len(self.design.hot_keys)
+        return 0.0 if popularity is None else float(np.max(popularity.pmf(np.arange(min(hot_count + 1, popularity.n)))))
+
+    def hits(self, rate: float) -> CheResult | None:
+        """Return the cache hits at a request rate; None without a cache or without reads."""
+        workload = self.workload
+        cache = self.design.cache
+        if cache is None or workload.popularity is None or not workload.read_fraction:
+            return None
+        size = workload.object_size if cache.by == "bytes" else None
+        read_fraction = 1 - (1 - workload.read_fraction) / self.seen
+        assert self.popularity is not None
+        return _hits(self.popularity, cache, read_fraction, rate * self.seen if self.expires else 1.0, size)
+
+    @property
+    def seen(self) -> float:
+        """Share of all requests that the cache of one region sees: the reads there, and every write."""
+        read_fraction = self.workload.read_fraction
+        return 1 - read_fraction + read_fraction / max(len(self.design.regions), 1)
+
+    @property
+    def expires(self) -> bool:
+        """Whether cache entries expire, in which case the hit ratio depends on the request rate."""
+        return self.design.cache is not None and self.design.cache.ttl < math.inf
+
+    @property
+    def unavailability(self) -> tuple[float, float] | None:
+        """The read and write unavailability of the worst key, due to failures and failovers."""
+        return unavailable(self.design, None)
+
+    @property
+    def yearly_unavailability(self) -> float | None:
+        """The unavailability by which the design is judged. It excludes overload."""
+        return yearly_unavailability(self.design, self.workload.read_fraction)
+
+    @property
+    def cost(self) -> float | None:
+        """The total yearly cost; None if the node price is unknown."""
+        return None if self.costs is None else math.fsum(self.costs.values())
+
+    @cached_property
+    def costs(self) -> dict[str, float] | None:
+        """The yearly cost by part."""
+        hits = self.hits(self.workload.load.mean())
+        return costs_of(self.design, self.workload, hits)
+
+    @property
+    def volumes(self) -> float:
+        """The yearly cost of network volumes for the data, on machines without local disks."""
+        return volume_cost(self.design, self.workload)
+
+    @property
+    def disks(self) -> float | None:
+        """The number of disks that all replicas fill; None if the data size or disk size is unknown."""
+        total_bytes = stored_bytes(self.design, self.workload)
+        disk = self.design.disk
+        return None if total_bytes is None or disk is None else total_bytes / disk
+
+    @property
+    def disk_use(self) -> float | None:
+        """Disk usage of the fullest node, or None if it is unknown."""
+        return None if self.disks is None else self.disks * fullest(self.design.tables)
+
+    @property
+    def fullest_disk(self) -> float | None:
+        """The disk usage of the fullest node after data growth until the last one-off event."""
+        return None if self.disk_use is None else self.disk_use * self.workload.data_growth
+
+    @property
+    def space(self) -> str:
+        """The resource that holds the data: "memory" or "disk space"."""
+        return MEMORY if self.design.placing.in_memory else DISK_SPACE
+
+    @property
+    def largest_node(self) -> float | None:
+        """Bytes on the fullest node at the last one-off event; None if unknown."""
+        total_bytes = stored_bytes(self.design, self.workload)
+        return None if total_bytes is None else total_bytes * fullest(self.design.tables) * self.workload.data_growth
+
+    @cached_property
+    def amounts(self) -> Mapping[str, float]:
+        """What counts against each size limit or quota, by the key of the limit."""
+        hits = self.hits(self.workload.load.peak()) if self.design.placing.partition else None
+        return quota_amounts(self.design, self.workload, self.largest_node, 1.0 if hits is None else hits.miss_ratio)
+
+    @cached_property
+    def closest_quota(self) -> QuotaUse | None:
+        """The fixed or stated limit of which the largest share is used; None if none applies."""
+        uses = [use for use in quota_uses(self.design, self.amounts) if use.key not in STATIC_QUOTAS or use.share > 1]
+        return max(uses, key=lambda use: use.share, default=None)
+
+    @property
+    def quota_use(self) -> float | None:
+        """The used fraction of `closest_quota`."""
+        return None if self.closest_quota is None else self.closest_quota.share
+
+    @property
+    def database_use(self) -> float | None:
+        """Share of the store's size limit that the largest node uses; None without such a limit."""
+        limit = self.design.placing.max_data
+        return None if limit is None or self.largest_node is None else self.largest_node / limit
+
+    @cached_property
+    def unchecked(self) -> Mapping[str, tuple[str, ...]]:
+        """The resources that cannot be checked, each with the keys that the plan lacks for it."""
+        design = self.design
+        resources = io_resources(self.design, self.workload, data_share=1.0)
+        missing_keys: dict[str, tuple[str, ...]] = {}
+        for resource in resources:
+            keys = resource.demand_keys if resource.demand is None else ()
+            if resource.lacks_supply:
+                keys = (resource.supply_key if design.machine else "cluster.machine", *keys)
+            if keys:
+                missing_keys[resource.name] = keys
+        on_volume = design.node.on_volume and not design.placing.in_memory
+        has_shared_storage = design.placing.storage is not None and not design.placing.in_memory
+        storage_grows = has_shared_storage or (on_volume and not missing_data_keys(self.workload))
+        if resources and self.disks is None and (design.disk is not None or not storage_grows):
+            disk_keys = (
+                ()
+                if design.disk is not None or on_volume
+                else ("cluster.disk" if design.machine else "cluster.machine",)
+            )
+            data_keys = missing_data_keys(self.workload)
+            if design.placing.sequential and self.workload.popularity is None:
+                data_keys = ("workload.retention",)
+            missing_keys[self.space] = disk_keys + data_keys
+        return missing_keys | missing_connection_keys(design)
+
+    def nodes_if_even(self, rate: float, limit: float) -> float:
+        """Return the nodes needed at a rate with perfect balance, which is a lower bound."""
+        design = self.design
+        workload = self.workload
+        tables = self.design.tables
+        hits = self.hits(rate)
+        read_fraction = workload.read_fraction
+        rates = rate * read_fraction * (1.0 if hits is None else hits.miss_ratio), rate * (1 - read_fraction)
+        operations = cpu_demand(design, workload) or ResourceDemand(read=1.0, write=tables.writes.cost)
+        capacity = design.speed * float(np.mean(tables.nodes.capacity)) * len(tables.nodes) / design.nodes
+        nodes_for_cpu = total_demand(tables, operations, *rates) / capacity / limit
+
+        def nodes_for_io(nodes: int) -> float:
+            resources = [resource for resource in io_resources(design, workload, 1 / nodes, hits) if resource.checked]
+            return max((total_demand(tables, resource.shares(), *rates) / limit for resource in resources), default=0.0)
+
+        min_nodes = max(math.ceil(nodes_for_cpu * (1 - 1e-9)), 1)
+        max_nodes = min(math.ceil(nodes_for_io(min_nodes)), MAX_NODES)
+        if max_nodes <= min_nodes:
+            return nodes_for_cpu
+        counts = range(min_nodes, max_nodes)  # more nodes also cache more of the data
+        return min_nodes + bisect_left(counts, True, key=lambda nodes: nodes_for_io(nodes) * (1 - 1e-9) <= nodes)
+
+    @property
+    def recovery(self) -> float | None:
+        """Seconds until requests are served again after an outage at peak; None if the design has no clients."""
+        return None if self.after_stall is None else self.after_stall[0]
+
+    @cached_property
+    def after_stall(self) -> tuple[float, str] | None:
+        """The recovery time and its explanation."""
+        if self.design.clients is None:
+            return None
+        if self.design.placing.partition:
+            return 0.0, "The provider rejects calls above its limits, so an outage leaves no backlog"
+        peak, saturation_rate, service = self.at_peak
+        if math.isinf(saturation_rate):
+            return 0.0, "No request reaches the nodes"
+        return self.design.clients.after_stall(saturation_rate, peak, service)
+
+    @property
+    def at_peak(self) -> tuple[float, float, float]:
+        """The peak rate, the rate that saturates the busiest node, and the mean response time without queueing."""
+        peak = self.workload.load.peak()
+        read = self.design.latency.read
+        utilisation = self.under(peak).utilisation.median
+        return peak, peak / utilisation if utilisation else math.inf, 0.005 if read is None else read.mean()
+
+
+@lru_cache(maxsize=256)
+def _hits(
+    popularity: Popularity, cache: Cache, read_fraction: float, rate: float, size: ObjectSize | None
+) -> CheResult:
+    if isinstance(popularity, Traced):
+        from ....cache.traced_hits import replayed_hits  # imported on use: most plans have no trace
+
+        behaviour: dict[str, Any] = {"ttl": cache.ttl, "writes": cache.writes, "object_size": size}
+        return replayed_hits(popularity, cache.size, cache.policy, read_fraction=read_fraction, rate=rate, **behaviour)
+    if cache.policy != "lru":
+        return che(popularity, cache.size, cache.policy, object_size=size)
+    return expiring_lru(
+        popularity, cache.size, rate, read_fraction=read_fraction, ttl=cache.ttl, writes=cache.writes, object_size=size
+    )
+
+
+_keys = lru_cache(maxsize=64)(Keys.of)
+
+
+def at_nodes(
+    cluster: Cluster, popularity: Popularity | None, read_fraction: float, hits: CheResult | None
+) -> tuple[Cluster, Keys]:
+    """Return the keys with the requests that reach the nodes, after cache hits.
+
+    The returned cluster has the miss ratios of its named hot keys.
+    """
+    if hits is None:
+        return cluster, _keys(popularity, read_fraction)
+    miss_ratios = 1 - hits.hits
+    hot_keys = [key for key in cluster.hot_keys if key.share]
+    hot_count = len(hot_keys)  # the named hot keys are the first groups
+    if hot_keys:
+        cached_hot_keys = tuple(
+            key._replace(missed=float(miss_ratio))
+            for key, miss_ratio in zip(hot_keys, miss_ratios[:hot_count], strict=True)
+        )
+        cluster = replace(cluster, hot_keys=cached_hot_keys)
+    p = hits.probabilities[hot_count:] / (1 - math.fsum(key.share for key in hot_keys))
+    return cluster, Keys(
+        hits.counts[hot_count:].astype(float), read_fraction * p * miss_ratios[hot_count:], (1 - read_fraction) * p
+    )
+
+
+@array_cache(maxsize=256)
+def _profile(
+    cluster: Cluster,
+    popularity: Popularity | None,
+    read_fraction: float,
+    hits: CheResult | None,
+    worst_of: int | None,
+    same_failure_as: Profile | None = None,
+) -> Profile:
+    """Return the load on the nodes at one request per second."""
+    lost = None if same_failure_as is None else same_failure_as.lost
+    return profile(*at_nodes(cluster, popularity, read_fraction, hits), worst_of, lost)
+
+
+@array_cache(maxsize=128)
+def _profiles(
+    design: Design,
+    cluster: Cluster,
+    popularity: Popularity | None,
+    read_fraction: float,
+    hits: CheResult | None,
+    worst_of: int | None,
+) -> tuple[Profile, ...]:
+    """Return the profile of each table, including the load of the others, with the same nodes down."""
+    main_profile = _profile(cluster, popularity, read_fraction, hits, worst_of)
+    profiles = []
+    for share, table_design, table_read_fraction in design.parts:
+        tables = table_design.tables if cluster.lost is None else table_design.tables.without(cluster.lost)
+        arguments = (
+            popularity,
+            read_fraction if table_read_fraction is None else table_read_fraction,
+            hits,
+            worst_of,
+            main_profile,
+        )
+        profiles.append((share, main_profile if table_design is design else _profile(tables, *arguments)))
+    return together(profiles)
+
+
+@dataclass(frozen=True, eq=False)
+class State:
+    """A design under a load.
+
+    Attributes
+    ----------
+    model : Model
+    rate : float
+        Requests per second.
+    lost : str or tuple of str, optional
+        The failure: "node", "zone" or "region" for the worst one, a name, or a tuple of these.
+    cold : bool
+        Whether the cache is cold.
+    layout : Cluster, optional
+        Nodes and shards to use instead of the design's own, in order to compare placements.
+    """
+
+    model: Model = field(repr=False)
+    rate: float
+    lost: Lost | None = None
+    cold: bool = False
+    layout: Cluster | None = field(default=None, repr=False)
+
+    @cached_property
+    def hits(self) -> CheResult | None:
+        """The cache hits."""
+        return None if self.cold else self.model.hits(self.rate)
+
+    @property
+    def hit_ratio(self) -> float:
+        """Share of the reads that the cache answers."""
+        return 0.0 if self.hits is None else self.hits.hit_ratio
+
+    @cached_property
+    def io_resources(self) -> tuple[Resource, ...]:
+        """The network and disk resources of the fullest node, with what is known of their demand and supply."""
+        design = self.model.design
+        if design.node.machine is None and not any(design.node.limits):
+            return ()
+        return io_resources(design, self.model.workload, fullest(self.layout or design.tables), self.hits)
+
+    @cached_property
+    def _operations(self) -> tuple[Profile, ...]:
+        """The operations of the nodes, after each loss that may be the worst."""
+        design = self.model.design
+        workload = self.model.workload
+        domain_losses, extra_node_fails = losses(design, self.lost)
+        profiles: list[Profile] = []
+        for cluster in after_losses(self.layout or design.tables, domain_losses):
+            # the worst node of all may be far from the clients by which latency is judged
+            regions = (
+                dict.fromkeys((-1, cluster.first_region)) if extra_node_fails and len(design.regions) > 1 else (-1,)
+            )
+            for worst_of in regions if extra_node_fails else (None,):
+                arguments = workload.popularity, workload.read_fraction, self.hits, worst_of
+                profiles += _profiles(design, cluster, *arguments) if design.others else [_profile(cluster, *arguments)]
+        return tuple(profiles)
+
+    @cached_property
+    def connections(self) -> ConnectionLoad:
+        """The calls in flight, against the pools and the connection limit."""
+        reads = self.model.workload.read_fraction
+        return ConnectionLoad(self.model.design, self._operations, self.rate, reads * (1 - self.hit_ratio), 1 - reads)
+
+    def _profiles_of(self, demand: ResourceDemand) -> tuple[Profile, ...]:
+        return tuple(resource_profile(operations, demand) for operations in self._operations)
+
+    def busiest_use(self, demand: ResourceDemand) -> float:
+        """Return how much of a resource the busiest node uses per second, in the unit of the demand."""
+        return self.rate * max(profile.busiest.median for profile in self._profiles_of(demand))
+
+    @cached_property
+    def _by_resource(self) -> Mapping[str, tuple[Profile, ...]]:
+        """The profiles of each resource that requests use, CPU first, scaled so that supply is the design's speed."""
+        design = self.model.design
+        cpu = cpu_demand(design, self.model.workload)
+        base_resource = PARTITION_THROUGHPUT if design.placing.partition else CPU
+        profiles = {base_resource: self._operations if cpu is None else self._profiles_of(cpu)}
+        for resource in self.io_resources:
+            if resource.checked:
+                profiles[resource.name] = self._profiles_of(resource.shares().scaled(design.speed))
+        return profiles | ({POOL: self.connections.pool_profiles()} if design.connections.limits_calls else {})
+
+    def _under_load(self, profiles: Iterable[Profile]) -> tuple[Loaded, ...]:
+        design = self.model.design
+        cases = (Loaded(p, self.rate, design.speed, design.latency.read, design.latency.write) for p in profiles)
+        return tuple(sorted(cases, key=lambda case: case.utilisation.median, reverse=True))
+
+    def _node_loads(self, profiles: Iterable[Profile]) -> tuple[Loaded, ...]:
+        """Return `_under_load` after the splits that a provider makes beyond the modelled partitions."""
+        cases = self._under_load(profiles)
+        return tuple(map(with_further_splits, cases)) if is_fully_split(self.model.design) else cases
+
+    @cached_property
+    def cases(self) -> tuple[Loaded, ...]:
+        """The nodes under this load, after each loss that may be the worst; the busiest first.
+
+        Each node is as busy as its busiest resource.
+        """
+        cases = self._node_loads(map(busiest_resource, zip(*self._by_resource.values(), strict=True)))
+        return self.connections.waiting_for_pool(cases) if self.bottleneck == POOL else cases
+
+    @property
+    def operations(self) -> Loaded:
+        """The nodes under this load if only the number of their operations counted."""
+        return self._under_load(self._operations)[0]
+
+    @property
+    def cpu(self) -> Loaded:
+        """The nodes under this load by their CPU alone, which is what monitoring and autoscalers see."""
+        return self._under_load(next(iter(self._by_resource.values())))[0]
+
+    @cached_property
+    def resources(self) -> Mapping[str, float]:
+        """Utilisation of each resource on the node where it is highest; those that cannot be checked are left out."""
+        model = self.model
+        utilisations = {}
+        for name, profiles in self._by_resource.items():
+            utilisations[name] = self._node_loads(profiles)[0].utilisation.median
+        space_use = {model.space: model.fullest_disk, DATABASE_SIZE: model.database_use}
+        shares = space_use | {CONNECTIONS: self.connections.shown_share}
+        return utilisations | {name: share for name, share in shares.items() if share is not None}
+
+    @property
+    def bottleneck(self) -> str:
+        """The busiest of the resources that grow with the request rate."""
+        return max(self._by_resource, key=lambda name: max(p.busiest.median for p in self._by_resource[name]))
+
+    @property
+    def named_bottleneck(self) -> str:
+        """The bottleneck where several resources are checked; empty where a node has only its one speed."""
+        return self.bottleneck if len(self._by_resource) > 1 else ""
+
+    @property
+    def unknown_bottleneck(self) -> str:
+        """A resource whose limit is unknown, and which would be the bottleneck on a slow machine; empty if none."""
+        for resource in self.io_resources:
+            if resource.demand is not None and resource.lacks_supply:
+                demand = resource.shares(SLOWEST_SUPPLY[resource.name]).scaled(self.model.design.speed)
+                if self._under_load(self._profiles_of(demand))[0].utilisation.median > self.utilisation.median:
+                    return resource.name
+        return ""
+
+    @property
+    def loaded(self) -> Loaded:
+        """The nodes under this load, after the loss that leaves the busiest node."""
+        return self.cases[0]
+
+    @property
+    def utilisation(self) -> Band:
+        """Utilisation of the busiest resource of the busiest node, over random hot key placements."""
+        return self.loaded.utilisation
+
+    def utilisation_in(self, confidence: float) -> float:
+        """Return a quantile of that utilisation over the placements of hot keys; at 0.5, the median."""
+        return max(case.profile.busiest_in(confidence) * case.rate / case.capacity for case in self.cases)
+
+    @cached_property
+    def reads(self) -> Latency | None:
+        """Read latency, including cache hits."""
+        node_latency = self._slowest("reads")
+        if node_latency is None or self.model.design.cache is None:
+            return node_latency
+        hit_ratio = 0.0 if self.hits is None else self.hits.hit_ratio  # a cold cache still adds its lookup time
+        return ThroughCache(self.model.design.latency.hit or Constant(0.0), hit_ratio, node_latency)
+
+    @cached_property
+    def writes(self) -> ClusterLatency | None:
+        """Write latency, until enough replicas have acknowledged the write."""
+        return self._slowest("writes")
+
+    def _slowest(self, side: str) -> ClusterLatency | None:
+        """Return how long reads or writes take after the loss that makes them slowest."""
+        latencies = [latency for case in self.cases if (latency := getattr(case, side)) is not None]
+        return (
+            max(latencies, key=lambda latency: float(latency.quantile(0.99)))
+            if len(latencies) > 1
+            else next(iter(latencies), None)
+        )
+
+    @cached_property
+    def unanswered(self) -> float:
+        """Share of the reads or of the writes, whichever is more, that get no response.
+
+        These requests have lost their quorum or wait at an overloaded node.
+        """
+        read_fraction = self.model.workload.read_fraction
+        worst_share = self.without_quorum
+        for case in self.cases:
+            if case.reads is not None and read_fraction > 0:
+                worst_share = max(worst_share, (1 - self.hit_ratio) * case.reads.unserved)
+            if case.writes is not None and read_fraction < 1:
+                worst_share = max(worst_share, case.writes.unserved)
+        return worst_share
+
+    @property
+    def without_quorum(self) -> float:
+        """Fraction of the keys without a read or write quorum."""
+        read_fraction = self.model.workload.read_fraction
+        reads, writes = (max(profile.unserved[side] for profile in self._operations) for side in (0, 1))
+        share = max(reads if read_fraction > 0 else 0.0, writes if read_fraction < 1 else 0.0, 0.0)
+        return share if share < 1 - 1e-12 else 1.0  # a sum over shards may be off by its rounding
+
+    @property
+    def availability(self) -> float | None:
+        """The share of the requests for the worst key that are served under this load, which overload lowers."""
+        return None if self.uptime is None else self.uptime * (1 - self.unanswered)
+
+    @property
+    def uptime(self) -> float | None:
+        """The availability of the worst key in this situation at any load. The availability target applies to it."""
+        unavailability = yearly_unavailability(self.model.design, self.model.workload.read_fraction, self.lost)
+        if unavailability is None:
+            return None
+        return 0.0 if self.lost and self.without_quorum > NEGLIGIBLE_SHARE else 1 - unavailability
+
+    def stale_reads(self, after: float) -> float | None:
+        """Return the share of the reads that miss a write of a given age; None where it cannot be known."""
+        design = self.model.design
+        writes = self.writes
+        hits = self.hits
+        if not always_fresh(design) and writes is None:
+            return None
+        stale_at_nodes = 0.0 if writes is None else stale_share(design, self.loaded.profile.cluster, writes, after)
+        if hits is None:
+            return stale_at_nodes
+        stale_hits = 0.0
+        miss_ratio = hits.miss_ratio
+        if isinstance(hits, ExpiringResult):
+            stale_hits, miss_ratio = hits.after_write(after * self.rate * self.model.seen)
+        return stale_hits + miss_ratio * stale_at_nodes

@@ -1,0 +1,39 @@
+"""The latency of reads that go through a cache."""
+
+from dataclasses import dataclass
+from functools import cached_property
+
+import numpy as np
+
+from ...._arrays import Floats
+from ....capacity import Smooth
+from ....cluster import ClusterLatency
+from ....latency import Latency
+
+
+@dataclass(frozen=True, eq=False)
+class ThroughCache(Smooth):
+    """Reads of which the cache answers a share; the others go on to the nodes.
+
+    A miss takes the mean lookup time of the cache, which avoids a convolution.
+    """
+
+    hit: Latency
+    hit_ratio: float
+    nodes: ClusterLatency
+
+    description = "reads through a cache"
+
+    def room(self, within: float, late: float) -> float:
+        """Return the load factor at which a share `late` of the reads takes longer than `within` seconds."""
+        late_hits = self.hit_ratio * float(self.hit.sf(within))
+        return self.nodes.room(within - self.hit.mean(), (late - late_hits) / max(1 - self.hit_ratio, 1e-300))
+
+    def _late(self, t: Floats) -> Floats:
+        return self.hit_ratio * self.hit.sf(t) + (1 - self.hit_ratio) * self.nodes.sf(t - self.hit.mean())
+
+    @cached_property
+    def _grid(self) -> Floats:
+        grid = self.nodes._grid
+        lookup_time = self.hit.mean()
+        return np.unique(np.concatenate([self.hit.quantile([0.01, 0.1, 0.5, 0.9, 0.99]), grid, grid + lookup_time]))

@@ -1,0 +1,1 @@
+"""The clauses, notes and figures of a cluster's answer."""

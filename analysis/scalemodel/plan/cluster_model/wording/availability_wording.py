@@ -1,0 +1,62 @@
+"""What makes up the downtime of a cluster, and what its yearly availability leaves out."""
+
+from collections.abc import Iterator
+
+from ....display import format_time
+from ....units import years
+from ..checks.targets import availability_text
+from ..design.design import Design
+from ..state.key_availability import counted_failovers, has_failovers, sla_of, worst_quorum_loss
+from ..state.state import Model
+
+MIN_FAILOVER_SHARE = 0.1
+"""Share of the downtime from which failovers are named as a cause."""
+
+
+def downtime_causes(model: Model, target: float) -> Iterator[str]:
+    """Say why a cluster misses its availability target."""
+    design = model.design
+    unavailability = model.yearly_unavailability
+    if unavailability is None:
+        return
+    failover_share = counted_failovers(design, model.workload.read_fraction)
+    if design.nodes == 1 and _places_nodes(design):
+        yield "No replica can take over from the only node."
+    elif failover_share >= MIN_FAILOVER_SHARE * unavailability and design.takeover:
+        yield (
+            f"Failovers take {format_time(failover_share * years)} per year ({design.risks.failovers_per_year:g} of "
+            f"{format_time(design.takeover)} each), and the target allows {format_time((1 - target) * years)} "
+            "of downtime."
+        )
+    elif region := _worst_region(model):
+        yield f"Availability is lowest for clients in {region}."
+
+
+def availability_notes(model: Model, target: float | None) -> Iterator[str]:
+    """Say what the availability of a plan with such a target leaves out, and what its provider promises."""
+    design = model.design
+    if target is None or (unavailability := model.yearly_unavailability) is None:
+        return
+    sla = sla_of(design)
+    if sla and design.zones == 1 and len(design.regions) <= 1 and _places_nodes(design):
+        yield f"The provider's SLA of {availability_text(sla)} applies only to nodes in several zones."
+    elif sla:
+        consequence = ", which is below the target" if sla < target else ""
+        yield (
+            f"The calculated availability is {availability_text(1 - unavailability)}. "
+            f"The provider's SLA promises {availability_text(sla)}{consequence}."
+        )
+    elif has_failovers(design) and design.takeover is None and design.risks.failovers_per_year:
+        yield "Availability excludes failovers, because their duration is unknown. Set placement.takeover."
+
+
+def _places_nodes(design: Design) -> bool:
+    """Return whether the plan chooses the nodes and their zones, and not the provider."""
+    return not (design.placing.hosted or design.placing.partition)
+
+
+def _worst_region(model: Model) -> str:
+    """Return the region of the clients with the most downtime, unless it is the first region that has clients."""
+    design = model.design
+    client = worst_quorum_loss(design).client
+    return design.regions[client] if design.tables.clients[:client].any() else ""

@@ -1,0 +1,297 @@
+"""The notes and warnings below a cluster's verdict, about resources, caches, vendors and replicas per region."""
+
+import math
+from collections.abc import Iterator, Mapping
+
+from ....display import format_bytes, format_count, format_share
+from ....stores import store_of
+from ....stores.products import PRODUCTS_WITHOUT_RULES
+from ....workload import Workload
+from ....workload.traced import Traced
+from ...values.text import digits_near, joined, listed, money, per_year
+from ..checks.measurements import MeasuredCluster
+from ..checks.situations import domains
+from ..design.design import Cache, Design
+from ..moves.moves import other_billing
+from ..state.costs import currency_of, io_costs
+from ..state.resources import DISK_BANDWIDTH, DISK_OPERATIONS, NETWORK_IN, NETWORK_OUT
+from ..state.state import NEGLIGIBLE_SHARE, Model
+from .machine_wording import machine_notes, node_price_note
+
+RESOURCE_GROUPS = {"network": {NETWORK_IN, NETWORK_OUT}, "disk I/O": {DISK_OPERATIONS, DISK_BANDWIDTH}}
+"""Shorter names for resources that are named together."""
+
+ESTIMATED_HITS_NOTE = (
+    "Cache hit ratios are estimates and can be off by tens of percentage points. To measure them, record the "
+    "requested keys and set workload.trace."
+)
+
+MIN_BILL_SAVED = 0.05
+"""Share of the cost that another way of billing must save to be mentioned."""
+
+STEPS_PER_NODE = 10
+"""Below one node, a provider sells tenths of it."""
+
+MIN_LOCAL_REPLICAS = 3
+"""The fewest replicas of which a majority survives one failure."""
+
+CROWDED_ZONE_ADVICE = (
+    "Some keys have too many replicas in one zone. If that zone fails, they lose their local quorum, and clients do "
+    "not switch to another region. To prevent this, use more zones."
+)
+
+
+def unchecked_note(models: Mapping[str, Model]) -> str:
+    """Name the resources that could not be checked, and the keys that they need. Empty if all were checked.
+
+    The models are the stores of a system by name, or one cluster under an empty name.
+    """
+    keys = dict.fromkeys(
+        key.partition(".")[2] if store else key
+        for store, model in models.items()
+        for missing_keys in model.unchecked.values()
+        for key in missing_keys
+    )
+    names = unchecked_names(models)
+    return f"Not checked: {names}. Set {listed(keys)}." if names else ""
+
+
+def unchecked_names(models: Mapping[str, Model]) -> str:
+    """List the resources that could not be checked, with their stores."""
+    stores_by_resources: dict[str, list[str]] = {}
+    for store, model in models.items():
+        resource_names = list(model.unchecked)
+        for group, members in RESOURCE_GROUPS.items():
+            if members <= set(resource_names):
+                resource_names = list(dict.fromkeys(group if name in members else name for name in resource_names))
+        if resource_names:
+            stores_by_resources.setdefault(listed(resource_names), []).append(store)
+    clauses = [
+        f"{names} of {listed(owners)}" if any(owners) else names for names, owners in stores_by_resources.items()
+    ]
+    return "; ".join(clauses)
+
+
+def fill_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
+    """Warn of data beyond what the vendor advises, where it is still within the default limit."""
+    model = cluster.model
+    placing = cluster.design.placing
+    warnings = []
+    owner = f" of {name}" if name else ""
+    fill = model.fullest_disk
+    advised_fill = placing.advised_fill
+    limit = cluster.limits.disk or 1.0
+    if (
+        fill is not None
+        and advised_fill is not None
+        and cluster.stated_targets.has_default_disk
+        and advised_fill < fill <= limit
+    ):
+        fill_text = format_share(fill, digits_near(fill / advised_fill))
+        warnings.append(
+            f"Warning: the fullest node{owner} uses {fill_text} of its {model.space}, "
+            f"but the vendor advises at most {format_share(advised_fill)}."
+        )
+    size = model.largest_node
+    if size is not None and placing.advised_data and placing.advised_data < size <= (placing.max_data or size):
+        warnings.append(
+            f"Warning: the database{owner} holds {format_bytes(size)}, above the default quota of "
+            f"{format_bytes(placing.advised_data)}. Raise the quota, and set placement.advised_data."
+        )
+    return warnings
+
+
+def advised_fill_note(cluster: MeasuredCluster, fixed: MeasuredCluster) -> str:
+    """Say that the fix for disks above their default limit leaves them fuller than the vendor advises, if it does."""
+    advised_fill = fixed.design.placing.advised_fill
+    if advised_fill is None or not fixed.stated_targets.has_default_disk:
+        return ""
+    fill = fixed.model.fullest_disk or 0.0
+    if fill <= advised_fill or (cluster.model.fullest_disk or 0.0) <= (cluster.limits.disk or 1.0):
+        return ""
+    return (
+        f"The fullest node then uses {format_share(fill, digits_near(fill / advised_fill))} of its "
+        f'{fixed.model.space}. For the room that the vendor advises, set targets.disk = "{format_share(advised_fill)}".'
+    )
+
+
+def price_note(design: Design) -> str:
+    """Say that a machine has no reserved price, or that its price is unverified. Otherwise return an empty text."""
+    return node_price_note(design.node)
+
+
+def trace_note(workload: Workload) -> str:
+    """Return what a plan takes from its trace; an empty text if it has none."""
+    popularity = workload.popularity
+    if not isinstance(popularity, Traced):
+        return ""
+    recording = popularity.recording
+    requests = f"{format_count(recording.trace.requests)} requests"
+    if not recording.complete:
+        requests = f"its first {requests}"
+    key = repr(recording.hottest_key[:60])
+    share = format_share(float(popularity.head(1)))
+    return (
+        f"Key popularity and cache hits come from {recording.name}: {requests} for "
+        f"{format_count(recording.trace.objects)} keys. The hottest key, {key}, receives {share} of the requests."
+    )
+
+
+def hit_ratio_note(workload: Workload, *caches: Cache | None) -> str:
+    """Return why the hit ratio of some caches may be wrong; an empty text without any, or if it is measured well."""
+    popularity = workload.popularity
+    sizes = [cache.size / (workload.mean_object_size if cache.by == "bytes" else 1) for cache in caches if cache]
+    if not sizes or popularity is None or not workload.read_fraction:
+        return ""
+    if not isinstance(popularity, Traced):
+        return ESTIMATED_HITS_NOTE
+    from ....cache.traced_hits import short_trace_warning
+
+    return short_trace_warning(popularity, max(sizes))
+
+
+def quota_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
+    """Warn of each default limit that is exceeded, unless the plan states its own."""
+    placing = cluster.design.placing
+    quotas = [quota for quota in store_of(placing.system).quotas if getattr(placing, quota.key) is None]
+    table = f"stores.{name}" if name else "placement"
+    warnings = (quota.warning(cluster.model.amounts.get(quota.key), table, name) for quota in quotas)
+    return list(filter(None, warnings))
+
+
+def vendor_notes(cluster: MeasuredCluster) -> list[str]:
+    """Return what the answer assumes about the vendor's product, and how it could be billed for less."""
+    design = cluster.design
+    system = design.placing.system
+    store = store_of(design.placing.system)
+    notes = [store.caveat, *machine_notes(design.node.machine, system), _coordinator_note(cluster)]
+    if system in PRODUCTS_WITHOUT_RULES:
+        base = "a generic quorum store" if store.name == "custom" else store.title
+        notes.append(f"scalemodel has no specific rules for {system}, so it uses those of {base}.")
+    default_prices = [rule.value for rule in store.rules if rule.key == "cluster.unit_prices"]
+    if dict(design.unit_prices) in default_prices or (store.managed and design.machine and design.node.price is None):
+        notes.append(store.price_caveat)
+    return list(filter(None, notes)) + billing_notes(cluster)
+
+
+def billing_notes(cluster: MeasuredCluster) -> list[str]:
+    """Return the ways in which the vendor bills the same design for less."""
+    return list(filter(None, [*_capacity_mode_notes(cluster), _io_optimized_note(cluster), _fraction_note(cluster)]))
+
+
+def _coordinator_note(cluster: MeasuredCluster) -> str:
+    """Say that a separate failover service is assumed to keep its majority, where two sites cannot ensure that."""
+    design = cluster.design
+    tolerated = cluster.stated_targets.tolerated
+    service = store_of(design.placing.system).coordinator
+    if not service or design.placing.coordinator is not None:
+        return ""
+    for site, count in (("region", len(design.regions)), ("zone", design.zones * max(len(design.regions), 1))):
+        if site in tolerated and count == 2:
+            return (
+                f"Failover needs a majority of {service}, so a member in a third {site} is assumed. "
+                "Set placement.coordinator to check it."
+            )
+    return ""
+
+
+def _capacity_mode_notes(cluster: MeasuredCluster) -> Iterator[str]:
+    """Name the other capacity mode of a table if it is cheaper."""
+    current_cost = cluster.model.cost
+    currency = currency_of(cluster.design)
+    for edit in other_billing(cluster.design):
+        other_cost = Model(edit.apply(cluster.design), cluster.workload).cost
+        if current_cost and other_cost is not None and other_cost < (1 - MIN_BILL_SAVED) * current_cost:
+            yield (
+                f"With {edit.label}, the table costs {per_year(other_cost, currency)} instead of "
+                f"{money(current_cost, currency)}. The default on-demand prices are not verified."
+            )
+
+
+def _io_optimized_note(cluster: MeasuredCluster) -> str:
+    """Say that a cluster is priced in the configuration without I/O charges, because that is cheaper."""
+    design = cluster.design
+    if "io" not in design.unit_prices:
+        return ""
+    charge, surcharge = io_costs(design, cluster.workload, cluster.model.hits(cluster.workload.load.mean()))
+    if charge <= surcharge:
+        return ""
+    currency = currency_of(design)
+    return (
+        f"The cost assumes I/O-Optimized storage, which adds {per_year(surcharge, currency)}. With Standard storage, "
+        f"I/O would cost about {money(charge, currency)}."
+    )
+
+
+def _fraction_note(cluster: MeasuredCluster) -> str:
+    """Say how many processing units are enough where one node is more than the plan needs."""
+    design = cluster.design
+    cost = cluster.model.cost
+    units_per_node = store_of(design.placing.system).units_per_node
+    if not units_per_node or design.nodes > 1 or design.price is None or cost is None:
+        return ""
+    max_utilisation = max(state.utilisation.median for _, state in cluster.binding_states)
+    node_fraction = max(max_utilisation / (cluster.limits.utilisation or 1.0), cluster.model.quota_use or 0.0)
+    steps = max(math.ceil(STEPS_PER_NODE * node_fraction), 1)
+    if steps >= STEPS_PER_NODE:
+        return ""
+    reduced_cost = cost - design.price * (1 - steps / STEPS_PER_NODE)
+    return (
+        f"The load and the data need less than one node: {steps * units_per_node // STEPS_PER_NODE} processing units "
+        f"cost {per_year(reduced_cost, currency_of(design))}. Latency is computed for a whole node."
+    )
+
+
+def split_text(design: Design) -> str:
+    """Write the replicas of each region: "2 + 1"."""
+    return " + ".join(map(str, design.held.values()))
+
+
+def split_note(design: Design, workload: Workload, name: str = "") -> str:
+    """Say how the replicas are split, and what their quorum survives. Empty for one region, or a managed store."""
+    if len(design.regions) < 2 or design.placing.hosted or design.placing.partition:
+        return ""
+    model = Model(design, workload)
+
+    def survives(loss_sentence: str) -> bool:
+        return model.under(workload.load.mean(), loss_sentence).without_quorum <= NEGLIGIBLE_SHARE
+
+    survival_by_failure = {"a node": survives("node")}
+    if domains(design)["zone"] > len(design.regions):
+        survival_by_failure["a zone"] = survives("zone")
+    survival_by_region = {region: survives(region) for region in design.regions}
+    survival_by_failure |= (
+        {"a region": all(survival_by_region.values())}
+        if len(set(survival_by_region.values())) == 1
+        else survival_by_region
+    )
+    survived_failures = [failure for failure, passes in survival_by_failure.items() if passes]
+    fatal_failures = [failure for failure in survival_by_failure if failure not in survived_failures]
+    if not survived_failures:
+        quorum_text = f"The quorum is lost if {listed(fatal_failures, 'or')} fails."
+    else:
+        loss_sentence = f"The quorum is lost if {listed(fatal_failures, 'or')} fails." if fatal_failures else ""
+        quorum_text = joined(
+            f"Requests still reach a quorum after the loss of {listed(survived_failures, 'or')}.", loss_sentence
+        )
+    subject = f'The replicas of "{name}"' if name else "The replicas"
+    split_sentence = f"{subject} are split {split_text(design)} across {listed(design.regions)}."
+    return joined(split_sentence, quorum_text, _advice(design, fatal_failures) if fatal_failures else "")
+
+
+def crowded_zone(design: Design) -> str:
+    """Say that a zone holds several replicas of a key, if it does. Otherwise return an empty string."""
+    replicas = max(design.held.values())
+    if not 1 < design.zones < replicas or design.placing.hosted or design.placing.partition:
+        return ""
+    return f"With {replicas} replicas in {design.zones} zones, some keys have too many of their replicas in one zone."
+
+
+def _advice(design: Design, fatal_failures: list[str]) -> str:
+    if "any" in design.needed("writes"):
+        return "A majority needs a third region to survive the loss of any region." if len(design.regions) == 2 else ""
+    if min(design.held.values()) >= MIN_LOCAL_REPLICAS:
+        is_zone_crowded = "a zone" in fatal_failures and max(design.held.values()) > design.zones
+        return CROWDED_ZONE_ADVICE if is_zone_crowded else ""
+    total = MIN_LOCAL_REPLICAS * len(design.regions)
+    return f"`replicas` counts all regions together. For {MIN_LOCAL_REPLICAS} in each region, set it to {total}."

@@ -1,0 +1,71 @@
+"""Warnings about what no steady state shows: the rebuild of a lost node, and the refill of a cache."""
+
+from ....display import format_share, format_time
+from ...values.text import joined
+from ..checks.measurements import MeasuredCluster
+from ..state.cache_refill import overloading_stampede, refill, survives_refill, with_warm_cache
+from ..state.rebuilding import rebuilt_disk
+
+NEGLIGIBLE_WAIT = 0.001
+"""A wait of up to this many seconds is negligible."""
+
+MAX_HARMLESS_REFRESHES = 2
+"""Simultaneous refreshes of a key that do not count as a stampede."""
+
+
+def _rebuild_text(cluster: MeasuredCluster, name: str) -> str:
+    """Say how far the rebuild of a lost node fills the fullest disk, or return an empty text if it does not."""
+    before = cluster.model.fullest_disk
+    after = rebuilt_disk(cluster.model)
+    if before is None or after is None or after <= before * (1 + 1e-9):
+        return ""
+    return (
+        f"{name or 'the store'} rebuilds a lost node on its other nodes, "
+        f"which takes the fullest disk from {format_share(before)} to {format_share(after)}."
+    )
+
+
+def rebuild_note(cluster: MeasuredCluster, name: str = "") -> str:
+    """Explain the disk usage of a plan that tolerates a failure. Return an empty text if a failure adds nothing."""
+    text = _rebuild_text(cluster, name) if cluster.stated_targets.tolerated else ""
+    return text and f"The disk target covers a failure, because {text}"
+
+
+def rebuild_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
+    """Warn if a plan tolerates no failure, and meets its disk target only until a node is lost."""
+    before = cluster.model.fullest_disk or 0.0
+    after = rebuilt_disk(cluster.model) or 0.0
+    if cluster.stated_targets.tolerated or not before <= (cluster.limits.disk or 1.0) < after:
+        return []
+    return [f"Warning: {_rebuild_text(cluster, name)} To plan for this failure, set targets.tolerate."]
+
+
+def stampede_text(refreshes: float) -> str:
+    """Describe the simultaneous refreshes of the hottest key, as the end of a sentence and its remedy."""
+    return (
+        f"the hottest key expires, {refreshes:,.0f} requests refresh it at the same time. "
+        "Coalesce requests to prevent this stampede."
+    )
+
+
+def cache_warnings(cluster: MeasuredCluster) -> list[str]:
+    """Warn of a cold cache and of a stampede that overload the nodes for too short a time to fail requests."""
+    if cluster.design.cache is None:
+        return []
+    situation = cluster.demand.cold
+    cold = cluster.state(situation)
+    warm = with_warm_cache(cold)
+    if cold.utilisation.median <= 1 or warm.hits is None or warm.utilisation.median > 1:
+        return []
+    warnings = []
+    warm_up = refill(warm, cold)
+    if survives_refill(warm, warm_up) and warm_up.longest_wait > NEGLIGIBLE_WAIT:
+        warnings.append(
+            joined(
+                f"Warning: a cold cache overloads the nodes for {format_time(warm_up.overloaded_for)},",
+                f"and reads wait up to {format_time(warm_up.longest_wait)}.",
+            )
+        )
+    if (refreshes := overloading_stampede(cold) or 0.0) > MAX_HARMLESS_REFRESHES:
+        warnings.append(f"Warning: when {stampede_text(refreshes)}")
+    return warnings

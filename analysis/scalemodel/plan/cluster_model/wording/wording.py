@@ -1,0 +1,467 @@
+"""The sentences about a cluster: its targets, why a target is missed, and what to do if there is no fix."""
+
+import math
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from ...._planner.checks import Check, Target, checks, first_failure, holds, missed_checks, without_cost
+from ...._planner.fix import Attempt
+from ...._planner.headroom import LoadLimit
+from ...._planner.situations import Situation
+from ...._planner.sizing import resize
+from ....display import format_count, format_share, format_time
+from ....stores.quotas import QUANTITIES
+from ....workload import Workload
+from ...values.text import digits_near, fails, joined, listed, period, sentence
+from ..checks.measurements import SURVIVAL_TARGET
+from ..checks.situations import ClusterSituation, cannot_lose
+from ..checks.targets import MEASURES, OVERLOADED, Measure, Targets, breach, busiest_term, measure_of
+from ..design.clients import MAX_RECOVERY_TIME
+from ..design.connections import CONNECTIONS, POOL
+from ..design.design import Design
+from ..model import ClusterModel, fewest_nodes
+from ..moves.moves import MIN_ZONES
+from ..moves.sizes import (
+    MAX_NODES,
+    check_that_no_size_meets,
+    failovers_exceed_target,
+    growth_text,
+    hottest_key,
+    keeps_quorum,
+    least_nodes,
+    size_text,
+)
+from ..state.costs import currency_of
+from ..state.resources import CPU, PER_NODE_QUOTAS
+from ..state.state import NEGLIGIBLE_SHARE, Model
+from .availability_wording import downtime_causes
+from .connection_wording import connection_warnings, limit_failure, pool_failure
+from .growth_notes import cold_nodes_note, hot_key_note
+from .machine_wording import link_cause, machine_warnings
+from .notes import advised_fill_note, crowded_zone, fill_warnings, quota_warnings
+from .transient_warnings import cache_warnings, rebuild_note, rebuild_warnings
+
+MIN_HOT_KEY_SHARE = 0.25
+"""Share of a node's load above which a single key is named as its cause."""
+
+MIN_WRITE_SHARE = 0.9
+"""Share of the utilisation limit above which the writes are named as the reason why readers do not help."""
+
+MAX_SPLIT_HEADROOM = 10
+"""Multiple of the load above which the growth of a table that a provider splits counts as unlimited."""
+
+
+@dataclass(frozen=True, eq=False)
+class ClusterWording:
+    """The clauses about a cluster that the sentences of an evaluation are made of."""
+
+    cluster: ClusterModel
+
+    def _measure(self, target: Target) -> Measure:
+        return measure_of(self.cluster.design, target.metric.name)
+
+    @property
+    def _busiest(self) -> str:
+        return busiest_term(self.cluster.design)
+
+    def situation(self, situation: Situation) -> str:
+        """Write the heading of a situation."""
+        return situation.label
+
+    def target(self, target: Target) -> str:
+        """Write a target: "read p99 ≤ 20 ms"."""
+        return self._measure(target).promised(target.limit or 0.0)
+
+    def value(self, check: Check) -> str:
+        """Write the measured value of a check."""
+        measure = self._measure(check.target)
+        if check.value == math.inf and measure.percentile is not None:
+            without_quorum = self.cluster.state(check.situation).without_quorum
+            return "no quorum" if without_quorum > 1 - measure.percentile[1] else OVERLOADED
+        return measure.text(check.value, digits_near(check.used))
+
+    def breach(self, check: Check) -> str:
+        """Say what is the case where a check is missed: "2.7% of the keys lose their quorum with one node down"."""
+        if check.target == SURVIVAL_TARGET:
+            return cannot_lose(self.cluster.design, self.cluster.stated_targets)
+        if check.met is None:
+            return MEASURES[check.target.metric.name].untold
+        when = check.situation.when if check.target.metric.per_situation else ""
+        return joined(self._breach_clause(check), when)
+
+    def _breach_clause(self, check: Check) -> str:
+        if check.target.metric.name == "without_quorum":
+            return _without_quorum(check.value or 0.0)
+        return breach(self.cluster.design, self.cluster.stated_targets, check.target.metric.name)
+
+    def failure(self, check: Check) -> str:
+        """Write the sentences that say how a check is missed, and why."""
+        if check.target == SURVIVAL_TARGET or check.met is None:
+            return sentence(self.breach(check))
+        if check.target.metric.name == CONNECTIONS:
+            return limit_failure(self.cluster, check.situation)
+        if self._waits_for_pool(check):
+            return pool_failure(self.cluster, check.situation)
+        return joined(self._missed(check), *self._causes(check))
+
+    def _waits_for_pool(self, check: Check) -> bool:
+        """Return whether a pool exceeds the utilisation limit in the situation of a check, and is the bottleneck."""
+        if not self.cluster.design.connections.limits_calls or not check.target.metric.per_situation:
+            return False
+        is_bottleneck = check.target.metric.name == POOL or self.cluster.state(check.situation).bottleneck == POOL
+        return is_bottleneck and Check(self.cluster, self.cluster.target(POOL), check.situation).missed
+
+    def _missed(self, check: Check) -> str:
+        workload = self.cluster.workload
+        situation = check.situation
+        measure = self._measure(check.target)
+        if check.target.metric.name == "quota":
+            return f"Fails: {self.cluster.model.closest_quota}."
+        if not check.target.metric.per_situation or check.target.metric.yearly:
+            horizon = (
+                f"in {period(12 * workload.ahead)}" if check.target.metric.name == "disk" and workload.ahead else ""
+            )
+            value = self.value(check)
+            limit = measure.text(check.target.limit)
+            if check.target.metric.name == "recovery":
+                duration = f"more than {format_time(MAX_RECOVERY_TIME)}" if check.value == math.inf else value
+                return f"Fails: {measure.words} takes {duration} (target: {limit})."
+            subject = {"fullest disk": "usage of the fullest disk", "cost": "the cost"}.get(
+                measure.words, measure.words
+            )
+            return f"Fails: {joined(subject, 'is', value, horizon)} (target: {limit})."
+        max_load = self.cluster.max_load(check.target, situation) or 0.0
+        if not max_load:
+            return f"{fails(situation) if situation.lost else 'Fails'} at any load: {self._breach_clause(check)}."
+        if max_load > situation.load:  # a provider would split the partitions further
+            return f"{fails(situation)}: {self._breach_clause(check)}."
+        max_rate_text, required_rate_text = (
+            format_count(multiple * workload.load.mean()) for multiple in (max_load, situation.load)
+        )
+        limit_clause = f"{fails(situation)}: {self._reached(check.target)}"
+        if max_rate_text == required_rate_text:
+            return f"{limit_clause} just below the load of {required_rate_text} requests/s."
+        return f"{limit_clause} at {max_rate_text} requests/s, below the required {required_rate_text}."
+
+    def _causes(self, check: Check) -> Iterator[str]:
+        cluster = self.cluster
+        name = check.target.metric.name
+        if name == "availability" and check.target.limit is not None:
+            yield from downtime_causes(cluster.model, check.target.limit)
+        if name == "disk":
+            yield rebuild_note(cluster) or f"The bottleneck is {cluster.model.space}."
+            if cluster.stated_targets.has_default_disk:
+                yield "By default, the target is the store's safe fill level (see targets.disk)."
+        if name == "without_quorum" and any(
+            case.profile.cluster.coordinator_lost for case in cluster.state(check.situation).cases
+        ):
+            yield "The coordinator that decides failovers loses its majority."
+        if (
+            name == "without_quorum"
+            and "zone" in check.situation.lost
+            and (crowding_note := crowded_zone(cluster.design))
+        ):
+            yield crowding_note
+        if name == "utilisation":
+            if check.measured is not None and check.measured.resource:
+                yield f"The bottleneck is {check.measured.resource} ({self.value(check)} on the {self._busiest})."
+                yield link_cause(cluster.design, check.measured.resource)
+            loaded = cluster.state(check.situation).loaded
+            if (share := loaded.hottest / loaded.utilisation.median) >= MIN_HOT_KEY_SHARE:
+                yield f"One hot key causes {format_share(share)} of the load on the {self._busiest}."
+        if MEASURES[name].percentile and cluster.state(check.situation).bottleneck == POOL:
+            yield f"The pool is {format_share(cluster.state(check.situation).resources[POOL])} utilised."
+        if name == "recovery" and cluster.model.after_stall is not None:
+            yield f"{cluster.model.after_stall[1]}."
+        if name == "stale_reads" and len(cluster.design.regions) > 1:
+            yield f"A write takes up to {format_time(max(cluster.design.trips) / 2)} to reach another region."
+
+    def reached(self, limit: LoadLimit) -> str:
+        """Say what happens at a limit."""
+        return self._reached(limit.target, self._resource(limit))
+
+    def limiting(self, limit: LoadLimit) -> str:
+        """Name the metric that reaches its limit first."""
+        resource = self._resource(limit)
+        if resource == POOL:
+            return MEASURES[POOL].words
+        return f"{resource} of the {self._busiest}" if resource else self._measure(limit.target).words
+
+    def _resource(self, limit: LoadLimit) -> str:
+        is_utilisation = limit.target.metric.name == "utilisation"
+        return self.cluster.state(limit.situation).named_bottleneck if is_utilisation else ""
+
+    def _reached(self, target: Target, resource: str = "") -> str:
+        if target.metric.name == "utilisation":
+            return joined(f"the {self._busiest} reaches its", format_share(target.limit or 1.0), resource, "limit")
+        return breach(self.cluster.design, self.cluster.stated_targets, target.metric.name)
+
+    def unlimited(self, limit: LoadLimit) -> str:
+        """Write the sentence that replaces the headroom where a number would mislead, or an empty text."""
+        if self.cluster.design.splits and limit.factor > MAX_SPLIT_HEADROOM:
+            return "The provider splits partitions as the load grows, and no key is hot."
+        return (
+            "There is no limit to the load, because the cache serves nearly every request."
+            if math.isinf(limit.factor)
+            else ""
+        )
+
+    def dropped(self, situation: Situation) -> str:
+        """Say why requests fail in a situation."""
+        state = self.cluster.state(situation)
+        if state.without_quorum > NEGLIGIBLE_SHARE:
+            return _without_quorum(state.without_quorum)
+        if state.bottleneck == POOL:
+            return f"the pool is exhausted ({format_share(state.utilisation.median)} utilisation)"
+        return f"the {self._busiest} is overloaded ({format_share(state.utilisation.median)} utilisation)"
+
+    def sizes(self, fixed: ClusterModel) -> str:
+        """Write how the size of a changed cluster differs from today's, or an empty text."""
+        return growth_text(self.cluster.design, fixed.design)
+
+    def about(self, fixed: ClusterModel) -> str:
+        """Say what is to be known about the new nodes of a fix, or return an empty text."""
+        current = self.cluster.design
+        return joined(self._about_size(fixed), cold_nodes_note(current, fixed.design), hot_key_note(current, fixed))
+
+    def _about_size(self, fixed: ClusterModel) -> str:
+        """Say where a first replica belongs, how full the disks stay, or why a smaller size is not the fix."""
+        design = fixed.design
+        is_first_replica = self.cluster.design.nodes == 1 and design.replicas > 1
+        if is_first_replica and design.zones == 1 and len(design.regions) <= 1 and not design.placing.hosted:
+            return (
+                "In one zone, the nodes fail together when that zone does. To spread them, "
+                f"also set cluster.zones = {min(design.nodes, MIN_ZONES)}."
+            )
+        targets = fixed.stated_targets
+        if note := advised_fill_note(self.cluster, fixed):
+            return note
+        fewer_nodes = design.nodes - design.step
+        if design.tables.majority != "leaders" or fewer_nodes <= self.cluster.design.nodes:
+            return ""
+        if keeps_quorum(replace(design, nodes=fewer_nodes), targets):
+            return ""
+        return f"With {fewer_nodes:,} nodes, one failure can take down half of the primaries, which prevents failover."
+
+    @property
+    def currency(self) -> str:
+        """The currency of the costs, if it is known."""
+        return currency_of(self.cluster.design)
+
+    def cost_parts(self, cluster: ClusterModel) -> Mapping[str, float]:
+        """Return the yearly cost of a cluster by part. Kept for compatibility."""
+        return cluster.model.costs or {}
+
+    def unpriced(self, cluster: ClusterModel) -> list[str]:
+        """Return what could not be priced. Kept for compatibility."""
+        return list(cluster.bill.unpriced)
+
+    @property
+    def why_nodes_do_not_help(self) -> str:
+        """The sentence that says why no number of nodes meets the targets."""
+        cluster = self.cluster
+        design = self.cluster.design
+        placing = self.cluster.design.placing
+        if cannot_lose(design, cluster.stated_targets) or cluster.relayout_is_enough or self._lacks_connections:
+            return ""
+        if design.nodes == 1 and not holds(cluster, [cluster.target("availability")]):  # it needs a replica
+            return ""
+        share, when = hottest_key(cluster)
+        limit = (cluster.limits.utilisation or 1.0) * design.speed
+        if self._exceeded_quota and self._exceeded_quota not in PER_NODE_QUOTAS:
+            return ""
+        if self._exceeded_quota == "max_data" and placing.everywhere:
+            return "Adding nodes does not help: every node holds all data."
+        if share > 1:
+            subject = f"{when}, the hottest key needs" if when else "the hottest key needs"
+            if placing.partition:
+                return f"More partitions do not help: {subject} {format_share(share * limit)} of a partition's limit."
+            if self._bottleneck != CPU:
+                return f"Adding nodes does not help: {subject} {share:.1f} times the limit for {self._bottleneck}."
+            holder = (
+                "its node"
+                if design.replicas == 1 or placing.reads_from == "first"
+                else f"each of its {design.replicas} replicas"
+            )
+            return (
+                f"Adding nodes does not help: {subject} {format_count(share * limit)} operations/s on {holder}, "
+                f"and the limit per node is {format_count(limit)}."
+            )
+        if placing.full_coverage and fewest_nodes(
+            design, cluster.workload, replace(cluster.stated_targets, availability=None)
+        ):
+            return "More shards would serve the load, but reduce availability: one failed shard stops the cluster."
+        reason = self._growth_limit_reason(limit)
+        return f"Adding nodes does not help: {reason}." if reason else "Adding nodes does not help."
+
+    @property
+    def _lacks_connections(self) -> bool:
+        """Whether a pool or the connection limit is exceeded."""
+        targets = [target for target in self.cluster.targets if target.metric.name in (POOL, CONNECTIONS)]
+        return not holds(self.cluster, targets)
+
+    @property
+    def _exceeded_quota(self) -> str:
+        """The key of the limit that is exceeded most, or an empty text."""
+        quota = self.cluster.model.closest_quota
+        return quota.key if quota is not None and quota.share > 1 else ""
+
+    @property
+    def _bottleneck(self) -> str:
+        """The busiest resource in the hardest situation."""
+        return max((state for _, state in self.cluster.binding_states), key=lambda s: s.utilisation.median).bottleneck
+
+    def _growth_limit_reason(self, max_node_operations: float) -> str:
+        cluster = self.cluster
+        placing = self.cluster.design.placing
+        workload = self.cluster.workload
+        if placing.everywhere and not holds(cluster, [cluster.target("utilisation")]):
+            write_rate = (1 - workload.read_fraction) * workload.load.peak()
+            write_reason = f"{'every node' if placing.storage is None else 'the writer'} handles every write"
+            if write_rate > max_node_operations:
+                return write_reason
+            if placing.reads_from == "first":
+                return f"the {placing.head} handles every read and write"
+            write_only_state = Model(cluster.design, replace(workload, read_fraction=0.0)).under(write_rate)
+            write_utilisation = write_only_state.utilisation.median
+            if write_utilisation > MIN_WRITE_SHARE * (cluster.limits.utilisation or 1.0):
+                return f"{write_reason}, and writes alone cause {format_share(write_utilisation)} utilisation"
+            if placing.most_nodes is not None:
+                return f"the cluster is limited to {placing.most_nodes} nodes"
+        if placing.partitions and placing.partitions * cluster.design.replicas <= cluster.design.nodes:
+            return f"the partitions use only {placing.partitions * cluster.design.replicas:,} nodes"
+        if least_nodes(cluster.design, workload, cluster.limits) > MAX_NODES:
+            return f"the load needs more than {MAX_NODES:,} nodes"
+        reported_check = first_failure([check for check in checks(cluster) if check.missed])
+        unfixable_check = check_that_no_size_meets(cluster)
+        if unfixable_check is None or (unfixable_check.target, unfixable_check.situation) == (
+            reported_check.target,
+            reported_check.situation,
+        ):
+            return ""
+        return infeasible_reason(cluster)
+
+    def way_out(self, attempt: Attempt[ClusterModel] | None) -> str:
+        """Say what is left to do where there is no fix."""
+        cluster = self.cluster
+        regions = len(self.cluster.design.regions)
+        if any(cluster.demand.exhausted(lost) == "region" for lost in cluster.demand.tolerated):
+            return 'Add regions to cluster.regions, or set tolerate = "zone".'
+        if self._exceeded_quota and self._exceeded_quota not in PER_NODE_QUOTAS:
+            return sentence(QUANTITIES[self._exceeded_quota].remedy)
+        if attempt is not None and attempt.blocked[0].target.metric.name in (POOL, CONNECTIONS):
+            return "Use fewer client processes, shorten the calls, or split the data over several clusters."
+        if attempt is not None and self._lacks_connections:
+            other_advice = ClusterWording(attempt.model).way_out(None)
+            return joined(f"Use {listed(remedy.label for remedy in attempt.remedies)}.", other_advice)
+        missed_at_any_load = [
+            check for check in checks(cluster) if check.missed and cluster.max_load(check.target, check.situation) == 0
+        ]
+        if regions == 2 and any(
+            "region" in check.situation.lost and check.target.metric.name == "without_quorum"
+            for check in missed_at_any_load
+        ):
+            return "Add a third region to cluster.regions, or relax the targets."
+        if failovers_exceed_target(cluster):
+            return (
+                "Make failovers shorter (placement.takeover) or rarer (risks.failovers_per_year), or relax the target."
+            )
+        if missed_at_any_load:
+            return self._relax(list(dict.fromkeys(check.target.metric.name for check in missed_at_any_load)))
+        return sentence(", ".join(filter(None, [self._larger_nodes_advice(), self._split(), "or relax the targets"])))
+
+    def _relax(self, target_names: list[str]) -> str:
+        """Say which targets to relax, and how many nodes the others take."""
+        cluster = self.cluster
+        if any(getattr(cluster.stated_targets, name) is None for name in target_names):  # such as a quorum
+            return "Relax targets.tolerate." if cluster.demand.tolerated else "Relax the targets."
+        removed_targets: dict[str, Any] = dict.fromkeys(target_names)
+        sized_model, blocking_checks = resize(
+            replace(cluster, stated_targets=replace(cluster.stated_targets, **removed_targets))
+        )
+        if blocking_checks:
+            return "Relax the targets."
+        metrics_text = listed(measure_of(cluster.design, name).words for name in target_names)
+        advice = f"Relax the {'targets' if len(target_names) > 1 else 'target'} for {metrics_text}"
+        if sized_model.design.nodes > cluster.design.nodes:
+            return f"{advice}. The other targets need {size_text(sized_model.design)}."
+        return f"{advice}."
+
+    def _larger_nodes_advice(self) -> str:
+        """Say how much larger the nodes must be, or return an empty text if that is not enough."""
+        cluster = self.cluster
+        design = self.cluster.design
+        limit_use = {
+            field: max(check.used for check in checks(cluster, [cluster.target(name)]) if check.binding)
+            for field, name in (("capacity", "utilisation"), ("disk", "disk"))
+            if name in cluster.limits.given
+        }
+        factors = {field: math.ceil(100 * share) / 100 for field, share in limit_use.items() if 1 < share < math.inf}
+        if "capacity" in factors and not design.placing.partition and self._bottleneck != CPU:
+            return f"use nodes with {factors['capacity']:g} times the {self._bottleneck}"
+        larger_design = replace(design, **{field: factor * getattr(design, field) for field, factor in factors.items()})
+        if design.placing.partition or not factors or not holds(cluster.having(larger_design), without_cost(cluster)):
+            return ""
+        labels = {"capacity": "capacity", "disk": "memory" if design.placing.in_memory else "disk space"}
+        factors_text = listed(f"{factor:g} times the {labels[field]}" for field, factor in factors.items())
+        return f"use nodes with {factors_text}"
+
+    def _split(self) -> str:
+        share = hottest_key(self.cluster)[0]
+        popularity = self.cluster.workload.popularity
+        pieces = math.ceil(share - 1e-9)
+        if pieces <= 1:
+            return "split the data over several clusters"
+        later_pieces = math.ceil(share * (1 + self.cluster.workload.growth) - 1e-9)
+        parts = f"{pieces:,} parts"
+        if later_pieces > pieces:
+            parts = f"{later_pieces:,} parts for a year of growth, of which today's load needs {pieces:,}"
+        if popularity is not None and not self.cluster.design.hot_keys:
+            groups = popularity.groups()
+            hot_key_count = int(
+                groups.counts[groups.probabilities * share > groups.probabilities.max() * (1 + 1e-9)].sum()
+            )
+            if hot_key_count > 1:
+                return f"split the {hot_key_count:,} hottest keys (the hottest into {parts})"
+        return f"split the hottest key into {parts}"
+
+    @property
+    def risks(self) -> list[str]:
+        """Sentences about risks that belong to the verdict. Others are among the notes."""
+        cluster = self.cluster
+        limit_warnings = fill_warnings(cluster) + quota_warnings(cluster) + connection_warnings(cluster)
+        return limit_warnings + rebuild_warnings(cluster) + cache_warnings(cluster) + machine_warnings(cluster.design)
+
+
+def infeasible_reason(cluster: ClusterModel) -> str:
+    """Say why no number of nodes is enough, or return an empty text if there is no plain reason."""
+    check = check_that_no_size_meets(cluster)
+    if check is None:
+        return "the hottest key alone exceeds the limit of its nodes" if hottest_key(cluster)[0] > 1 else ""
+    wording = ClusterWording(cluster)
+    if check.target == SURVIVAL_TARGET or check.met is None:
+        return wording.breach(check)
+    return f"{joined(wording._breach_clause(check), check.situation.when if check.situation.lost else '')}, at any load"
+
+
+def _without_quorum(share: float) -> str:
+    return "all keys lose their quorum" if share > 0.999 else f"{format_share(share)} of the keys lose their quorum"
+
+
+class MissedTarget(NamedTuple):
+    """A missed target, the situation in which it is missed, and a clause that says so."""
+
+    promise: str
+    situation: ClusterSituation
+    words: str
+
+
+def first_broken(design: Design, workload: Workload, targets: Targets) -> MissedTarget | None:
+    """Return the missed target that is quickest to find, or None if a design meets all."""
+    cluster = ClusterModel.of(design, workload, targets)
+    check = next(missed_checks(cluster), None)
+    if check is None:
+        return None
+    situation = ClusterSituation.under(workload, check.situation)
+    return MissedTarget(check.target.metric.name, situation, ClusterWording(cluster).breach(check))

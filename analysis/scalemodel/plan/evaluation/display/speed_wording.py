@@ -1,0 +1,33 @@
+"""Sentences about a stated speed whose machine has changed."""
+
+from ...file.inputs.differences import value_text
+from ...file.inputs.stated_speeds import MachineChange
+from ...values.text import counted
+
+
+def _cores_text(change: MachineChange) -> str:
+    old_cores, new_cores = change.cores
+    return (
+        f"{counted(new_cores, 'usable vCPU')} on {change.new.machine.name} "
+        f"instead of {old_cores} on {change.old.machine.name}"
+    )
+
+
+def scaled_note(change: MachineChange) -> str:
+    """Say how a capacity was scaled, or that the speed of a component with `workers` was not."""
+    if change.scaled is None:
+        return (
+            f"{change.table} has {_cores_text(change)}, but its speed is not scaled, because `workers` sets it. "
+            f"Check {change.table}.workers and its latency."
+        )
+    return f"{change.key} is scaled to {value_text(change.scaled)}, for {_cores_text(change)}."
+
+
+def unscaled_note(change: MachineChange) -> str:
+    """Say that two files state the same speed for different machines."""
+    if change.scaled is None:
+        return scaled_note(change)
+    return (
+        f"{change.key} is the same as in the first plan, with {_cores_text(change)}. "
+        f"Scaled by the vCPUs, it would be {value_text(change.scaled)}."
+    )

@@ -1,0 +1,283 @@
+"""The sentences of a verdict, for any kind of plan. A model supplies only the clauses that are about itself."""
+
+from collections.abc import Container, Sequence
+from dataclasses import replace
+from typing import Any, Protocol
+
+from ...._planner.checks import Check, Target
+from ...._planner.fix import Attempt, Fix, Search
+from ...._planner.headroom import LoadLimit
+from ...._planner.interface import CapacityModel, Change
+from ...._planner.moves import MACHINE_SIZE, NODES
+from ...._planner.rule import MIN_AMOUNT_SAVED_BY_MIGRATION, best_of
+from ...._planner.situations import Situation
+from ...cluster_model.moves.moves import volume_text
+from ...cluster_model.state.bill import Bill, BilledModel
+from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
+from ...values.as_toml import context_lines, toml
+from ...values.text import joined, listed, money, per_year
+
+MIN_HEADROOM_SHOWN = 0.01
+
+MAX_NAMES_LISTED = 4
+
+MAX_NODE_SHARE_ITEMISED = 0.5
+"""A cost is itemised if the nodes account for less than this share of it."""
+
+MIN_SHARE_ITEMISED = 0.05
+
+MIN_TRAFFIC_SHARE_NAMED = 0.5
+"""Share of the cost above which the table of options names the traffic, which no hardware changes."""
+
+COST_LABELS = {"io": "I/O", "traffic": "network traffic", "cache": "the cache"}
+
+
+NO_CHANGE = "No change needed."
+
+
+class Wording(Protocol):
+    """The clauses and sentences that a model says about itself."""
+
+    def situation(self, situation: Situation) -> str:
+        """Write the heading of a situation."""
+
+    def target(self, target: Target) -> str:
+        """Write a target. Targets with the same text share a line of the table."""
+
+    def value(self, check: Check) -> str:
+        """Write the measured value of a check."""
+
+    def breach(self, check: Check) -> str:
+        """Say in a clause what is the case where a check is missed."""
+
+    def failure(self, check: Check) -> str:
+        """Write the sentences that say how a check is missed, and why."""
+
+    def reached(self, limit: LoadLimit) -> str:
+        """Say in a clause what happens at a limit."""
+
+    def limiting(self, limit: LoadLimit) -> str:
+        """Name the metric that reaches its limit first."""
+
+    def unlimited(self, limit: LoadLimit) -> str:
+        """Write the sentence that replaces the headroom where a number would mislead, or an empty text."""
+
+    def dropped(self, situation: Situation) -> str:
+        """Say in a clause why requests fail in a situation."""
+
+    def sizes(self, fixed: Any) -> str:
+        """Write how the sizes of a changed model differ from today's, or an empty text."""
+
+    def about(self, fixed: Any) -> str:
+        """Write a sentence about a surprising size, or an empty text."""
+
+    @property
+    def currency(self) -> str:
+        """The currency of the costs, if it is known."""
+
+    @property
+    def why_nodes_do_not_help(self) -> str:
+        """The sentence that says why no size meets the targets, or an empty text."""
+
+    def way_out(self, attempt: Attempt[Any] | None) -> str:
+        """Say what is left to do where there is no fix."""
+
+    @property
+    def risks(self) -> list[str]:
+        """Sentences about risks that no target covers."""
+
+
+def headroom_text(words: Wording, limit: LoadLimit) -> str:
+    """Say how much more load a plan can take, and which target it misses then."""
+    if replacement := words.unlimited(limit):
+        return replacement
+    extra_load = limit.factor - 1
+    headroom = f"{extra_load:.0%}" if extra_load < 1 else f"{limit.factor:,.1f} times the current load"
+    if extra_load < MIN_HEADROOM_SHOWN:
+        headroom = f"less than {MIN_HEADROOM_SHOWN:.0%}"
+    return f"Headroom: {headroom} (limit: {joined(words.limiting(limit), limit.situation.when)})."
+
+
+def failure_text(words: Wording, failure: Check, search: Search[Any]) -> str:
+    """Say what fails first and why, and why nodes do not help if they do not."""
+    change = search.fix or search.over_budget
+    nodes_help = failure.met is None or (change is not None and change.only_resizes)
+    return joined(words.failure(failure), "" if nodes_help else words.why_nodes_do_not_help)
+
+
+def fix_paragraphs(words: Wording, model: CapacityModel, search: Search[Any], head: str = "") -> list[str]:
+    """Write the recommended change with its cost and its trade-offs, or say why there is none."""
+    fix = search.recommended or search.fix
+    if fix is not None:
+        return [change_text(words, head or "Fix", fix, model.cost)]
+    if search.over_budget is None:
+        return [words.way_out(search.attempt)]
+    return [over_budget_text(words, search.over_budget)]
+
+
+def horizon_text(search: Search[Any], period: str) -> str:
+    """Say for which period of growth the options are sized, or that none lasts so long. Empty without growth."""
+    if not period or not search.options:
+        return ""
+    if search.lasts_horizon:
+        return f"Sized for {period} of growth."
+    scope = "within the cost target " if search.over_budget else ""
+    return f"No change {scope}lasts for {period} of growth. This one lasts longest."
+
+
+def migration_text(search: Search[Any], currency: str) -> str:
+    """Say why a migration is recommended although a resize is enough, and when to choose the resize."""
+    migration = search.recommended
+    resizes = [option for option in search.options if option.disruption == "resize"]
+    if migration is None or migration.disruption != "migrate" or not resizes:
+        return ""
+    resize = best_of(resizes)
+    saving = (resize.hardware_cost or 0.0) - (migration.hardware_cost or 0.0)
+    if saving < MIN_AMOUNT_SAVED_BY_MIGRATION or resize.model.cost is None or migration.model.cost is None:
+        return ""
+    saving_text = per_year(resize.model.cost - migration.model.cost, currency)
+    return (
+        f"The migration is recommended because it saves {saving_text} against {resize.label}. "
+        "Choose that resize if there is no time for a test."
+    )
+
+
+def event_text(missed: Sequence[Check], recommended: Fix[Any]) -> str:
+    """Say that only events need a change, if it can be undone after them."""
+    events = dict.fromkeys(check.situation.event for check in missed)
+    is_reversible = all(move in (NODES, MACHINE_SIZE) for move in recommended.moves)
+    if not events or "" in events or not recommended.change or not is_reversible:
+        return ""
+    return f"The change is needed only for {listed(events)}, and can be undone afterwards."
+
+
+def option_notes(words: Wording, model: BilledModel, recommended: Fix[Any], node_price: float | None) -> list[str]:
+    """Write the notes below a table of options: how to apply the recommended one, and what the costs include."""
+    context_keys = {f"{table}.{key}" for table, lines in recommended.context.items() for key in lines}
+    change = {key: value for key, value in recommended.change.items() if key not in context_keys}
+    cost_now = cost_text(words, model)
+    if model.cost is not None:
+        price_text = "" if node_price is None else money(node_price, words.currency)
+        total_text = f"Cost now: {per_year(model.cost, words.currency)}"
+        traffic_cost = model.bill.parts.get("traffic", 0.0)
+        is_mostly_traffic = traffic_cost > MIN_TRAFFIC_SHARE_NAMED * model.cost
+        remarks = [f"{money(traffic_cost, words.currency)} for network traffic"] if is_mostly_traffic else []
+        cost_now = f"{with_caveats(total_text, model.bill, *remarks, node_price=price_text)}."
+    return [joined(keys_sentence(change), context_text(recommended)), words.about(recommended.model), cost_now]
+
+
+def keys_sentence(change: Change) -> str:
+    """Say which keys of the plan to set and to remove.
+
+    Examples
+    --------
+    >>> keys_sentence({"cluster.disk": 1_500_000_000_000, "cluster.iops": None})
+    'To apply it, set cluster.disk = "1.5 TB" and remove cluster.iops.'
+    """
+    assignments = [f"{key} = {toml(_as_typed(key, value))}" for key, value in change.items() if value is not None]
+    removed_keys = [key for key, value in change.items() if value is None]
+    actions = [f"{verb} {', '.join(keys)}" for verb, keys in (("set", assignments), ("remove", removed_keys)) if keys]
+    return f"To apply it, {' and '.join(actions)}." if actions else ""
+
+
+def _as_typed(key: str, value: Any) -> Any:
+    name = key.rpartition(".")[2]
+    return volume_text(name, value) if name in ("disk", "disk_bandwidth") and not isinstance(value, str) else value
+
+
+def over_budget_text(words: Wording, cheapest: Fix[Any], head: str = "No fix") -> str:
+    """Say what the targets other than the cost need, and what that costs."""
+    needed_changes = changes_text(words, cheapest) or "the current nodes"
+    cost = cheapest.model.cost or 0.0
+    return (
+        f"{head} meets the cost target. The other targets need {needed_changes}, at {per_year(cost, words.currency)}."
+    )
+
+
+def change_text(words: Wording, head: str, fix: Fix[Any], cost_now: float | None = None) -> str:
+    """Write one change."""
+    clauses = tradeoffs(fix)
+    return joined(
+        f"{head}: {changes_text(words, fix)}.",
+        words.about(fix.model),
+        cost_text(words, fix.model, cost_now),
+        f"Trade-off: {'; '.join(clauses)}." if clauses else "",
+        context_text(fix),
+    )
+
+
+def context_text(fix: Fix[Any]) -> str:
+    """Say which lines keep an observation tied to the measured design; empty if the change needs none."""
+    additions = [f"{context_lines(lines)} to [{table}]" for table, lines in fix.context.items()]
+    return f"With this change, add {listed(additions)}." if additions else ""
+
+
+def changes_text(words: Wording, fix: Fix[Any]) -> str:
+    """Write what a fix changes: its remedies, then its sizes."""
+    changes = list(filter(None, [*(remedy.label for remedy in fix.remedies), words.sizes(fix.model)]))
+    return listed(changes) if changes else ""
+
+
+def tradeoffs(fix: Fix[Any]) -> list[str]:
+    """Return what a change gives up, in clauses."""
+    move_clauses = [*(remedy.tradeoff for remedy in fix.remedies), *(size.tradeoff for size in fix.sizes)]
+    clauses = list(dict.fromkeys(filter(None, move_clauses)))
+    if fix.no_longer_served:
+        clauses.append(f"requests fail {listed((situation.when for situation in fix.no_longer_served), 'or')}")
+    return clauses
+
+
+def cost_text(words: Wording, model: BilledModel, cost_now: float | None = None) -> str:
+    """Write the yearly cost of a model, and name the parts that have no price."""
+    bill = model.bill
+    if model.cost is None:
+        priced_cost = with_caveats(per_year(bill.total, words.currency), replace(bill, unpriced=()))
+        other_parts_sentence = f"The other parts cost {priced_cost}." if bill.total else ""
+        unpriced_components = [
+            name or "nodes" for name, component_bill in model.bills.items() if "nodes" in component_bill.unpriced
+        ]
+        return joined(
+            f"The cost is unknown, because no price is set for {unpriced_text(unpriced_components)}.",
+            other_parts_sentence,
+        )
+    remarks = []
+    if cost_now is not None:
+        remarks.append(
+            "unchanged" if money(cost_now) == money(model.cost) else f"now {money(cost_now, words.currency)}"
+        )
+    text = with_caveats(f"Cost: {per_year(model.cost, words.currency)}", bill, *remarks)
+    return joined(f"{text}.", _itemised(bill, words.currency))
+
+
+def _itemised(bill: Bill, currency: str) -> str:
+    """Name the main parts of a cost, if the nodes account for little of it."""
+    if not 0 < bill.parts.get("nodes", 0.0) < MAX_NODE_SHARE_ITEMISED * bill.total:
+        return ""
+    other_parts = [
+        f"{money(cost, currency)} for {COST_LABELS.get(name, name)}"
+        for name, cost in bill.parts.items()
+        if name != "nodes" and cost >= MIN_SHARE_ITEMISED * bill.total
+    ]
+    nodes_clause = f"{money(bill.parts['nodes'], currency)} is for nodes"
+    return f"Of this, {listed([nodes_clause, *other_parts])}."
+
+
+def warning_text(words: Wording, uncovered: Sequence[Situation], dated: Container[str]) -> str:
+    """Warn of the situations in which requests fail and no target applies. Return an empty text if there are none.
+
+    `dated` has the names of the events with a date, whose load includes the growth until then.
+    """
+    if not uncovered:
+        return ""
+    first, *others = uncovered
+    other_failures = f"They also fail {listed(situation.when for situation in others)}." if others else ""
+    if first.cold:
+        hint = "Restart the cache nodes one at a time."
+    elif first.event and first.lost:
+        tolerate = f"tolerate = {toml(first.lost[0] if len(first.lost) == 1 else list(first.lost))}"
+        rewritten_event = f"{toml(first.event)} = {{ times = {first.load:.6g}, {tolerate} }}"
+        action = f"add {tolerate} to the event" if first.event in dated else f"change the event to {rewritten_event}"
+        hint = f"To plan for this failure, {action}."
+    else:
+        hint = "To plan for this failure, set targets.tolerate."
+    return joined(f"Warning: requests fail {first.when}, because {words.dropped(first)}.", other_failures, hint)

@@ -1,0 +1,143 @@
+"""Uncertain inputs: the probability of meeting all targets."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from .... import _check
+from ...._arrays import Floats
+from ...._lazy import Axes, pd
+from ....display import Shown, axes, format_share
+from ...cluster_model.checks.situations import cannot_lose
+from .scenarios import Scenarios, round_up_nodes
+
+if TYPE_CHECKING:
+    from ...file.descriptions.cluster_description import ClusterDescription
+
+DEFAULT_SCENARIO_COUNT = 512
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Odds(Shown):
+    """A plan in many scenarios, each with its own draw of the uncertain inputs.
+
+    Attributes
+    ----------
+    scenarios : dict[str, ndarray]
+        The columns of `table`.
+    nodes : int
+        The plan's node count.
+    """
+
+    scenarios: Mapping[str, "np.ndarray[Any, Any]"]
+    nodes: int
+
+    @cached_property
+    def table(self) -> "pd.DataFrame":
+        """One row per scenario: the uncertain inputs, the missed target (empty if none), and the nodes needed.
+
+        Where no node count is enough, the nodes are nan.
+        """
+        return pd.DataFrame(self.scenarios)
+
+    @property
+    def kept(self) -> float:
+        """Probability of meeting all targets: the share of the scenarios that do."""
+        return float((self.scenarios["broken"] == "").mean())
+
+    @property
+    def _needed(self) -> Floats:
+        """The nodes that each scenario needs, in ascending order; infinite where infeasible."""
+        needed_nodes = self.scenarios["needed"]
+        return np.sort(np.where(np.isnan(needed_nodes), np.inf, needed_nodes), kind="stable")
+
+    def nodes_for(self, confidence: float = 0.95) -> float:
+        """Return the nodes that meet all targets in this share of the scenarios; infinite where infeasible."""
+        needed_nodes = self._needed
+        return float(needed_nodes[max(math.ceil(_check.share(confidence, "confidence") * len(needed_nodes)), 1) - 1])
+
+    def _share_with(self, nodes: int) -> float:
+        """Return the share of the scenarios in which a number of nodes is enough."""
+        return float((self._needed <= nodes).mean())
+
+    @property
+    def title(self) -> str:
+        """The probability of meeting all targets, and the nodes for 95%."""
+        needed_nodes = self.nodes_for()
+        nodes_clause = (
+            "no node count is enough" if math.isinf(needed_nodes) else f"{needed_nodes:,.0f} nodes are enough"
+        )
+        met_share = format_share(self.kept)
+        count = len(self._needed)
+        return f"All targets are met in {met_share} of {count:,} scenarios, and {nodes_clause} in 95% of them"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the nodes that meet all targets in some shares of the scenarios."""
+        shares = [0.05, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99]
+        return pd.DataFrame({"share_of_worlds": shares, "nodes": [self.nodes_for(share) for share in shares]})
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the probability of meeting all targets over the node count."""
+        ax = axes(ax)
+        needed_nodes = self._needed
+        ax.step(needed_nodes, np.arange(1, len(needed_nodes) + 1) / len(needed_nodes), where="post")
+        ax.axvline(self.nodes, color="black", linewidth=1, label=f"now: {self.nodes:,} nodes")
+        ax.legend()
+        ax.set(
+            xlabel="nodes",
+            ylabel="probability of meeting all targets",
+            ylim=(0, 1),
+            title="Nodes needed under uncertain inputs",
+        )
+        return ax
+
+
+def simulate_scenarios(plan: "ClusterDescription", worlds: int = DEFAULT_SCENARIO_COUNT, seed: int = 0) -> Odds:
+    """Evaluate a plan in many scenarios, drawing each uncertain input independently and reproducibly.
+
+    Examples
+    --------
+    >>> from scalemodel.plan import Plan
+    >>> plan = Plan.of(
+    ...     workload={"rate": {"p5": 30_000, "p50": 50_000, "p95": 90_000}, "objects": 10**8, "alpha": 0.8},
+    ...     cluster={"nodes": 12, "zones": 3, "capacity": 15_000},
+    ... )
+    >>> simulate_scenarios(plan, worlds=64).nodes_for(0.95)
+    15.0
+    """
+    return odds_of(Scenarios.of(plan, worlds, seed))
+
+
+def odds_at_horizon(plan: "ClusterDescription") -> Odds:
+    """Evaluate a plan at its horizon, in the default scenarios of `simulate_scenarios`."""
+    return odds_of(Scenarios.of(plan, DEFAULT_SCENARIO_COUNT).at_horizon())
+
+
+def odds_of(scenarios: Scenarios) -> Odds:
+    """Evaluate a plan in each of its scenarios."""
+    plan = scenarios.plan
+    design = plan.design
+    needed_nodes = np.maximum(scenarios.needed(scenarios.designs()), scenarios.filled(design))
+    if cannot_lose(design, plan.targets):
+        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.survive == "node" else math.inf)
+    needed_nodes = round_up_nodes(needed_nodes, design.step)
+    table = {
+        **scenarios.drawn,
+        "broken": missed_targets(scenarios),
+        "needed": np.where(np.isinf(needed_nodes), np.nan, needed_nodes),
+    }
+    return Odds(table, design.nodes)
+
+
+def missed_targets(scenarios: Scenarios) -> "np.ndarray[Any, Any]":
+    """Return the name of the target that the plan misses most in each scenario; empty where it meets all."""
+    design = scenarios.plan.design
+    uses = scenarios.uses(scenarios.designs()) | {"disk": scenarios.disk(design), "cost": scenarios.cost_use({})}
+    if cannot_lose(design, scenarios.plan.targets):
+        uses["survive"] = np.full(len(scenarios), math.inf)
+    shares = np.array(list(uses.values()))
+    return np.where(shares.max(axis=0) > 1 + 1e-9, np.array(list(uses))[shares.argmax(axis=0)], "")

@@ -1,0 +1,274 @@
+"""The calibration of a cluster plan from [observed], and the inputs that its corrections supply or replace."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from ....cluster import fullest
+from ....cluster.resources import ResourceDemand
+from ....display import format_bytes
+from ....stores import store_of
+from ...cluster_model.design.calibration import Calibration, Correction, ObservedDesign
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.corrections import (
+    LATENCY_KEYS,
+    calibrated,
+    connection_correction,
+    cpu_correction,
+    data_correction,
+    disk_correction,
+    latency_corrections,
+    network_correction,
+)
+from ...cluster_model.state.resources import OBSERVED_KEYS, stored_bytes
+from ...cluster_model.state.state import Model, State
+from ...values.quantity import quantity
+from ..inputs.defaults import Assumption
+from ..inputs.editing import edited
+from ..inputs.stated_load import requests_per_stated_request
+from ..tables.observed import MEASUREMENTS, ObservedTable
+from .observed_design import check_context, observed_tables, percentages_of, read_observation, value_of
+
+TRIAL_CAPACITY = 10_000.0
+"""The capacity with which a design is built until its own is known. Utilisation is inversely proportional to it."""
+
+RIVAL_KEYS: Mapping[str, tuple[tuple[str, ...], ...]] = {
+    "cpu": (("cluster.capacity",), ("cluster.operations_per_vcpu",)),
+    "disk": (
+        ("workload.data",),
+        ("workload.retention",),
+        ("workload.objects", "workload.object_bytes"),
+        ("workload.popularity.objects", "workload.object_bytes"),
+    ),
+    "read_p99": (("latency.read",),),
+    "write_p99": (("latency.write",),),
+}
+"""For each measurement, the sets of keys that state the same input."""
+
+DEFINED_KEYS = {"cpu": "cluster.capacity", "disk": "workload.data"}
+"""The measurements that can define a key of the plan."""
+
+
+class Calibrator(NamedTuple):
+    """Derives corrections from an observation, given the two things that it needs from the reader of plans.
+
+    Attributes
+    ----------
+    model_of : callable
+        Builds the model of some tables that have no observation.
+    full_key : callable
+        Returns the full name of a key, given a short one.
+    """
+
+    model_of: Callable[[Mapping[str, Any]], Model]
+    full_key: Callable[[str], str]
+
+    def calibration(self, tables: Mapping[str, Any], observed: Mapping[str, Any]) -> Calibration:
+        """Return the corrections of a plan, whose tables have no uncertain values, from its table [observed].
+
+        Raises
+        ------
+        ValueError
+            If the observation is incomplete, or conflicts with the plan.
+        """
+        try:
+            return self._calibration(tables, observed)
+        except ObservedDesignError as error:
+            reason = str(error)
+        self.model_of(with_trial_values({**tables, "observed": observed}))  # a fault of the plan itself comes first
+        raise ValueError(f"the design that [observed] describes is not valid, because {reason}")
+
+    def _calibration(self, tables: Mapping[str, Any], observed: Mapping[str, Any]) -> Calibration:
+        observation, context = read_observation(observed, self.full_key)
+        check_context(tables, context)
+        design_tables = observed_tables(tables, context)
+        for key in observation.measurements:
+            if rival_keys := rivals_of(key, tables) or rivals_of(key, design_tables):
+                raise ValueError(self._conflict_message(key, rival_keys, design_tables, observation))
+        if percentages := percentages_of(observed):
+            key, percentage = next(iter(percentages.items()))
+            trial_values = _trial_values(design_tables, {"disk": 1e12, **observation.measurements})
+            raise ValueError(_percentage_refusal(key, percentage, self._model(design_tables, trial_values).design))
+        rate = observation.rate * requests_per_stated_request(design_tables)
+        calibration = self.measured(design_tables, rate, observation.measurements)
+        return replace(calibration, plan_tables=tables, context_keys=tuple(context))
+
+    def measured(self, design_tables: Mapping[str, Any], rate: float, measurements: Mapping[str, float]) -> Calibration:
+        """Return the corrections with which the observed design has the measured values at a request rate."""
+        values = _trial_values(design_tables, measurements)
+        model = self._model(design_tables, values)
+        _check_measurable(model, measurements)
+        corrections = []
+        if "disk" in measurements:
+            corrections.append(data_correction(model.design, measurements["disk"]))
+            values["workload.data"] = corrections[-1].amount
+            model = self._model(design_tables, values)
+        state = model.under(rate)
+        if "network" in measurements:
+            corrections.append(network_correction(state, measurements["network"]))
+        for key in ("iops", "disk_bandwidth"):
+            if key in measurements:
+                corrections.append(disk_correction(state, key, measurements[key]))
+        if "connections" in measurements:
+            corrections.append(connection_correction(state, measurements["connections"]))
+        if "cpu" in measurements:
+            defines_capacity = "cluster.capacity" in values
+            corrections.append(cpu_correction(state, measurements["cpu"], defines_capacity=defines_capacity))
+            if defines_capacity:
+                model = self._model(design_tables, values | {"cluster.capacity": corrections[-1].amount})
+        calibration = Calibration(_observed_design(state), tuple(corrections), design_tables=design_tables)
+        corrected_state = Model(calibrated(model.design, calibration), model.workload).under(rate)
+        if latencies := {key: measurements[key] for key in LATENCY_KEYS if key in measurements}:
+            corrections += latency_corrections(model, calibration, latencies)
+        observed_design = replace(calibration.design, overloaded=_overloaded_resources(corrected_state, corrections))
+        return replace(calibration, design=observed_design, corrections=tuple(corrections)).without(())
+
+    def _model(self, design_tables: Mapping[str, Any], values: Mapping[str, Any]) -> Model:
+        try:
+            return self.model_of(edited(design_tables, values))
+        except ValueError as error:
+            raise ObservedDesignError(str(error)) from None
+
+    def _conflict_message(
+        self, key: str, rival_keys: tuple[str, ...], design_tables: Mapping[str, Any], observation: ObservedTable
+    ) -> str:
+        """Say that a measurement and some keys state the same input."""
+        message = f"observed.{key} cannot be combined with {' and '.join(rival_keys)}: remove one of them"
+        if key != "cpu" or observation.cpu is None:
+            return message
+        state = self._model(design_tables, _trial_values(design_tables, observation.measurements)).under(
+            observation.rate * requests_per_stated_request(design_tables)
+        )
+        capacity = cpu_correction(state, observation.cpu, defines_capacity=True).amount
+        return f"{message} (the observed CPU implies a capacity of {capacity:,.0f} operations/s)"
+
+
+class ObservedDesignError(ValueError):
+    """The observed design is not valid. The fault may lie in the plan or in the context of the observation."""
+
+
+def rivals_of(measurement: str, tables: Mapping[str, Any]) -> tuple[str, ...]:
+    """Return the keys with which some tables state the input that a measurement corrects; empty if they do not."""
+    key_sets = RIVAL_KEYS.get(measurement, ())
+    return next((keys for keys in key_sets if all(value_of(tables, key) is not None for key in keys)), ())
+
+
+def _trial_values(tables: Mapping[str, Any], measurements: Mapping[str, float]) -> dict[str, Any]:
+    """Return provisional values of the keys that the measurements define."""
+    values = {}
+    if "disk" in measurements and not rivals_of("disk", tables):
+        values["workload.data"] = measurements["disk"]
+    if "cpu" in measurements and not rivals_of("cpu", tables) and not _has_speed(tables):
+        values["cluster.capacity"] = TRIAL_CAPACITY
+    return values
+
+
+def with_trial_values(tables: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a plan without its observation, with any values for the keys that the observation would define."""
+    observed = tables["observed"]
+    measurements = dict.fromkeys(observed, 1e12) if isinstance(observed, Mapping) else {}
+    plan_tables = {name: table for name, table in tables.items() if name != "observed"}
+    return edited(plan_tables, _trial_values(plan_tables, measurements))
+
+
+def _has_speed(tables: Mapping[str, Any]) -> bool:
+    """Return whether the speed of a node follows from its cores, or from what a provider states."""
+    if any(value_of(tables, f"cluster.{key}") is not None for key in ("machine", "vcpu", "cpu")):
+        return True
+    store = store_of(tables.get("system") or "custom")
+    return any(rule.key in ("cluster.capacity", "placement.partition") for rule in store.rules)
+
+
+def _check_measurable(model: Model, measurements: Mapping[str, float]) -> None:
+    """Refuse a measurement of something that the model of the store does not have."""
+    placing = model.design.placing
+    is_provided = placing.hosted or placing.partition is not None
+    reasons: dict[str, str] = {}
+    if placing.partition is not None:
+        reasons |= dict.fromkeys(("cpu", "connections"), "the provider limits partitions, not nodes")
+    if is_provided:
+        reasons["network"] = "the provider sizes the network"
+    if is_provided or placing.storage is not None:
+        reasons |= dict.fromkeys(("iops", "disk_bandwidth"), "the provider sizes the storage")
+    if placing.in_memory:
+        reasons |= dict.fromkeys(("iops", "disk_bandwidth"), "the store keeps its data in memory")
+    if key := next((key for key in measurements if key in reasons), None):
+        raise ValueError(f"observed.{key} would have no effect, because {reasons[key]}: remove it")
+
+
+def _percentage_refusal(key: str, percentage: str, design: Design) -> str:
+    """Say that a measurement must be absolute, and what the percentage amounts to if the limit is known."""
+    node = design.node
+    limits = {
+        "disk": design.disk,
+        "iops": node.iops_limits[0],
+        "disk_bandwidth": node.bandwidth_limits[0],
+        "network": node.network_limit,
+        "connections": design.connections.limit,
+    }
+    message = f"observed.{key} must be an amount, because a percentage would stay the same when the limit is changed"
+    limit = limits.get(key)
+    if limit is None:
+        return f"{message}: write the measured value (got {percentage!r})"
+    amount = quantity(percentage, "share", f"observed.{key}") * limit
+    if key in ("iops", "connections"):
+        return f"{message}: write {key} = {amount:.0f} for {percentage}"
+    text = format_bytes(amount) if key == "disk" else f"{format_bytes(amount)}/s"
+    return f'{message}: write {key} = "{text}" for {percentage}'
+
+
+def _observed_design(state: State) -> ObservedDesign:
+    design = state.model.design
+    workload = state.model.workload
+    total_bytes = stored_bytes(design, workload)
+    return ObservedDesign(
+        rate=state.rate,
+        nodes=None if design.splits else design.nodes,
+        machine=design.node.machine,
+        operations=state.busiest_use(ResourceDemand(read=1.0, write=1.0)),
+        system=design.placing.system,
+        replicas=design.replicas,
+        consistency=str(design.consistency),
+        read_fraction=workload.read_fraction,
+        has_cache=design.cache is not None,
+        memory=design.node.usable_memory,
+        data=None if total_bytes is None else total_bytes * fullest(design.tables),
+    )
+
+
+def _overloaded_resources(state: State, corrections: list[Correction]) -> tuple[tuple[str, float], ...]:
+    """Return the resources that were not measured and are above 100%, although the design served the load."""
+    measured_keys = {correction.resource for correction in corrections}
+    return tuple(
+        (name, utilisation)
+        for name, utilisation in state.resources.items()
+        if utilisation > 1 and name in OBSERVED_KEYS and OBSERVED_KEYS[name] not in measured_keys
+    )
+
+
+def in_force(calibration: Calibration, tables: Mapping[str, Any]) -> Calibration:
+    """Return the corrections that apply to a changed plan.
+
+    Another store keeps only the data. A change that states an input replaces the correction of that input.
+    """
+    is_other_store = tables.get("system") != calibration.design_tables.get("system")
+    return calibration.without(
+        {key for key in MEASUREMENTS if rivals_of(key, tables) or (is_other_store and key != "disk")}
+    )
+
+
+def with_defined_values(tables: Mapping[str, Any], calibration: Calibration) -> dict[str, Any]:
+    """Return the tables with the keys that the observation defines."""
+    values = {key: calibration.value(resource) for resource, key in DEFINED_KEYS.items()}
+    return edited(tables, {key: value for key, value in values.items() if value is not None})
+
+
+def unsettled(assumed: list[Assumption], design: Design) -> list[Assumption]:
+    """Return the defaults that no measurement has corrected."""
+    calibration = design.node.calibration
+    if calibration is None:
+        return assumed
+    settled_keys = {f"latency.{side}" for side in ("read", "write") if calibration.of(f"{side}_p99")}
+    if calibration.settles_cpu(design.node.machine):
+        settled_keys |= {"cluster.cpu", "cluster.operations_per_vcpu", "cluster.capacity"}
+    return [default for default in assumed if default.key not in settled_keys]

@@ -1,0 +1,325 @@
+"""The validated description of one cluster with its defaults filled in, and the lookup of short key names."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path
+from typing import Any, Self
+
+from pydantic import ValidationError
+
+from .... import _check
+from ...._planner.interface import Change
+from ....display import format_count, format_share, format_time
+from ....workload import Uniform, Workload
+from ...cluster_model.checks.targets import MEASURES, Targets, inverted_target_warnings
+from ...cluster_model.design.calibration import Calibration
+from ...cluster_model.design.clients import NO_RETRIES_NOTE
+from ...cluster_model.design.design import Design
+from ...cluster_model.design.search_space import Space, default_space
+from ...cluster_model.model import ClusterModel, with_split_partitions
+from ...cluster_model.state.corrections import calibrated
+from ...cluster_model.state.index_shards import with_shards_of
+from ...cluster_model.state.state import Model
+from ...cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster
+from ...cluster_model.wording.machine_wording import excluded_machine_notes
+from ...cluster_model.wording.notes import split_note, vendor_notes
+from ...values.names import as_typed, canonical_key
+from ...values.quantity import Quantiles
+from ...values.round_trips import default_note
+from ..inputs.code_links import CodeLink, link_cluster
+from ..inputs.code_wording import code_notes, drift_notes, zone_notes
+from ..inputs.data_size import counted_bytes, history_size_warning
+from ..inputs.defaults import SINGLE_COPY_REASON, Assumption, assumed_price_note, fill_in, general_default_notes
+from ..inputs.editing import BaseDescription, edited
+from ..inputs.misread_values import misreading_notes
+from ..inputs.normalise import named
+from ..inputs.stated_load import StatedLoad, load_notes, stated_load
+from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note, speed_of
+from ..tables.cluster_tables import PlanTables
+from ..tables.errors import models_in, sentence
+from ..tables.events import with_events
+from ..tables.timeline import Timeline
+from .calibrating import Calibrator, in_force, unsettled, with_defined_values
+
+TABLES_WITH_REPEATED_KEYS = ("explore", "tables", "events", "observed")
+"""Tables whose keys are named in full: other tables have keys of the same names."""
+
+
+@dataclass(frozen=True, eq=False)
+class ClusterDescription(BaseDescription):
+    """A workload, the cluster that serves it, and its targets.
+
+    Attributes
+    ----------
+    title : str
+    workload : Workload
+    design : Design
+    targets : Targets
+        Also available as `promises`, which is its name in the constructor.
+    space : Space
+        The search space.
+    assumed : tuple of Assumption
+        The defaults used, each with its source.
+    uncertain : mapping of str to Quantiles
+        Uncertain inputs, by key. Their medians are used wherever uncertainty is not simulated.
+    file : Path, optional
+        The file that the plan was read from; None if the plan has been modified.
+    doubts : tuple of str
+        Warnings about numbers in the file that may be misread.
+    """
+
+    title: str
+    workload: Workload
+    design: Design
+    promises: Targets
+    space: Space = field(repr=False)
+    assumed: tuple[Assumption, ...] = field(repr=False)
+    uncertain: Mapping[str, Quantiles] = field(repr=False)
+    _tables: Mapping[str, Any] = field(repr=False)
+    file: Path | None = field(default=None, repr=False)
+    doubts: tuple[str, ...] = field(default=(), repr=False)
+    _timeline: Timeline = field(default_factory=Timeline, repr=False)
+    _load: StatedLoad | None = field(default=None, repr=False)
+    _overrides: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    _links: tuple[CodeLink, ...] = field(default=(), repr=False)
+
+    @property
+    def targets(self) -> Targets:
+        """The targets that the plan states."""
+        return self.promises
+
+    @classmethod
+    def of(cls, **tables: Any) -> Self:
+        """Create a plan from keyword arguments named like the tables of a plan file.
+
+        Raises
+        ------
+        ValueError
+            If a key is unknown or missing, or a value is not allowed.
+        """
+        raw_tables = tables
+        observed = tables.pop("observed", None)
+        calibration = observed if isinstance(observed, Calibration) else None
+        if observed is not None:
+            tables["observed"] = observed if calibration is None else calibration.observation
+        tables, links = link_cluster(named(tables, PlanTables))
+        if observed is not None and calibration is None:
+            calibration = calibration_of(tables)
+        uncertain_inputs = dict(_uncertain_inputs(tables))
+        median_tables = edited(tables, {key: quantiles.p50 for key, quantiles in uncertain_inputs.items()})
+        if calibration is not None:
+            del median_tables["observed"]
+            calibration = in_force(calibration, median_tables)
+            median_tables = with_defined_values(median_tables, calibration)
+        filled_tables, assumptions = fill_in(median_tables)
+        try:
+            validated = PlanTables.model_validate(filled_tables)
+        except ValidationError as errors:
+            raise ValueError(as_typed(sentence(errors, PlanTables), raw_tables)) from None
+        timeline = validated.timeline()
+        load = stated_load(validated, timeline)
+        validated = validated.model_copy(update={"workload": load.table})
+        design = validated.design()
+        if any(default.key == "cluster.price" for default in assumptions):
+            design = replace(design, node=replace(design.node, has_default_price=True))
+        if calibration is not None:
+            design = calibrated(design, calibration)
+        if design.nodes == 1 and any(default.source.startswith(SINGLE_COPY_REASON) for default in assumptions):
+            design = replace(design, has_default_single_copy=True)
+        workload = validated.workload.build(validated.events, partial(counted_bytes, design, timeline))
+        timeline = with_events(timeline, validated.events, load.table.peak)
+        if size_warning := history_size_warning(load.table, design, timeline):
+            timeline = replace(timeline, warnings=(*timeline.warnings, size_warning))
+        if design.cache is not None and design.cache.by == "bytes" and workload.object_size is None:
+            raise ValueError("cache.bytes needs workload.object_bytes: set it, or use cache.objects instead")
+        if validated.cluster.nodes is None and design.placing.partition is not None:
+            design = with_split_partitions(design, workload, validated.targets())
+        space = validated.explore.build(design, validated.cluster.machines)
+        return cls(
+            title=validated.title,
+            workload=workload,
+            design=design,
+            promises=validated.targets(),
+            space=space,
+            assumed=tuple(unsettled(assumptions, design)),
+            uncertain=uncertain_inputs,
+            _tables=tables,
+            _links=links,
+            _timeline=timeline,
+            _load=load,
+        )
+
+    def _of_tables(self, tables: Mapping[str, Any]) -> Self:
+        calibration = self.design.node.calibration
+        if calibration is not None and tables.get("observed") is not None:
+            tables = {**tables, "observed": renewed(calibration, tables["observed"])}
+        plan = type(self).of(**tables)
+        design = with_shards_of(self.design, plan.design)
+        return plan if design is plan.design else replace(plan, design=design, space=replace(plan.space, design=design))
+
+    def full_key(self, name: str) -> str:
+        """Return the full name of a key, given a short one."""
+        return full_key(name)
+
+    def model_with(self, change: Change) -> ClusterModel:
+        """Return the planner's model of the plan with some values changed."""
+        return self.with_values(change)._model
+
+    @property
+    def _model(self) -> ClusterModel:
+        return ClusterModel.of(self.design, self.workload, self.targets)
+
+    @property
+    def _calibrated(self) -> tuple[CalibratedComponent, ...]:
+        return calibrated_cluster(Model(self.design, self.workload))
+
+    @property
+    def _rates(self) -> Mapping[str, float]:
+        return {"workload.rate": self.workload.load.mean()} if self._load is None else self._load.rates
+
+    @property
+    def _speeds(self) -> Mapping[str, StatedSpeed]:
+        speed = speed_of(self.design, self.uncertain.get("cluster.capacity"))
+        return {} if speed is None else {"cluster": speed}
+
+    @property
+    def options(self) -> Space:
+        """The search space of [explore]; by default, the number of replicas and the cache size."""
+        return self.space if self.space.choices else default_space(self.space, self.workload)
+
+    @property
+    def savings(self) -> Space:
+        """The search space for savings; by default, only choices that do not reduce durability."""
+        return self.space if self.space.choices else default_space(self.space, self.workload, all_parts=False)
+
+    @property
+    def description(self) -> str:
+        """The cluster and its load in two sentences."""
+        design = self.design
+        workload = self.workload
+        zones_text = f"{design.zones} zones" if design.zones > 1 else "one zone"
+        if len(design.regions) > 1:
+            zones_text += f" in each of {', '.join(design.regions)}"
+        cache_text = "" if design.cache is None else f", cache of {format_count(design.cache.size)} {design.cache.by}"
+        machine_text = f" of {design.machine}" if design.machine else ""
+        nodes_text = f"{design.nodes:,} nodes{machine_text} in {zones_text}"
+        mean, peak = (format_count(rate) for rate in (workload.load.mean(), workload.load.peak()))
+        load_text = f"{mean} requests/s, {peak} at peak, {format_share(workload.read_fraction)} reads"
+        return (
+            f"{nodes_text}, {format_count(design.capacity)} operations/s each; {design.replicas} replicas, "
+            f"{design.consistency}{cache_text}. {load_text}."
+        )
+
+    @property
+    def medians(self) -> str:
+        """The medians used for uncertain inputs, as a note; empty if there are none."""
+        medians = {key: f"{quantiles.p50:g}" for key, quantiles in self.uncertain.items()}
+        for key in [key for key in medians if key.startswith("cluster.cpu.")]:
+            medians[key] = format_time(self.uncertain[key].p50, digits=3)
+            if overridden_cpu_note(self._tables["cluster"], "cluster"):
+                del medians[key]
+        medians_text = ", ".join(f"{key} = {median}" for key, median in medians.items())
+        hint = "`scalemodel optimize` simulates their full range."
+        return f"Medians used for uncertain inputs: {medians_text}. {hint}" if medians_text else ""
+
+    @property
+    def assumed_price(self) -> str:
+        """The default price of a node, as a note; empty if the plan sets one."""
+        return assumed_price_note(self.assumed)
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """Defaults and medians that the figures depend on."""
+        notes = [*self.doubts, *inverted_target_warnings(self.targets.availability, self.targets.stale_reads)]
+        notes += self._timeline.file_notes
+        notes += [*self._timeline.warnings, *misreading_notes(self.design, self.value("placement.replicas"))]
+        notes += load_notes(self._load, self.design) if self._load else ()
+        notes += [*drift_notes(self._links), *code_notes(self._links)]
+        notes += zone_notes(self._links, self._tables.get("cluster", {}))
+        notes += self.design.listing.notes if self.design.listing else ()
+        notes += [self.medians] if self.medians else []
+        general_notes = general_default_notes(self.assumed)
+        is_uniform = isinstance(self.workload.popularity, Uniform) and not self.design.placing.sequential
+        if is_uniform and self.value("workload.alpha") is None:
+            notes.append(general_notes["popularity"])
+        if any(MEASURES[name].percentile for name in self.targets.given):
+            notes.append(general_notes.get("latency", ""))
+        notes.append(overridden_cpu_note(self._tables.get("cluster", {}), "cluster"))
+        if self.design.clients is not None and self.value("clients.attempts") is None:
+            notes.append(NO_RETRIES_NOTE)
+        notes += excluded_machine_notes(self.design, self.value("explore.machine") or ())
+        notes += [default_note(trips.value, trips.key) for trips in self.assumed if trips.key == "cluster.round_trips"]
+        return tuple(filter(None, [*notes, split_note(self.design, self.workload), *vendor_notes(self._model)]))
+
+
+def calibration_of(tables: Mapping[str, Any]) -> Calibration:
+    """Return the corrections that the table [observed] makes to a plan as it was read."""
+    tables = named(tables, PlanTables)
+    median_tables = edited(tables, {key: quantiles.p50 for key, quantiles in _uncertain_inputs(tables)})
+    observed = median_tables.pop("observed")
+    return replace(CALIBRATOR.calibration(median_tables, observed), observation=tables["observed"])
+
+
+def renewed(calibration: Calibration, observed: Any) -> Calibration:
+    """Return the calibration for a changed plan. Only another observation calibrates again, from the plan as read."""
+    if observed == calibration.observation:
+        return calibration
+    return calibration_of({**calibration.plan_tables, "observed": observed})
+
+
+def _model_of(tables: Mapping[str, Any]) -> Model:
+    plan = ClusterDescription.of(**tables)
+    return Model(plan.design, plan.workload)
+
+
+def _uncertain_inputs(tables: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, Quantiles]]:
+    """Find the inputs that are given by their quantiles."""
+    for key, value in tables.items():
+        if isinstance(value, Quantiles):
+            yield prefix + key, value
+        elif isinstance(value, Mapping):
+            if set(value) == {"p5", "p50", "p95"} and not prefix.startswith("latency"):
+                try:
+                    yield prefix + key, Quantiles.read(value)
+                except (ValueError, TypeError) as error:
+                    raise ValueError(f"{prefix}{key}: {error}") from None
+            else:
+                yield from _uncertain_inputs(value, f"{prefix}{key}.")
+
+
+def full_key(name: str) -> str:
+    """Return the full name of a key: its table and its name.
+
+    Raises
+    ------
+    ValueError
+        If there is no such key, or several tables have one.
+
+    Examples
+    --------
+    >>> full_key("rate"), full_key("workload.rate"), full_key("rps"), full_key("title")
+    ('workload.rate', 'workload.rate', 'workload.rate', 'title')
+    """
+    if "." in name or name in PlanTables.model_fields:
+        return canonical_key(name)
+    all_keys = set(_keys())
+    matches = [key for table in PlanTables.model_fields if (key := canonical_key(f"{table}.{name}")) in all_keys]
+    if len(matches) > 1:
+        raise ValueError(f"{name} is ambiguous: write {' or '.join(matches)}")
+    if not matches:
+        _check.known(name, sorted({key.partition(".")[2] for key in all_keys}), f"plan key {_check.quoted(name)}")
+    return matches[0]
+
+
+def _keys() -> Iterator[str]:
+    for table, table_field in PlanTables.model_fields.items():
+        if table not in TABLES_WITH_REPEATED_KEYS:
+            yield from (
+                f"{table}.{name.rstrip('_')}"
+                for model in models_in(table_field.annotation)
+                for name in model.model_fields
+            )
+
+
+CALIBRATOR = Calibrator(_model_of, full_key)

@@ -1,0 +1,189 @@
+"""The tables of the observed design: the plan as read, with the context of [observed] put over it."""
+
+from collections.abc import Callable, Mapping
+from functools import cache, reduce
+from operator import getitem
+from typing import Any
+
+from pydantic import ValidationError, create_model
+
+from .... import _check
+from ...values.as_toml import toml
+from ...values.names import canonical_key, squashed
+from ..inputs.differences import flattened
+from ..inputs.editing import edited, path_of
+from ..inputs.normalise import named, with_base_units
+from ..tables.cluster_tables import PlanTables
+from ..tables.errors import sentence
+from ..tables.observed import MEASUREMENTS, NOT_SET, ObservedTable
+from ..tables.values import StrictTable
+
+DESIGN_TABLES = (
+    "system",
+    "workload",
+    "cluster",
+    "placement",
+    "consistency",
+    "quorum",
+    "tables",
+    "latency",
+    "cache",
+    "clients",
+)
+"""The parts of a plan that decide what a steady load uses while all nodes are up."""
+
+SHORT_CONTEXT = {
+    "rate": "workload.rate",
+    "nodes": "cluster.nodes",
+    "machine": "cluster.machine",
+    "vcpu": "cluster.vcpu",
+    "replicas": "placement.replicas",
+}
+"""The context keys that are fields of the table, each with its key in the plan."""
+
+LOAD_SHAPE_KEYS = ("workload.peak", "workload.growth", "workload.as_of", "workload.history")
+"""Keys that do not describe a steady load."""
+
+MISTAKEN_KEYS = {
+    **dict.fromkeys(("memory", "ram"), "write disk for the bytes that an in-memory store uses"),
+    **dict.fromkeys(("utilisation", "utilization", "load"), "write cpu for the CPU utilisation"),
+    **dict.fromkeys(("p99", "latency"), "write read_p99 or write_p99"),
+    **dict.fromkeys(("storage", "size"), "write disk for the bytes in use on the fullest node"),
+    **dict.fromkeys(("read_iops", "write_iops"), "write iops for the sum of reads and writes"),
+}
+"""Names that dashboards have for a measurement, each with what to write instead."""
+
+
+def read_observation(table: Any, full_key: Callable[[str], str]) -> tuple[ObservedTable, dict[str, Any]]:
+    """Return the validated table, and its context except the rate, by the full names of the plan's keys.
+
+    Raises
+    ------
+    ValueError
+        If a key is unknown or missing, or a value is not allowed.
+    """
+    if not isinstance(table, Mapping):
+        raise ValueError(_check.must_be("observed", 'a table such as { rate = 12_000, nodes = 3, cpu = "45%" }', table))
+    fields = {name: value for name, value in table.items() if name in ObservedTable.model_fields}
+    short_names = {key: name for name, key in SHORT_CONTEXT.items()}
+    context = {}
+    for name, value in flattened({name: value for name, value in table.items() if name not in fields}):
+        key = _context_key(name, value, full_key)
+        if key in context or short_names.get(key) in fields:
+            raise ValueError(f"[observed] has {key} twice: remove observed.{name}")
+        if key in short_names:
+            fields[short_names[key]] = value
+        else:
+            context[key] = value if is_not_set(value) else _in_base_units(key, value)
+    if "rate" not in fields:
+        raise ValueError("observed.rate is missing: set the requests per second at the time of the measurement")
+    observation = validated_observation(
+        ObservedTable, {name: value for name, value in fields.items() if name not in percentages_of(fields)}
+    )
+    if not observation.measurements and not percentages_of(fields):
+        raise ValueError(f"[observed] has no measurement: add one of {', '.join(MEASUREMENTS)}")
+    context |= {key: fields[name] for name, key in SHORT_CONTEXT.items() if name in fields and name != "rate"}
+    return observation, context
+
+
+def percentages_of(table: Mapping[str, Any]) -> dict[str, str]:
+    """Return the measurements other than the CPU that are written as a percentage of a limit."""
+    return {key: table[key] for key in MEASUREMENTS if key != "cpu" and "%" in str(table.get(key))}
+
+
+def validated_observation(model: type, table: Any) -> Any:
+    """Return an observation as a model of its table, or refuse it with the full name of the key at fault."""
+    wrapper = _wrapper_model_of(model)
+    try:
+        return wrapper.model_validate({"observed": table}).observed
+    except ValidationError as errors:
+        raise ValueError(sentence(errors, wrapper)) from None
+
+
+@cache
+def _wrapper_model_of(model: type[Any]) -> Any:
+    return create_model("ObservedKey", __base__=StrictTable, observed=(model, ...))
+
+
+def _context_key(name: str, value: Any, full_key: Callable[[str], str]) -> str:
+    """Return the key of the plan that a context key names."""
+    if name in MISTAKEN_KEYS and not is_not_set(value):
+        raise ValueError(f"observed.{name} is not a known key: {MISTAKEN_KEYS[name]}")
+    try:
+        key = full_key(name)
+    except ValueError as error:
+        if "is ambiguous" in str(error):
+            raise ValueError(f"observed.{error}") from None
+        key = ""
+    if key.partition(".")[0] not in PlanTables.model_fields:
+        fields = list(ObservedTable.model_fields)
+        hint = _check.nearest(name, fields) or f"; choose from {', '.join(fields)}, or name a key of the plan"
+        raise ValueError(f"observed.{_check.quoted(name)[1:-1]} is not a known key{hint}")
+    if key.partition(".")[0] not in DESIGN_TABLES or key in LOAD_SHAPE_KEYS:
+        raise ValueError(f"observed.{name} has no effect on a steady load with all nodes up: remove it")
+    return key
+
+
+def _in_base_units(key: str, value: Any) -> Any:
+    """Read the value of a context key as if it stood in its own table."""
+    path = key.split(".")
+    try:
+        tables = with_base_units(reduce(lambda inner, name: {name: inner}, reversed(path), value), PlanTables)
+    except ValueError as error:
+        raise ValueError(f"observed.{error}") from None
+    return reduce(getitem, path, tables)
+
+
+def is_not_set(value: Any) -> bool:
+    """Return whether a context value says that the plan did not have the key."""
+    return value is None or (isinstance(value, str) and squashed(value) == squashed(NOT_SET))
+
+
+def check_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> None:
+    """Refuse a context that leaves the size or the machine to the plan, because each edit would calibrate again."""
+    has_sizes = any(isinstance(value_of(tables, f"cluster.{place}"), Mapping) for place in ("zones", "regions"))
+    for name, key in SHORT_CONTEXT.items():
+        value = value_of(tables, key)
+        is_set = value is not None or (name == "nodes" and has_sizes)
+        if name == "rate" or key in context or not is_set or (name == "nodes" and _has_listing(tables)):
+            continue
+        example = "" if value is None else f", such as {name} = {toml(value)}"
+        raise ValueError(f"observed.{name} is missing: set the value at the time of the measurement{example}")
+
+
+def _has_listing(tables: Mapping[str, Any]) -> bool:
+    """Return whether `cluster.from` lists the running nodes. Infrastructure code has the planned ones instead."""
+    source = value_of(tables, "cluster.from")
+    return source is not None and not isinstance(source, Mapping)
+
+
+def observed_tables(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the tables of the observed design."""
+    # A listing supplies the node count. The values of infrastructure code are in the tables already.
+    removal = {"cluster.nodes" if _has_listing(tables) else "cluster.from": NOT_SET}
+    plan_tables = {name: table for name, table in tables.items() if name in DESIGN_TABLES}
+    design_tables = with_context(with_context(plan_tables, removal), context)
+    nodes = value_of(design_tables, "cluster.nodes")
+    zones = value_of(design_tables, "cluster.zones")
+    if isinstance(nodes, int) and isinstance(zones, int) and "cluster.zones" not in context:
+        design_tables["cluster"]["zones"] = min(zones, nodes)
+    return named(design_tables, PlanTables)
+
+
+def with_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:
+    """Return some tables with the values of a context, and without the keys that it says were not set."""
+    new_tables = edited(tables, {key: value for key, value in context.items() if not is_not_set(value)})
+    for key in (key for key, value in context.items() if is_not_set(value)):
+        *parents, name = path_of(new_tables, key)
+        parent = value_of(new_tables, ".".join(parents)) if parents else new_tables
+        if isinstance(parent, dict):
+            parent.pop(name, None)
+    return new_tables
+
+
+def value_of(tables: Mapping[str, Any], key: str) -> Any:
+    """Return the value of a key in some tables, or None if they do not set it."""
+    value: Any = tables
+    for name in path_of(tables, canonical_key(key)):
+        value = value.get(name) if isinstance(value, Mapping) else None
+    return value

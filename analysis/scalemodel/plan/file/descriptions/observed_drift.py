@@ -1,0 +1,145 @@
+"""Edits of a plan's file that would change its corrections, and the context with which [observed] prevents that."""
+
+import math
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from ....display import format_bytes
+from ...cluster_model.design.calibration import Calibration, Correction
+from ...cluster_model.wording.calibration_notes import CalibratedComponent
+from ...values.names import canonical_key
+from ..inputs.defaults import fill_in
+from ..inputs.differences import flattened
+from ..tables.amounts import amount_of
+from ..tables.observed import NOT_SET
+from .cluster_description import CALIBRATOR
+from .observed_design import DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context
+
+MAX_DRIFT = 0.05
+"""Share by which a correction may move without a new observation."""
+
+NEGLIGIBLE_DRIFT = 0.005
+"""Share below which the move of a correction is not attributed to a key."""
+
+FILE_KEYS = (["cluster", "from"], ["cluster", "machines"], ["workload", "trace"], ["workload", "data_history"])
+"""Keys that name files. Their paths differ between two checkouts of one plan, and cannot be written into a context."""
+
+OPTIONAL_TABLES = ("cache", "clients", "quorum")
+"""Tables that are invalid when empty, so that a context removes them whole."""
+
+
+def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
+    """Return by which share each correction has moved between two calibrations with the same measurements."""
+    old = old.without(())
+    new = new.without(())
+    pairs = ((correction, new.of(correction.resource)) for correction in old.corrections)
+    return {before.resource: _drift(before, after, new) for before, after in pairs if after is not None}
+
+
+def _drift(old: Correction, new: Correction, calibration: Calibration) -> float:
+    """Return by which share the old correction misses the measurement on the new observed design."""
+    if old.kind == "surplus":  # a small surplus can double without any effect
+        predicted_use = (new.modelled or 0.0) + old.amount * calibration.design.operations
+        return abs(predicted_use / new.observed - 1) if new.observed else 0.0
+    if new.kind == "surplus":
+        return abs(old.amount * (new.modelled or 0.0) / new.observed - 1) if new.observed else 0.0
+    if old.kind != new.kind:
+        return math.inf
+    return abs(new.amount / old.amount - 1) if old.amount else 0.0
+
+
+def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the keys that [observed] needs to keep its corrections after some values are written into the file.
+
+    Parameters
+    ----------
+    calibration : Calibration
+        That of a cluster, or of a store with rules of its own.
+    values : mapping
+        The new values by the full names of their keys. None removes a key.
+
+    Returns
+    -------
+    dict
+        The values of the observed design, by their keys within [observed].
+    """
+    if not calibration.design_tables:
+        return {}
+    measurements = {correction.resource: correction.observed for correction in calibration.without(()).corrections}
+    old_tables = calibration.design_tables
+    changes: dict[str, dict[str, Any]] = {}
+    for name, value in values.items():
+        key = canonical_key(name)
+        is_named = any(f"{key}.".startswith(f"{context_key}.") for context_key in calibration.context_keys)
+        if key.partition(".")[0] in DESIGN_TABLES and key not in (*LOAD_SHAPE_KEYS, "workload.rate") and not is_named:
+            changes.setdefault(_group_of(key, old_tables), {})[key] = value
+
+    def moves_correction(change: Mapping[str, Any]) -> bool:
+        try:
+            new_calibration = CALIBRATOR.measured(
+                with_context(old_tables, change), calibration.design.rate, measurements
+            )
+        except ValueError:
+            return True
+        return max(drifts(calibration, new_calibration).values(), default=0.0) > NEGLIGIBLE_DRIFT
+
+    short_names = {key: name for name, key in SHORT_CONTEXT.items()}
+    return {
+        short_names.get(key, key): _old_value(calibration, key)
+        for key, change in changes.items()
+        if key in short_names or moves_correction(change)
+    }
+
+
+def _group_of(key: str, old_tables: Mapping[str, Any]) -> str:
+    """Return the key with which a context undoes a change: the key itself, or a table that the change adds."""
+    table, *names = key.split(".")
+    if table in OPTIONAL_TABLES and table not in old_tables:
+        return table
+    if table == "tables" and names and value_of(old_tables, f"tables.{names[0]}") is None:
+        return f"tables.{names[0]}"
+    return key
+
+
+def _old_value(calibration: Calibration, key: str) -> Any:
+    """Return the value of a key in the observed design, as one would type it."""
+    value = value_of(calibration.design_tables, key)
+    if value is None and key.partition(".")[0] in ("consistency", "placement"):
+        value = value_of(fill_in(dict(calibration.design_tables))[0], key)
+    if value is None:
+        return calibration.design.nodes if key == "cluster.nodes" else NOT_SET
+    amount = amount_of(tuple(key.split(".")))
+    is_size = amount is not None and amount.kind == "bytes" and isinstance(value, int | float)
+    return format_bytes(value) if is_size else value
+
+
+def changed_design_values(old: Calibration, new: Calibration) -> dict[str, Any]:
+    """Return the keys in which two observed designs differ, with their new values. None stands for a removed key."""
+    old_values = dict(flattened(old.design_tables))
+    new_values = dict(flattened(new.design_tables))
+    changed_keys = (key for key in old_values | new_values if old_values.get(key) != new_values.get(key))
+    return {
+        key: new_values.get(key) for key in changed_keys if key not in old_values or key.split(".")[:2] not in FILE_KEYS
+    }
+
+
+def context_of_change(
+    components: Sequence[CalibratedComponent], change: Mapping[str, Any]
+) -> dict[str, dict[str, Any]]:
+    """Return the keys that must be written into the file together with a change, by the table of each observation."""
+    contexts = {}
+    for component in components:
+        if not component.calibration.design_tables:  # a pool of identical nodes, whose context has no further keys
+            continue
+        values = change
+        if component.table:
+            from .system_defaults import overrides_of  # imported on use: most plans describe one cluster
+
+            prefix = f"{component.table}."
+            component_values = {
+                key.removeprefix(prefix): value for key, value in change.items() if key.startswith(prefix)
+            }
+            values = overrides_of(component_values)
+        if context := missing_context(component.calibration, values):
+            contexts[component.observed_table] = context
+    return contexts

@@ -1,0 +1,36 @@
+"""Values that override those of a plan's file, as `--set KEY=VALUE` gives them."""
+
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ..inputs.differences import P, current_name, parsed_for_tables, parsed_values, value_text
+from ..inputs.editing import BaseDescription, edited
+from ..inputs.stated_speeds import scaled_keys
+from .cluster_description import full_key
+
+
+def overridden(plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:
+    """Return a plan as `replace` changes it, and the values by their full names, with those that had to follow."""
+    values = {current_name(plan.full_key(name)): value for name, value in overrides.items()}
+    changed_plan, speed_changes = plan._changed(parsed_values(plan, values))
+    return changed_plan, values | scaled_keys(speed_changes)
+
+
+def completed(
+    path: Path, tables: Mapping[str, Any], overrides: Mapping[str, Any]
+) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return the tables of a file that is no plan without its overrides, and the values by their full names."""
+    is_system = "requests" in tables
+    values = {current_name(name if is_system else full_key(name)): value for name, value in overrides.items()}
+    return edited(tables, parsed_for_tables(tables, path, values)), values
+
+
+def scaling_notes(plan: BaseDescription, overrides: Mapping[str, Any]) -> list[str]:
+    """Return a note for each capacity that has followed an overridden machine."""
+    stated_keys = {current_name(plan.full_key(name)) for name in overrides}
+    return [
+        f"{key} is scaled to {value_text(value)} for the vCPUs of the new machine. To use a measured value, set it too."
+        for key, value in plan._overrides.items()
+        if key not in stated_keys
+    ]

@@ -1,0 +1,28 @@
+"""Checks that a plan is of the kind that a task needs: one cluster, or a whole system."""
+
+from typing import TYPE_CHECKING, cast
+
+from ..inputs.editing import BaseDescription
+from .cluster_description import ClusterDescription
+
+if TYPE_CHECKING:
+    from .system_description import SystemDescription
+
+
+def only_for_clusters(task: str) -> str:
+    """Say that a task does not apply to a whole system."""
+    return f"{task} needs the plan of one cluster, but this plan describes a whole system"
+
+
+def cluster_plan(plan: BaseDescription, task: str, instead: str = "") -> ClusterDescription:
+    """Return the plan of one cluster. For a whole system, raise a ValueError that says what to do `instead`."""
+    if isinstance(plan, BaseDescription) and not isinstance(plan, ClusterDescription):
+        raise ValueError(": ".join(filter(None, [only_for_clusters(task), instead])))
+    return plan
+
+
+def system_plan(plan: BaseDescription, task: str, instead: str) -> "SystemDescription":
+    """Return the plan of a whole system. For one cluster, raise a ValueError that says what to do `instead`."""
+    if isinstance(plan, ClusterDescription):
+        raise ValueError(f"{task} needs the plan of a whole system, but this plan has no [requests]: {instead}")
+    return cast("SystemDescription", plan)

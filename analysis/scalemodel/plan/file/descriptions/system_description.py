@@ -1,0 +1,473 @@
+"""The validated description of a whole system (a plan with [requests]), including its search space."""
+
+import math
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from pathlib import Path
+from typing import Any, ClassVar, Protocol, Self
+
+from pydantic import ValidationError
+
+from .... import _check
+from ...._files import read_toml
+from ...._mapping import FrozenMapping
+from ...._planner.interface import Change
+from ....services.components import Part, System
+from ....services.queue_rules import QueueRules
+from ....stores.kafka import BROKER_BANDWIDTH, Kafka
+from ....workload import Workload
+from ...cluster_model.checks.targets import inverted_target_warnings
+from ...cluster_model.design.calibration import Calibration
+from ...cluster_model.design.design import Design
+from ...cluster_model.design.node import Node
+from ...cluster_model.wording.calibration_notes import CalibratedComponent
+from ...cluster_model.wording.machine_wording import component_machine_notes
+from ...cluster_model.wording.notes import split_note
+from ...system_model.model import SystemModel
+from ...system_model.sizes import file_key
+from ...system_model.store_component import (
+    StoreRules,
+    is_burstable,
+    loads_of,
+    store_part,
+    with_earlier_shards,
+    with_peak,
+)
+from ...values.managed_machines import component_system, system_machine
+from ...values.names import as_typed, canonical_key
+from ...values.round_trips import default_note, default_round_trips
+from ...values.text import listed
+from ..inputs.code_links import CodeLink, link_cluster, link_components
+from ..inputs.code_wording import code_notes, drift_notes, zone_notes
+from ..inputs.component_speeds import component_speeds
+from ..inputs.editing import BaseDescription, edited, path_of
+from ..inputs.normalise import named
+from ..inputs.reading import read_tables
+from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note
+from ..inputs.store_data import store_data_notes, with_retained_calls
+from ..tables.cluster_tables import PlanTables
+from ..tables.components import COMPONENT_TABLES, CallersTable, TargetKeys
+from ..tables.errors import models_in, sentence
+from ..tables.system_tables import SystemTables
+from ..tables.timeline import Timeline
+from ..tables.trace import TracedHitsTable
+from .cluster_description import ClusterDescription
+from .observed_components import (
+    StoreReader,
+    calibrated_components,
+    calibrated_pools,
+    file_calibration,
+    has_observation,
+    observing_reader,
+)
+from .system_defaults import (
+    DEFAULT_ZONES,
+    STORE_TABLES,
+    UNIT_LOAD,
+    cache_defaults,
+    in_regions,
+    overrides_of,
+    store_tables,
+)
+
+MAX_COMBINATIONS = 200
+"""Combinations of values in one search. Each is sized."""
+
+
+def read_store(source: str | Mapping[str, Any]) -> tuple[Design, Workload]:
+    """Read a store of a system from the path of its plan, or from the tables of one."""
+    tables = read_tables(Path(source)) if isinstance(source, str) else source
+    try:
+        store = ClusterDescription.of(**tables)
+    except (ValueError, TypeError) as error:
+        if not isinstance(source, str):
+            raise
+        raise ValueError(f"{source}: {as_typed(str(error), read_toml(Path(source)))}") from None
+    return store.design, store.workload
+
+
+@dataclass(frozen=True, eq=False)
+class SystemDescription(BaseDescription):
+    """Requests, the services, stores, caches and queues that serve them, and the targets.
+
+    Attributes
+    ----------
+    system : System
+    file : Path, optional
+        The file that the plan was read from.
+    choices : mapping
+        The search space of [explore]: the values to try, by key.
+    """
+
+    system: System
+    _tables: Mapping[str, Any] = field(repr=False)
+    _store: StoreReader = field(repr=False)
+    file: Path | None = field(default=None, repr=False)
+    _timeline: Timeline = field(default_factory=Timeline, repr=False)
+    choices: Mapping[str, Sequence[Any]] = field(default_factory=dict, repr=False)
+    _overrides: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    _pool_calibrations: Mapping[str, Calibration] = field(default_factory=dict, repr=False)
+    _links: tuple[CodeLink, ...] = field(default=(), repr=False)
+
+    uncertain: ClassVar[Mapping[str, Any]] = {}  # type: ignore[misc]
+    """Always empty: a system cannot have uncertain inputs."""
+
+    @classmethod
+    def of(cls, tables: Mapping[str, Any], store: StoreReader = read_store) -> Self:
+        """Create a plan from a mapping with the tables of a plan file.
+
+        Parameters
+        ----------
+        tables : mapping
+        store : function
+            Reads a store that has its own rules, from the path or the tables of its plan.
+
+        Raises
+        ------
+        ValueError
+            If a key is unknown or missing, or a value is not allowed.
+        """
+        return cls._read(tables, store)
+
+    @classmethod
+    def _read(
+        cls,
+        tables: Mapping[str, Any],
+        store_reader: StoreReader,
+        earlier: Mapping[str, Calibration] = FrozenMapping({}),
+        earlier_parts: Mapping[str, Part] = FrozenMapping({}),
+    ) -> Self:
+        """Create a plan whose components keep their `earlier` calibrations, by table, unless observed anew.
+
+        A searched index keeps the default shards that it has in `earlier_parts`.
+        """
+        raw_tables = tables
+        tables, links = link_components(named(tables, SystemTables))
+        stores = tables.get("stores")
+        all_stores = dict(stores) if isinstance(stores, Mapping) else {}
+        stores_with_rules = {name: source for name, source in all_stores.items() if _has_rules(source)}
+        generic_stores = {name: source for name, source in all_stores.items() if name not in stores_with_rules}
+        services = tables.get("services")
+        caches = tables.get("caches")
+        for name, service in services.items() if isinstance(services, Mapping) else ():
+            if isinstance(service, Mapping) and "system" in service:
+                raise ValueError(
+                    f"services.{name} cannot have the key system: move the component to [stores] or [queues]"
+                )
+        filled_tables = dict(tables) | ({"stores": generic_stores} if stores_with_rules else {})
+        filled_tables, pool_calibrations = calibrated_pools(filled_tables, earlier)
+        if isinstance(caches, Mapping):
+            caches = filled_tables["caches"]
+            defaults = {name: cache_defaults(name, cache) for name, cache in caches.items()}
+            filled_tables["caches"] = {
+                **caches,
+                **{name: keys | caches[name] for name, keys in defaults.items() if keys},
+            }
+        try:
+            validated = SystemTables.model_validate(filled_tables)
+        except ValidationError as errors:
+            raise ValueError(as_typed(sentence(errors, SystemTables), raw_tables)) from None
+        all_down = validated.risks.all_down if validated.risks.down else {}  # otherwise stores keep their defaults
+        down = {level: share for level, share in all_down.items() if level != "region"}
+        shared_risks = validated.risks.model_dump(include={"failovers_per_year"}, exclude_none=True)
+        shared_risks |= {"down": down} if down else {}
+
+        def read_in_regions(source: Any) -> tuple[Design, Workload]:
+            if not (validated.regions or validated.round_trips):
+                return store_reader(source)
+            store_plan_tables = read_tables(Path(source)) if isinstance(source, str) else source
+            return store_reader(in_regions(store_plan_tables, validated.regions, validated.round_trips))
+
+        calibrations = {
+            name: earlier.get(f"stores.{name}") or file_calibration(source, read_in_regions)
+            for name, source in stores_with_rules.items()
+        }
+
+        def read_part(name: str, load: Mapping[str, float] | None = None) -> Part:
+            source = stores_with_rules[name]
+            reader = observing_reader(read_in_regions, calibrations[name], source, load)
+            part = _store_component(name, source, reader, shared_risks, load or UNIT_LOAD)
+            return with_earlier_shards(part, earlier_parts.get(name))
+
+        parts = {name: read_part(name) for name in stores_with_rules}
+        system = validated.build(parts)
+        if load_dependent_stores := [
+            name
+            for name, source in stores_with_rules.items()
+            if has_observation(source) or _needs_load(parts[name], source)
+        ]:
+            loads = {
+                name: load | {"peak": system.peak} for name, load in loads_of(system, load_dependent_stores).items()
+            }
+            parts |= {name: read_part(name, loads.get(name, UNIT_LOAD)) for name in load_dependent_stores}
+            system = validated.build(parts)
+        if burstable_parts := {
+            name: with_peak(part, system.peak) for name, part in parts.items() if is_burstable(part)
+        }:
+            system = validated.build(parts | burstable_parts)
+        plan = cls(
+            system,
+            tables,
+            store_reader,
+            _timeline=validated.timeline(),
+            _links=links,
+            _pool_calibrations=pool_calibrations,
+        )
+        choices = validated.explore.model_extra
+        return replace(plan, choices=read_choices(plan, choices)) if choices else plan
+
+    @cached_property
+    def _code_links(self) -> tuple[CodeLink, ...]:
+        links = list(self._links)
+        for name, store in self._tables.get("stores", {}).items():
+            file = store.get("plan") if isinstance(store, Mapping) else store
+            if file is not None and Path(str(file)).is_file():  # a custom reader may have another source
+                links += [link.within_store(name) for link in link_cluster(_own_tables(store))[1]]
+        return tuple(links)
+
+    def _of_tables(self, tables: Mapping[str, Any]) -> Self:
+        calibrations = {component.table: component.calibration for component in self._calibrated}
+        return type(self)._read(tables, self._store, calibrations, self.system.parts)
+
+    def full_key(self, name: str) -> str:
+        """Return the full name of a key, given a short one such as "web.nodes" or "peak".
+
+        Raises
+        ------
+        ValueError
+            If there is no such key, or several tables have it.
+        """
+        if canonical_key(name).partition(".")[0] in SystemTables.model_fields:
+            return canonical_key(name)
+        keys = [
+            f"{table}.{name}"
+            for table in ("requests", *COMPONENT_TABLES.values())
+            for owner in self._tables.get(table, ())
+            if name.startswith(f"{owner}.") and path_of(self._tables[table], name)[0] == owner
+        ]
+        for table in ("workload", "promises", "risks", "explore"):
+            key = canonical_key(f"{table}.{name}")
+            model, *_ = models_in(SystemTables.model_fields[table].annotation)
+            keys += [key] if key.partition(".")[2] in model.model_fields else []
+        keys = keys or [
+            f"{table}.{owner}.{name}"
+            for table in ("requests", *COMPONENT_TABLES.values())
+            for owner, keys_of_owner in self._tables.get(table, {}).items()
+            if isinstance(keys_of_owner, Mapping) and name in keys_of_owner
+        ]
+        if not keys:
+            example = file_key(next(iter(self.system.parts.values())), "nodes")
+            raise ValueError(f"this plan has no key {_check.quoted(name)}: use a full name, such as {example}")
+        if len(keys) > 1:
+            raise ValueError(f"{name} is ambiguous: write {' or '.join(keys[:3])}")
+        return keys[0]
+
+    def model_with(self, change: Change) -> SystemModel:
+        """Return the planner's model of the plan with some values changed."""
+        return self.with_values(change)._model
+
+    @property
+    def _model(self) -> SystemModel:
+        return SystemModel(self.system)
+
+    @property
+    def _rates(self) -> Mapping[str, float]:
+        return {f"requests.{request.name}.rate": request.rate for request in self.system.requests}
+
+    @property
+    def _calibrated(self) -> tuple[CalibratedComponent, ...]:
+        return calibrated_components(self.system, self._tables, self._pool_calibrations)
+
+    @property
+    def _speeds(self) -> Mapping[str, StatedSpeed]:
+        return component_speeds(self.system, self._tables)
+
+    @property
+    def title(self) -> str:  # type: ignore[override]
+        """The name of the system."""
+        return self.system.title
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """Defaults that the figures depend on, and targets that may be misread."""
+        return (
+            *inverted_target_warnings(self.system.availability),
+            *drift_notes(self._code_links),
+            *code_notes(self._code_links),
+            *zone_notes(self._code_links, {}),
+            *self._timeline.file_notes,
+            *self._timeline.warnings,
+            *self._defaults(),
+            *dict.fromkeys(self._machine_type_notes()),
+            *store_data_notes(self.system, self._tables.get("stores", {})),
+            *filter(None, self._multi_region_notes()),
+        )
+
+    def _machine_type_notes(self) -> Iterator[str]:
+        """Say which classes of caches and queues are not offered, and which of their prices are not verified."""
+        for kind in ("caches", "queues"):
+            for name, table in self._tables.get(kind, {}).items():
+                if table.get("machine") is not None:
+                    machine = system_machine(table["machine"], component_system(table.get("system")))
+                    yield from component_machine_notes(Node(machine, price=table.get("price")), name)
+
+    def _multi_region_notes(self) -> Iterator[str]:
+        """Say how stores and queues span the regions, and which round trips are defaults."""
+        stated_pairs = [frozenset(trip["between"]) for trip in self._tables.get("round_trips", ())]
+        yield default_note(default_round_trips(self._tables.get("regions", ()), stated_pairs), "round_trips")
+        for name, part in self.system.parts.items():
+            if isinstance(part.rules, StoreRules):
+                yield split_note(part.rules.design, part.rules.workload, name)
+            elif isinstance(part.rules, QueueRules) and part.rules.clusters > 1:
+                yield f'Queue "{name}" has one cluster per region. Messages in a failed region wait until it recovers.'
+            elif isinstance(part.rules, QueueRules) and part.regions > 1:
+                yield f'Queue "{name}" is one cluster that spans all regions. Each message waits for a round trip.'
+
+    def _defaults(self) -> Iterator[str]:
+        """Say which machine-dependent figures are defaults, and which traces are too short."""
+        for name, cache in self._tables.get("caches", {}).items():
+            if keys := [key for key in cache_defaults(name, cache) if key != "capacity" or not has_observation(cache)]:
+                yield f"{name} uses the default {listed(keys)} of its system. Set measured values in caches.{name}."
+            if isinstance(cache["hits"], Mapping):
+                yield from filter(None, [TracedHitsTable(**cache["hits"]).replay(f"caches.{name}.hits")[1]])
+        for name, store in self._tables.get("stores", {}).items():
+            if isinstance(store, Mapping) and (note := overridden_cpu_note(store, f"stores.{name}")):
+                yield note
+        for name, part in self.system.parts.items():
+            queue = part.rules.queue if isinstance(part.rules, QueueRules) else None
+            if isinstance(queue, Kafka) and queue.bandwidth == BROKER_BANDWIDTH:
+                speed = f"{BROKER_BANDWIDTH / 1e6:.0f} MB/s"
+                yield f"The bandwidth of {name} is a default ({speed} per broker). Set queues.{name}.bandwidth."
+
+
+def _has_rules(store: Any) -> bool:
+    return _in_own_file(store) or (isinstance(store, Mapping) and "system" in store)
+
+
+def _in_own_file(store: Any) -> bool:
+    return isinstance(store, str) or (isinstance(store, Mapping) and "plan" in store)
+
+
+def _own_tables(store: Any) -> dict[str, Any]:
+    """Return the tables of a store's own plan, with the keys that its system sets."""
+    table = {"plan": store} if isinstance(store, str) else store
+    return edited(named(read_tables(Path(str(table["plan"]))), PlanTables), overrides_of(table))
+
+
+def with_failovers(tables: Mapping[str, Any], system_risks: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a store's own plan with its system's number of failovers, unless the plan has a number."""
+    count = system_risks.get("failovers_per_year")
+    risks = tables.get("risks", {})
+    if count is None or not isinstance(risks, Mapping):
+        return dict(tables)
+    return {**tables, "risks": {"failovers_per_year": count, **risks}}
+
+
+def _needs_load(part: Part, table: Any) -> bool:
+    """Return whether the cost or the data of a store depend on the calls to it."""
+    assert isinstance(part.rules, StoreRules)
+    if part.rules.workload.retention is not None:
+        return True
+    return not _in_own_file(table) and (part.price is not None or "ingest" in table)
+
+
+def _store_component(
+    name: str, table: Any, store_reader: StoreReader, risks: Mapping[str, Any], load: Mapping[str, float] = UNIT_LOAD
+) -> Part:
+    """Return a store with rules of its own as a component; its nodes and zones are down as often as all others."""
+    if isinstance(table, str):
+        design, workload = store_reader(
+            with_failovers(_own_tables(table), risks) if "failovers_per_year" in risks else table
+        )
+        return store_part(name, design, with_retained_calls(workload, load))
+    callers = CallersTable.model_validate({key: table[key] for key in CallersTable.model_fields if key in table})
+    limit_key = "threads" if "threads" in table else "max_connections"
+    timeout = math.inf if callers.timeout is None else callers.timeout
+    try:
+        if _in_own_file(table):
+            design, workload = store_reader(with_failovers(_own_tables(table), risks))
+            workload = with_retained_calls(workload, load)
+        else:
+            tables = ({"risks": dict(risks)} if risks else {}) | store_tables(table, load)
+            design, workload = store_reader(tables)
+            if design.placing.partition is not None and design.zones == 1 and tables["cluster"]["zones"] != 1:
+                # The product ignores the key for the zones, and its provider keeps the replicas of a partition apart.
+                design, workload = store_reader(tables | {"targets": {"tolerate": "zone"}})
+    except ValueError as error:
+        message = re.sub(rf"\b({'|'.join(STORE_TABLES)})\.", "", str(error))  # the file has these keys in one table
+        message = re.sub("^max_connections(?= must)", limit_key, message)
+        raise ValueError(f"stores.{name}: {message}") from None
+    has_few_zones = not _in_own_file(table) and "zones" not in table and design.zones < DEFAULT_ZONES
+    max_spread_zones = (
+        DEFAULT_ZONES if has_few_zones and not (design.listing or design.regions or design.placing.hosted) else 0
+    )
+    part = store_part(
+        name, design, workload, max_spread_zones, timeout=timeout, attempts=callers.attempts, targets=callers.targets
+    )
+    return replace(part, server=part.server._replace(key=limit_key))
+
+
+class _SystemPlan(Protocol):
+    @property
+    def system(self) -> System: ...
+
+    def full_key(self, name: str) -> str: ...
+
+
+def read_choices(plan: _SystemPlan, table: Mapping[str, Any]) -> dict[str, Sequence[Any]]:
+    """Return the values of each key, by the full name of the key.
+
+    Raises
+    ------
+    ValueError
+        If a key is not one of a component, has no list of values, or there are too many combinations.
+    """
+    choices: dict[str, Sequence[Any]] = {}
+    for name, values in _flattened(table):
+        try:
+            key = plan.full_key(name)
+        except ValueError as error:
+            raise ValueError(f"explore: {error}") from None
+        part = plan.system.parts[component_of(plan, key)]
+        if key.rpartition(".")[2] in TargetKeys.model_fields and key.count(".") == part.name.count(".") + 2:
+            raise ValueError(f"explore cannot vary the target {key}: use compare --vary or Plan.sweep")
+        if key == file_key(part, part.counted) and not part.hits:
+            raise ValueError(f"explore cannot list {key}, because the search finds its minimum: remove it")
+        if key in choices:
+            raise ValueError(f"explore has {key} twice: remove one")
+        if isinstance(values, str) or not isinstance(values, Iterable):
+            raise ValueError(_check.must_be(f"explore.{name}", "a list of values, such as [3, 5]", values))
+        choices[key] = values if isinstance(values, range) else list(values)
+        if not choices[key]:
+            raise ValueError(f"explore.{name} is empty: add a value or remove the key")
+    combination_count = math.prod(map(len, choices.values()))
+    if combination_count > MAX_COMBINATIONS:
+        raise ValueError(
+            f"explore must have at most {MAX_COMBINATIONS} combinations of values (got {combination_count:,})"
+        )
+    return choices
+
+
+def component_of(plan: _SystemPlan, key: str) -> str:
+    """Return the name of the component that has a key."""
+    owners = [name for name, part in plan.system.parts.items() if key.startswith(file_key(part, ""))]
+    if owners:
+        return max(owners, key=len)
+    if key.partition(".")[0] not in COMPONENT_TABLES.values():
+        raise ValueError(f"explore varies only components, not {key}: use compare --vary or Plan.sweep")
+    keys = [file_key(part, key.rpartition(".")[2]) for part in plan.system.parts.values()]
+    hint = (
+        _check.nearest(key, keys) or f": use a key such as {file_key(next(iter(plan.system.parts.values())), 'zones')}"
+    )
+    raise ValueError(f"explore has {key}, which is not the key of a component{hint}")
+
+
+def _flattened(table: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield the values of a table by their dotted keys. TOML nests the dotted keys that have no quotes."""
+    for name, value in table.items():
+        if isinstance(value, Mapping):
+            yield from _flattened(value, f"{prefix}{name}.")
+        else:
+            yield prefix + name, value

@@ -1,0 +1,1 @@
+"""Read, normalise and edit the values of a plan, and derive those that it leaves out."""

@@ -1,0 +1,59 @@
+"""The number and the size of the objects, for a plan that states the size of its data or has a history of it."""
+
+from ....display import format_bytes
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.resources import bytes_per_object
+from ..tables.timeline import Timeline
+from ..tables.workload import DEFAULT_OBJECT_BYTES, WorkloadTable
+
+MAX_SIZE_RATIO = 1.5
+"""The factor by which two statements of the same size may differ without a warning."""
+
+
+def with_objects(table: WorkloadTable, compression: float, overhead: float) -> WorkloadTable:
+    """Return the table with the objects that make up `data`, or with their size.
+
+    An object is stored in its size divided by `compression`, plus `overhead` bytes.
+
+    Examples
+    --------
+    >>> with_objects(WorkloadTable(data="1 TB", object_bytes="4 kB"), compression=2, overhead=0).objects
+    500000000
+    """
+    if table.data is None:
+        return table
+    objects = table.stated_objects
+    if objects is None:
+        object_bytes = table.object_bytes or DEFAULT_OBJECT_BYTES
+        objects = max(round(table.data / (object_bytes / compression + overhead)), 1)
+        return table.model_copy(update={"objects": objects, "object_bytes": object_bytes})
+    object_bytes = (table.data / objects - overhead) * compression
+    if object_bytes < 1:
+        raise ValueError(
+            f"workload.data is too small for {objects:,} objects, which take at least "
+            f"{format_bytes(objects * (1 / compression + overhead))} (got {format_bytes(table.data)})"
+        )
+    return table.model_copy(update={"object_bytes": object_bytes})
+
+
+def counted_bytes(design: Design, timeline: Timeline, size: float) -> float:
+    """Return the bytes that an object of some size adds to the history of the data."""
+    return bytes_per_object(design, size) * (timeline.copies or design.copies) / design.copies
+
+
+def history_size_warning(table: WorkloadTable, design: Design, timeline: Timeline) -> str:
+    """Warn if the history of the data ends far from the size that the plan states, which it replaces."""
+    objects = table.stated_objects
+    if timeline.stored is None or objects is None or table.object_bytes is None:
+        return ""
+    stated_bytes = objects * counted_bytes(design, timeline, table.object_bytes)
+    ratio = stated_bytes / timeline.stored
+    if 1 / MAX_SIZE_RATIO <= ratio <= MAX_SIZE_RATIO:
+        return ""
+    copies = timeline.copies or design.copies
+    fits_one_copy = 1 / MAX_SIZE_RATIO <= ratio / copies <= MAX_SIZE_RATIO
+    advice = "If it counts one copy, set workload.data_history.copies = 1." if fits_one_copy else "Check both sizes."
+    return (
+        f"Warning: the plan states {format_bytes(stated_bytes)} in {copies:g} {'copy' if copies == 1 else 'copies'}, "
+        f"but workload.data_history ends at {format_bytes(timeline.stored)}. The history is used. {advice}"
+    )

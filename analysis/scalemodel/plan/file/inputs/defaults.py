@@ -1,0 +1,238 @@
+"""The defaults of a store for keys that a plan omits, and default prices."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ....display import format_bytes, format_time
+from ....stores import STORES, Rule, Store, store_of
+from ....stores.rules import ASSUMED
+from ....stores.service_terms import TRAFFIC_KEY, traffic_rule
+from ...cluster_model.design.node import Node
+from ...values.as_toml import toml
+from ...values.managed_machines import system_machine
+from ...values.price_list import VOLUME_PRICE, Machine, machines, memory_price
+from ...values.quantity import quantity
+from ...values.round_trips import SOURCE, default_round_trips
+from ...values.text import per_year
+
+__all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price", "systems"]
+
+SINGLE_COPY_REASON = "a single node holds the only copy"
+
+
+class Assumption(NamedTuple):
+    """A default that was used: its key, its value and its source."""
+
+    key: str
+    value: Any
+    source: str
+
+    @property
+    def typed(self) -> str:
+        """The key and its value as they are written in a plan file."""
+        return f"{self.key} = {toml(self.value)}"
+
+
+def assumed_price_note(assumed: Iterable[Assumption]) -> str:
+    """Name the default price of a node. Empty if there is none."""
+    price = next((default for default in assumed if default.key == "cluster.price"), None)
+    if price is None:
+        return ""
+    value = per_year(price.value, "USD")
+    return f"Node price is not set, so {value} is assumed ({price.source}). Set cluster.price to change it."
+
+
+def general_default_notes(assumed: Sequence[Assumption]) -> dict[str, str]:
+    """Return the notes on the default key popularity and node latency, for a plan that uses them."""
+    uniform_note = "Key popularity is uniform by default, which is rare. Set workload.alpha, typically 0.7 to 1."
+    notes = {"popularity": uniform_note}
+    if latency := next((default.value for default in assumed if default.key == "latency.read"), None):
+        p99_text = format_time(latency["p99"])
+        notes["latency"] = f"Node latency is not set, so a p99 of {p99_text} is assumed. Set it in [latency]."
+    return notes
+
+
+def systems() -> list[str]:
+    """Return the names of the stores that a plan may name."""
+    return list(STORES)
+
+
+def fill_in(tables: dict[str, Any]) -> tuple[dict[str, Any], list[Assumption]]:
+    """Add the store's defaults and the common defaults to a plan's tables; also return what was added.
+
+    Examples
+    --------
+    >>> tables, assumed = fill_in({"system": "redis", "placement": {"replicas": 3}})
+    >>> tables["placement"]["replicas"], tables["placement"]["scheme"]
+    (3, 'redis_slots')
+    """
+    store = store_of(tables.get("system") or "custom")
+    tables = _without_ignored(tables, store.ignored)
+    filled_tables = {name: dict(table) if isinstance(table, dict) else table for name, table in tables.items()}
+    assumptions = []
+    by_cpu_time = _has_cpu_time(tables, store)
+    # The first rule for a key wins, so the defaults common to all stores come last.
+    for rule in (*_multi_region_rules(tables, store), *store.rules, *STORES["custom"].rules):
+        if rule.key == TRAFFIC_KEY:
+            rule = _default_traffic_rule(tables)
+        if rule.key == "consistency" and isinstance(levels := filled_tables.get(rule.key), dict):
+            for side in sorted(rule.value.keys() - levels.keys()):
+                levels[side] = rule.value[side]
+                assumptions.append(Assumption(f"{rule.key}.{side}", levels[side], _reason_with_source(rule)))
+        if _is_set(tables, rule.unless) or _is_set(filled_tables, rule.key):
+            continue
+        if by_cpu_time and rule.key == "cluster.operations_per_vcpu":
+            continue
+        value = rule.value
+        table, _, key = rule.key.partition(".")
+        regions = filled_tables["cluster"].get("regions") if isinstance(filled_tables.get("cluster"), dict) else None
+        if rule.key == "placement.replicas" and isinstance(value, int) and isinstance(regions, list | tuple | dict):
+            value = _replicas_in_regions(store, value, max(len(regions), 1))
+        if (
+            rule.key == "placement.replicas"
+            and isinstance(value, int)
+            and value > 1
+            and _is_single_server(tables, store)
+        ):
+            value = 1
+            rule = rule._replace(why=SINGLE_COPY_REASON, source=ASSUMED)
+        if key:
+            filled_tables.setdefault(table, {})
+            if not isinstance(filled_tables[table], dict):
+                continue  # validation reports the mistake later
+            filled_tables[table][key] = value
+        else:
+            filled_tables[table] = value
+        assumptions.append(Assumption(rule.key, value, _reason_with_source(rule)))
+    if by_cpu_time:
+        assumptions += _default_cpu(filled_tables, store)
+    return filled_tables, assumptions + _price(filled_tables) + _round_trips(filled_tables)
+
+
+def _is_single_server(tables: Mapping[str, Any], store: Store) -> bool:
+    """Return whether a plan has one node, which cannot hold a replica. A provider keeps replicas for a single unit."""
+    is_hosted = any(rule.key in ("placement.hosted", "placement.partition") for rule in store.rules)
+    is_hosted |= _is_set(tables, "placement.hosted") or _is_set(tables, "placement.partition")
+    return not is_hosted and _is_set(tables, "cluster.nodes") and tables["cluster"]["nodes"] in (1, "1")
+
+
+def _without_ignored(tables: dict[str, Any], ignored_keys: tuple[str, ...]) -> dict[str, Any]:
+    """Return the tables without the keys that mean nothing for a product. Without nodes, regions are only names."""
+    remaining_tables = dict(tables)
+    for name, table in tables.items():
+        if ignored_keys and isinstance(table, dict):
+            remaining_tables[name] = {key: value for key, value in table.items() if f"{name}.{key}" not in ignored_keys}
+            if name == "cluster" and "cluster.nodes" in ignored_keys and isinstance(table.get("regions"), dict):
+                remaining_tables[name]["regions"] = list(table["regions"])
+    return remaining_tables
+
+
+def _multi_region_rules(tables: Mapping[str, Any], store: Store) -> list[Rule]:
+    """Return the rules that a store has in several regions, with their values for all regions together."""
+    regions = tables["cluster"]["regions"] if _is_set(tables, "cluster.regions") else ()
+    region_count = len(regions) if isinstance(regions, list | tuple | dict) else 1
+    return [rule._replace(value=region_count * rule.value) for rule in store.across_regions if region_count > 1]
+
+
+def _replicas_in_regions(store: Store, replicas: int, regions: int) -> int:
+    """Return a store's default number of replicas in all regions together. A shard's group is split evenly."""
+    total = max(replicas, regions)
+    rules = {rule.key: rule.value for rule in store.rules}
+    has_groups = rules.get("placement.shards") and rules.get("placement.reads_from") != "all_shards"
+    return replicas * regions if store.in_each_region or (has_groups and total % regions) else total
+
+
+def _default_traffic_rule(tables: Mapping[str, Any]) -> Rule:
+    """Return the default prices of traffic, which depend on the product and on the cloud of the machine."""
+    system = tables.get("system") or "custom"
+    try:
+        machine = system_machine(tables["cluster"]["machine"], system, tables["cluster"].get("machines", ""))
+    except (ValueError, TypeError, KeyError, AttributeError, OSError):
+        return traffic_rule(system)  # no machine, or a mistake that validation reports later
+    return traffic_rule(machine.product or system, machine.cloud)
+
+
+def _has_cpu_time(tables: Mapping[str, Any], store: Store) -> bool:
+    """Return whether a node's speed follows from the CPU time of an operation: the plan's, or the store's default."""
+    if _is_set(tables, "cluster.capacity"):
+        return False
+    if _is_set(tables, "cluster.cpu"):
+        return True
+    has_cores = _is_set(tables, "cluster.machine") or _is_set(tables, "cluster.vcpu")
+    return has_cores and store.cpu is not None and not _is_set(tables, "placement.write_cost")
+
+
+def _default_cpu(tables: Mapping[str, Any], store: Store) -> list[Assumption]:
+    """Return the default of `cluster.cpu`. It is not added to the tables, because it depends on the machine."""
+    cluster = tables["cluster"]
+    if {"cpu", "operations_per_vcpu"} & set(cluster):
+        return []
+    try:
+        price_list = cluster.get("machines", "")
+        machine = system_machine(cluster["machine"], store.name, price_list) if "machine" in cluster else None
+        node = Node(machine, store=store.name, disk=quantity(cluster.get("disk", 0), "bytes", "disk"))
+        rule = node.default_cpu(one_core=bool(tables["placement"].get("one_core")))
+    except (ValueError, TypeError, AttributeError, OSError):
+        return []  # validation reports the mistake later
+    return [] if rule is None else [Assumption(rule.key, rule.value, _reason_with_source(rule))]
+
+
+def _price(tables: dict[str, Any]) -> list[Assumption]:
+    """Add a default price for a node given by capacity and disk: that of the cheapest machine that fits."""
+    cluster = tables.get("cluster")
+    if not isinstance(cluster, dict) or {"machine", "price", "machines"} & set(cluster) or "capacity" not in cluster:
+        return []
+    try:
+        cores = quantity(cluster["capacity"], "count", "capacity") / float(cluster["operations_per_vcpu"])
+        stored_bytes = quantity(cluster.get("disk", 0), "bytes", "disk")
+    except (ValueError, TypeError, KeyError):
+        return []  # validation reports the mistake later
+    placement = tables.get("placement")
+    in_memory = isinstance(placement, dict) and placement.get("in_memory")
+
+    def price(machine: Machine) -> float:
+        """Return what a machine costs with all that a node stores, on a network volume if its own disk is too small."""
+        if in_memory or not stored_bytes:
+            return machine.price
+        return machine.price + VOLUME_PRICE * stored_bytes * (machine.disk is None or machine.disk < stored_bytes)
+
+    fitting_machines = [
+        machine
+        for machine in machines().values()
+        if machine.vcpu >= cores and (not in_memory or machine.memory >= stored_bytes)
+    ]
+    if not fitting_machines:
+        return []
+    cheapest = min(fitting_machines, key=price)
+    cluster["price"] = price(cheapest)
+    volume_text = f" with a volume of {format_bytes(stored_bytes)}" if cluster["price"] > cheapest.price else ""
+    source = f"{cheapest.name}{volume_text}, the cheapest listed machine that is large enough"
+    return [Assumption("cluster.price", cluster["price"], source)]
+
+
+def _round_trips(tables: dict[str, Any]) -> list[Assumption]:
+    """Add the known round trips between cloud regions, unless the plan gives all those of its first region."""
+    try:
+        cluster = tables["cluster"]
+        stated_trips = list(cluster.get("round_trips", ()))
+        first_region, *other_regions = cluster["regions"]
+        pairs = {frozenset(trip["between"]) for trip in stated_trips}
+        has_all_trips = all(frozenset((first_region, other)) in pairs for other in other_regions)
+        defaults = [] if has_all_trips else default_round_trips([first_region, *other_regions], pairs)
+    except (ValueError, TypeError, KeyError, AttributeError):
+        return []  # no regions, or a mistake that is reported later
+    if not defaults:
+        return []
+    cluster["round_trips"] = stated_trips + defaults
+    return [Assumption("cluster.round_trips", defaults, SOURCE)]
+
+
+def _is_set(tables: Mapping[str, Any], key: str) -> bool:
+    table, _, inner_key = key.partition(".")
+    value = tables.get(table)
+    return bool(key) and value is not None and (not inner_key or (isinstance(value, dict) and inner_key in value))
+
+
+def _reason_with_source(rule: Rule) -> str:
+    """Write the reason for a default, with its source."""
+    return f"{rule.why} (an assumption)" if rule.source == ASSUMED else f"{rule.why}. Source: {rule.source}"

@@ -1,0 +1,144 @@
+"""The inputs of a plan as a flat list of keys, its alternatives, and the keys in which two plans differ."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import reduce
+from operator import getitem
+from pathlib import Path
+from typing import Any, NamedTuple, TypeVar
+
+from ...._files import read_toml
+from ...values.as_toml import printable, toml
+from ...values.names import canonical_key
+from .editing import BaseDescription, path_of
+from .normalise import QUANTILES, with_base_units
+from .reading import find_files, model_of
+
+P = TypeVar("P", bound=BaseDescription)
+
+PER_PLACE_KEYS = ("regions", "zones", "replicas")
+"""Keys whose table of places is one value."""
+
+USER_NAMED_TABLES = ("requests", "services", "caches", "stores", "queues", "tables", "events")
+"""Tables whose keys are names that the user chose."""
+
+NON_INPUT_KEYS = ("title", "alternatives", "explore")
+
+
+class KeyValue(NamedTuple):
+    """The value of a key, in base units and as the user typed it."""
+
+    value: Any
+    typed: Any
+
+
+def flattened(tables: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[str, Any]]:
+    """Yield the full name and the value of each key.
+
+    Examples
+    --------
+    >>> dict(flattened({"targets": {"tolerate": "zone"}, "cluster": {"regions": {"us": 6, "eu": 3}}}))
+    {'targets.tolerate': 'zone', 'cluster.regions': {'us': 6, 'eu': 3}}
+    """
+    for name, value in tables.items():
+        if isinstance(value, Mapping) and not _is_one_value((*path, name), value):
+            yield from flattened(value, (*path, name))
+        else:
+            yield current_name(".".join((*path, name))), value
+
+
+def _is_one_value(path: Sequence[str], table: Mapping[str, Any]) -> bool:
+    """Return whether a table is a single value: sizes by place, a distribution, or the quantiles of an input."""
+    if len(path) == 2 and path[0] in USER_NAMED_TABLES:
+        return set(table) == QUANTILES
+    is_latency = "latency" in path[-2:] and not {"read", "write"} & set(table)
+    return path[-1] in PER_PLACE_KEYS or is_latency or set(table) == QUANTILES
+
+
+def current_name(key: str) -> str:
+    """Return the name that the manual has for a key."""
+    table, dot, rest = canonical_key(key).partition(".")
+    if table != "promises":
+        return table + dot + rest
+    return "targets" + dot + ("tolerate" if rest == "survive" else rest)
+
+
+def inputs_of(plan: BaseDescription) -> dict[str, KeyValue]:
+    """Return the keys that a plan sets, or takes from its infrastructure code."""
+    values_as_written = dict(flattened(read_toml(plan.file))) if plan.file is not None and plan.file.is_file() else {}
+    overridden_tables = tuple(f"{key}." for key in plan._overrides)
+    values_as_written = {
+        key: value for key, value in values_as_written.items() if not key.startswith(overridden_tables)
+    }
+    values_as_written |= plan._overrides
+    inputs = {
+        key: KeyValue(value, values_as_written.get(key, value))
+        for key, value in flattened(plan._tables)
+        if key.partition(".")[0] not in NON_INPUT_KEYS
+    }
+    for linked_key in (
+        key for link in plan._code_links for key in link.keys if key.agrees and key.key not in values_as_written
+    ):
+        value = linked_key.setting.value
+        if not isinstance(value, Mapping) or linked_key.path[-1] in PER_PLACE_KEYS:
+            inputs[linked_key.key] = KeyValue(value, linked_key.setting.text or value)
+    return inputs
+
+
+def differences(old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]) -> dict[str, tuple[Any, Any]]:
+    """Return the old and the new value of each key that differs, as typed. None stands for a key that is not set.
+
+    "20 ms" and "0.02 s" do not differ.
+    """
+    unset = KeyValue(None, None)
+    pairs = {key: (old.get(key, unset), new.get(key, unset)) for key in {**old, **new}}
+    return {
+        key: (before.typed, after.typed)
+        for key, (before, after) in pairs.items()
+        if before.value != after.value and before.typed != after.typed
+    }
+
+
+def alternatives_of(plan: BaseDescription) -> dict[str, dict[str, Any]]:
+    """Return the keys of each [alternatives.NAME], as typed."""
+    return {name: dict(flattened(table)) for name, table in plan._tables.get("alternatives", {}).items()}
+
+
+def with_typed_values(plan: P, values: Mapping[str, Any]) -> P:
+    """Return a plan with some values changed. They are read as if they were in its file."""
+    return plan.with_values(parsed_values(plan, values))
+
+
+def parsed_values(plan: BaseDescription, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return some values as if they were read from a plan's file."""
+    return parsed_for_tables(plan._tables, plan.file, values)
+
+
+def parsed_for_tables(plan_tables: Mapping[str, Any], file: Path | None, values: Mapping[str, Any]) -> dict[str, Any]:
+    """Return some values as if they were read from a file with some tables."""
+    parsed = {}
+    for key, value in values.items():
+        path = path_of(plan_tables, canonical_key(key))
+        tables = with_base_units(
+            reduce(lambda inner, name: {name: inner}, reversed(path), value), model_of(plan_tables)
+        )
+        if file is not None:
+            find_files(file, tables)
+        parsed[key] = reduce(getitem, path, tables)
+    return parsed
+
+
+def value_text(value: Any) -> str:
+    """Format the value of a key for display.
+
+    Examples
+    --------
+    >>> value_text(["us", "eu"]), value_text(40_000), value_text(None)
+    ('us, eu', '40,000', 'not set')
+    """
+    if value is None:
+        return "not set"
+    if isinstance(value, list | tuple) and value and all(isinstance(item, str) for item in value):
+        return printable(", ".join(value))
+    if isinstance(value, int | float) and not isinstance(value, bool):
+        return f"{value:,.12g}"
+    return printable(value if isinstance(value, str) else toml(value))

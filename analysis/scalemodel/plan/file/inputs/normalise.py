@@ -1,0 +1,256 @@
+"""Normalisation of a plan's tables before validation: key aliases, spellings, units and placement options."""
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from functools import lru_cache
+from types import NoneType, UnionType
+from typing import Annotated, Any, Literal, NamedTuple, Union, cast, get_args, get_origin
+
+from pydantic import BaseModel
+
+from ....replication import LEVELS
+from ...values import names
+from ...values.managed_machines import with_engine
+from ..tables.amounts import amount_of, parse_unavailability
+from ..tables.cluster import PlacementTable
+from ..tables.errors import misleading_key_message, place_of, unknown_key_message
+from ..tables.timeline import as_date, is_date
+from ..tables.values import Amount, StrictTable, key_of
+
+DEFAULT_SCHEME_OPTIONS: Mapping[str, Mapping[str, Any]] = {
+    "table": {},
+    "ketama": {},
+    "redis_slots": {},
+    "cassandra": {"num_tokens": 16, "allocation": "replicas"},
+}
+"""Default schemes and options of the stores, which need no validation."""
+
+DEFAULT_REPLICAS = 3
+"""Default replicas per region."""
+
+QUANTILES = {"p5", "p50", "p95"}
+"""The keys of an uncertain number."""
+
+
+class AllowedType(NamedTuple):
+    """One of the types that a value may have, with its annotations."""
+
+    type: Any
+    metadata: tuple[Any, ...]
+
+
+ValueReader = Callable[[Any, tuple[AllowedType, ...], tuple[str, ...]], Any]
+"""A function that reads a single value, given its possible types and its path in the file."""
+
+
+def named(tables: Mapping[str, Any], model: type[StrictTable]) -> dict[str, Any]:
+    """Return the tables with canonical keys, words and lists.
+
+    Raises
+    ------
+    ValueError
+        If a key is there under two names, or a placement has no such scheme or option.
+    """
+    for alias, canonical_name in names.TABLE_ALIASES.items():
+        if alias in tables and canonical_name in tables:
+            raise ValueError(f"[{alias}] and [{canonical_name}] are the same table: merge them into one")
+    tables = {names.TABLE_ALIASES.get(name, name): table for name, table in tables.items()}
+    region_count = _regions(tables)
+    renamed_tables = {key: _renamed(value, key, region_count) for key, value in tables.items()}
+    for table, key, normalise in (
+        ("placement", "scheme", names.scheme_name),
+        ("consistency", "reads", _level),
+        ("consistency", "writes", _level),
+        ("explore", "consistency", _level),
+        ("risks", "down", parse_unavailability),
+    ):
+        if isinstance(renamed_tables.get(table), dict) and key in renamed_tables[table]:
+            renamed_tables[table][key] = normalise(renamed_tables[table][key])
+    if isinstance(renamed_tables.get("system"), str):
+        renamed_tables["system"] = with_engine(names.system_name(renamed_tables["system"]), renamed_tables["system"])
+    if isinstance(renamed_tables.get("placement"), dict):
+        check_scheme(renamed_tables["placement"], max(region_count, 1), model, PlacementTable)
+    return cast(dict[str, Any], _map_values(renamed_tables, (AllowedType(model, ()),), (), _normalised))
+
+
+def with_base_units(tables: Mapping[str, Any], model: type[StrictTable]) -> dict[str, Any]:
+    """Return the tables of a file with amounts in SI units.
+
+    Raises
+    ------
+    ValueError
+        If a number has no unit and is ambiguous.
+    """
+    return cast(dict[str, Any], _map_values(tables, (AllowedType(model, ()),), (), _in_base_units))
+
+
+def check_scheme(placement: Mapping[str, Any], regions: int, tables: type[BaseModel], fields: type[BaseModel]) -> None:
+    """Refuse a scheme that does not exist, and options that it does not have.
+
+    Raises
+    ------
+    ValueError
+        With the nearest name, or the place where a key belongs.
+    """
+    field_keys = [key_of(name) for name in fields.model_fields]
+    options = {key: value for key, value in placement.items() if key not in field_keys}
+    scheme = placement.get("scheme")
+    allowed_options = list(options)
+    if not isinstance(scheme, str):
+        allowed_options = [key for key in options if not place_of(key, tables)]
+    elif not _is_default_scheme(scheme, options):
+        from ....placement import scheme_options  # imported on use: most plans have the default options
+
+        allowed_options = [option for option in scheme_options(scheme) if option != "weights"]
+    if "number_of_replicas" in options:
+        raise ValueError(misleading_key_message("placement.number_of_replicas", tables))
+    if unknown := [key for key in options if key not in allowed_options]:
+        raise ValueError(f"placement.{unknown_key_message(unknown[0], [*field_keys, *allowed_options], tables)}")
+    factor = options.get("replication_factor")
+    replicas = placement.get("replicas", DEFAULT_REPLICAS * regions)
+    if isinstance(factor, int) and isinstance(replicas, int) and factor not in (replicas, replicas / regions):
+        raise ValueError(
+            f"placement.replication_factor is {factor} but placement.replicas is {replicas}: set `replicas` to the "
+            "total over all regions"
+        )
+
+
+def _is_default_scheme(scheme: str, options: Mapping[str, Any]) -> bool:
+    default_options = DEFAULT_SCHEME_OPTIONS.get(scheme)
+    return default_options is not None and all(
+        key in default_options and default_options[key] == value for key, value in options.items()
+    )
+
+
+def _regions(tables: Mapping[str, Any]) -> int:
+    """Return how many regions a plan names."""
+    cluster = tables.get("cluster")
+    regions = cluster.get("regions") if isinstance(cluster, Mapping) else None
+    return len(regions) if isinstance(regions, list | tuple | Mapping) else int(isinstance(regions, str))
+
+
+def _renamed(table: Any, name: str, regions: int) -> Any:
+    """Return a table with its key aliases resolved. A single consistency level applies to reads and writes."""
+    if name == "consistency" and isinstance(table, str):
+        return {"reads": table, "writes": table}
+    if not isinstance(table, Mapping):
+        return table
+    aliases = names.KEY_ALIASES.get(name, {})
+    renamed_table = dict[str, Any]()
+    for key, value in table.items():
+        canonical_key = aliases.get(key, key)
+        if canonical_key in renamed_table or (canonical_key != key and canonical_key in table):
+            raise ValueError(f"{name}.{key} and {name}.{canonical_key} are the same key: remove one")
+        if key == "rf" and regions > 1 and isinstance(value, int):
+            raise ValueError(
+                f"placement.rf is {value} with {regions} regions: write `replicas = {regions * value}` for {value} in "
+                f"each region, or `replicas = {value}` for the total"
+            )
+        renamed_table[canonical_key] = value
+    return renamed_table
+
+
+def _level(value: Any) -> Any:
+    """Return levels of consistency in capitals, also in lists."""
+    if isinstance(value, list | tuple):
+        return [_level(item) for item in value]
+    return names.word(value, LEVELS) if isinstance(value, str) else value
+
+
+def _map_values(
+    value: Any, allowed_types: tuple[AllowedType, ...], path: tuple[str, ...], read_value: ValueReader
+) -> Any:
+    """Apply `read_value` to every value of a table that may have these types."""
+    if isinstance(value, Mapping):
+        if path and set(value) == QUANTILES and _amount(allowed_types, path):
+            return {key: read_value(item, allowed_types, path) for key, item in value.items()}
+        return {
+            key: _map_values(item, _types_of_key(allowed_types, key), (*path, key), read_value)
+            for key, item in value.items()
+        }
+    if isinstance(value, list | tuple):
+        item_types = next(
+            (get_args(choice.type) for choice in allowed_types if get_origin(choice.type) in (list, tuple)), None
+        )
+        return (
+            [_map_values(item, _allowed_types(item_types[0]), path, read_value) for item in value]
+            if item_types
+            else value
+        )
+    return read_value(value, allowed_types, path)
+
+
+def _types_of_key(allowed_types: tuple[AllowedType, ...], key: str) -> tuple[AllowedType, ...]:
+    """Return the allowed types of a key in a table."""
+    key_types: tuple[AllowedType, ...] = ()
+    for choice in allowed_types:
+        if get_origin(choice.type) is dict:
+            key_types += _allowed_types(get_args(choice.type)[1])
+        elif _is_table(choice.type):
+            key_types += _fields(choice.type).get(key, ())
+    return key_types
+
+
+def _is_table(kind: Any) -> bool:
+    return isinstance(kind, type) and issubclass(kind, StrictTable)
+
+
+def _normalised(value: Any, allowed_types: tuple[AllowedType, ...], path: tuple[str, ...]) -> Any:
+    """Normalise one value: correct the spelling of a word, wrap it in a list if one is expected, or parse a date."""
+    if path[0] == "events" and path[-1] == "in" and is_date(value):
+        return as_date(value, ".".join(path))
+    item_types = [
+        get_args(choice.type)[0]
+        for choice in allowed_types
+        if get_origin(choice.type) is list or ... in get_args(choice.type)
+    ]
+    scalar_types = [choice.type for choice in allowed_types if get_origin(choice.type) not in (list, tuple, dict)]
+    if item_types and all(kind is NoneType or _is_table(kind) for kind in scalar_types):
+        if isinstance(value, str) and item_types[0] is str:
+            return [part.strip() for part in value.split(",")]
+        return [_normalised(value, _allowed_types(item_types[0]), path)]
+    if isinstance(value, str):
+        if item_types and item_types[0] is str and "," in value and not re.search(r"\d", value):
+            return [part.strip() for part in value.split(",")]
+        literal_values = [
+            word for choice in allowed_types if get_origin(choice.type) is Literal for word in get_args(choice.type)
+        ]
+        return names.word(value, literal_values)
+    return value
+
+
+def _in_base_units(value: Any, allowed_types: tuple[AllowedType, ...], path: tuple[str, ...]) -> Any:
+    amount = _amount(allowed_types, path)
+    return value if amount is None else amount.typed(value, ".".join(path))
+
+
+def _amount(allowed_types: tuple[AllowedType, ...], path: tuple[str, ...]) -> Amount | None:
+    """Return the rule for reading the number at a key path."""
+    annotated_rule = next(
+        (rule for choice in allowed_types for rule in choice.metadata if isinstance(rule, Amount)), None
+    )
+    return amount_of(path) or annotated_rule
+
+
+@lru_cache(maxsize=128)
+def _fields(model: type[StrictTable]) -> dict[str, tuple[AllowedType, ...]]:
+    """Return the allowed types of each key of a table."""
+    fields = model.model_fields.items()
+    return {key_of(name): _allowed_types(cast(Any, field.annotation), tuple(field.metadata)) for name, field in fields}
+
+
+@lru_cache(maxsize=512)
+def _allowed_types(annotation: Any, metadata: tuple[Any, ...] = ()) -> tuple[AllowedType, ...]:
+    """Return the members of a union, each with its `Annotated` metadata."""
+
+    def members(annotation: Any, metadata: tuple[Any, ...]) -> Iterator[AllowedType]:
+        if get_origin(annotation) is Annotated:
+            inner, *extra_metadata = get_args(annotation)
+            yield from members(inner, (*extra_metadata, *metadata))
+        elif get_origin(annotation) in (Union, UnionType):
+            for member in get_args(annotation):
+                yield from members(member, metadata)
+        else:
+            yield AllowedType(annotation, metadata)
+
+    return tuple(members(annotation, metadata))

@@ -1,0 +1,105 @@
+"""The keys that a plan loses when its `system` changes, because the new store does not have them."""
+
+from collections.abc import Iterator, Mapping
+from copy import deepcopy
+from typing import Any
+
+from ....stores import Store, store_of
+from ...values.managed_machines import short_name
+from ...values.names import store_name
+from ..tables.cluster import PlacementTable
+
+MACHINE_KEYS = (
+    *("machine", "machines", "cpu", "vcpu", "operations_per_vcpu", "capacity", "price"),
+    *("disk", "memory", "network", "iops", "disk_bandwidth", "rebalance_bandwidth", "traffic_prices"),
+)
+"""Keys that describe a node. A serverless store has none of them."""
+
+SIZE_KEYS = ("nodes", "zones", "from")
+DISK_KEYS = ("disk", "iops", "disk_bandwidth")
+
+PRICE_KEYS = ("unit_prices",)
+"""Keys that say what one store costs, and nothing about another."""
+
+
+def without_foreign_keys(tables: Mapping[str, Any], values: Mapping[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    """Return a plan's tables for the stores that some new values name, and the keys that were dropped.
+
+    Examples
+    --------
+    >>> tables = {"system": "cassandra", "cluster": {"nodes": 9}, "placement": {"num_tokens": 4}}
+    >>> without_foreign_keys(tables, {"system": "dynamodb"})[1]
+    ['cluster.nodes', 'placement.num_tokens']
+    """
+    remaining_tables = deepcopy(dict(tables))
+    dropped_keys = []
+    for key, system in values.items():
+        if key == "system":
+            old_system = remaining_tables.get("system")
+            sections = {f"{name}.": remaining_tables.get(name) for name in ("cluster", "placement", "explore")}
+            sections[""] = remaining_tables
+        elif key.startswith("stores.") and key.endswith(".system"):
+            table = remaining_tables.get("stores", {}).get(key.removeprefix("stores.").removesuffix(".system"))
+            old_system = table.get("system") if isinstance(table, dict) else None
+            sections = {key.removesuffix("system"): table}
+        else:
+            continue
+        store = store_of(store_name(system) if isinstance(system, str) else system)
+        if store is store_of(old_system or "custom"):
+            continue
+        for prefix, section in sections.items():
+            if isinstance(section, dict):
+                dropped_keys += [
+                    prefix + name for name in _drop_keys(section, store, is_placement=prefix == "placement.")
+                ]
+    return remaining_tables, dropped_keys
+
+
+def _drop_keys(table: dict[str, Any], store: Store, *, is_placement: bool) -> list[str]:
+    """Remove the keys of a table that a store does not have, and return them."""
+    rules = {rule.key: rule.value for rule in store.rules}
+    names = [name for name in dict.fromkeys(_foreign_keys(table, rules, is_placement=is_placement)) if name in table]
+    for name in names:
+        del table[name]
+    if "placement.partition" in rules and isinstance(table.get("regions"), dict):
+        table["regions"] = list(table["regions"])
+    if isinstance(table.get("machine"), str) and "machines" not in table:
+        table["machine"] = short_name(table["machine"])  # the class of one product is not a class of another
+    return names
+
+
+def _foreign_keys(table: Mapping[str, Any], rules: Mapping[str, Any], *, is_placement: bool) -> Iterator[str]:
+    is_serverless = "placement.partition" in rules
+    is_hosted = is_serverless or "placement.hosted" in rules
+    if is_serverless:
+        yield from SIZE_KEYS
+    if is_hosted:
+        yield from MACHINE_KEYS
+    if "placement.storage" in rules and "placement.in_memory" not in rules:
+        yield from DISK_KEYS
+    if is_hosted or rules.get("placement.replicas") == "nodes":
+        yield "replicas"
+    yield from PRICE_KEYS
+    scheme = rules.get("placement.scheme", "table")
+    if is_hosted or table.get("scheme", scheme) == scheme:
+        yield from _foreign_options(table, scheme, is_placement=is_placement)
+    if is_hosted:
+        yield "scheme"
+    if "placement.primary" in rules and not is_serverless and _has_read_quorum(table.get("consistency")):
+        yield "consistency"
+
+
+def _foreign_options(table: Mapping[str, Any], scheme: str, *, is_placement: bool) -> list[str]:
+    """Return the options of a placement scheme that another scheme does not have."""
+    options = [name for name in table if is_placement and name not in PlacementTable.model_fields]
+    if not options:
+        return []
+    from ....placement import scheme_options  # imported on use: most plans have the default options
+
+    return [name for name in options if name not in scheme_options(scheme)]
+
+
+def _has_read_quorum(consistency: Any) -> bool:
+    """Return whether reads wait for several replicas, which they never do in a store with a primary."""
+    level = consistency.get("reads", 1) if isinstance(consistency, Mapping) else consistency
+    return level not in (None, 1, "ONE", "LOCAL_ONE")

@@ -1,0 +1,103 @@
+"""Reading a plan file into tables: size limits, canonical key names, base units and relative paths."""
+
+import re
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any
+
+from ...._files import read_toml
+from ...._tables import Text
+from ...values.names import as_typed
+from ..tables.cluster_tables import PlanTables
+from ..tables.limits import check_limits
+from ..tables.values import StrictTable
+from .normalise import named, with_base_units
+
+DOT_AS_THOUSANDS_SEPARATOR = re.compile(
+    r"^[^#\n]*?\b(rate|capacity|objects)\s*=\s*([1-9]\d{0,2}\.\d{3})\s*(?=[,}#\n]|\Z)", re.MULTILINE
+)
+"""Keys whose values are usually large, with three decimals."""
+
+
+def read_tables(path: Path) -> dict[str, Any]:
+    """Read a plan's file: its tables as `Plan.of` takes them, amounts in SI units.
+
+    Raises
+    ------
+    ValueError
+        If the file is too large, is not TOML, or has an ambiguous value.
+    OSError
+        If it cannot be read.
+    """
+    tables = read_toml(path)
+    try:
+        check_limits(tables)
+        model = model_of(tables)
+        parsed_tables = with_base_units(named(tables, model), model)
+    except ValueError as error:
+        raise ValueError(f"{path}: {as_typed(str(error), tables)}") from None
+    find_files(path, parsed_tables)
+    return parsed_tables
+
+
+def find_files(path: Path, parsed: dict[str, Any]) -> None:
+    """Replace the names of the files in the tables of a plan by their paths."""
+    if isinstance(parsed.get("observed"), dict):
+        find_files(path, parsed["observed"])
+    cluster = parsed.get("cluster")
+    if isinstance(cluster, dict):
+        for key in ("machines", "from"):
+            _resolve_key(path, cluster, key)
+    for kind in ("services", "caches", "stores", "queues"):
+        components = parsed.get(kind)
+        for component in components.values() if isinstance(components, dict) else ():
+            _resolve_key(path, component, "from")
+    for key in ("history", "data_history", "trace"):
+        _resolve_key(path, parsed.get("workload"), key)
+    caches = parsed.get("caches")
+    for cache in caches.values() if isinstance(caches, dict) else ():
+        _resolve_key(path, cache.get("hits") if isinstance(cache, dict) else None, "trace")
+    stores = parsed.get("stores")
+    if isinstance(stores, dict):  # a store of a system can refer to its own plan file
+        for name, store in stores.items():
+            if isinstance(store, str):
+                stores[name] = _resolve_path(path, store)
+            elif isinstance(store, dict) and "plan" in store:
+                store["plan"] = _resolve_path(path, store["plan"])
+
+
+def doubtful(path: Path) -> tuple[str, ...]:
+    """Return a warning for each number whose decimal point may be meant as a thousands separator."""
+    text = Text(path).read().decode() if path.is_file() else ""
+    return tuple(
+        f"`{key} = {number}` is {float(number):g}, because a dot is a decimal point in TOML. For thousands, write "
+        f"{number.replace('.', '_')}."
+        for key, number in DOT_AS_THOUSANDS_SEPARATOR.findall(text)
+    )
+
+
+def _resolve_path(path: Path, file: Any) -> Any:
+    """Resolve a path relative to the plan's folder, or else to the working directory, as older plans expect."""
+    path_beside_plan = path.parent / str(file)
+    return str(path_beside_plan) if path_beside_plan.is_file() else file
+
+
+def _resolve_key(path: Path, table: Any, key: str) -> None:
+    """Replace a file's name by its path, under a key that holds the name, several names, or a table with `file`."""
+    if isinstance(table, dict) and isinstance(table.get(key), dict):
+        table = table[key]
+        key = "file"
+    if isinstance(table, dict) and key in table:
+        files = table[key]
+        table[key] = (
+            [_resolve_path(path, file) for file in files] if isinstance(files, list) else _resolve_path(path, files)
+        )
+
+
+def model_of(tables: Mapping[str, Any]) -> type[StrictTable]:
+    """Return the pydantic model of a file: that of a whole system, or of one cluster."""
+    if "requests" in tables:
+        from ..tables.system_tables import SystemTables  # imported on use: most plans describe one cluster
+
+        return SystemTables
+    return PlanTables

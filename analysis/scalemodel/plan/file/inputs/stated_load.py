@@ -1,0 +1,173 @@
+"""The conversion of a load as people state it (bytes written, consumer groups, a retention) to requests and objects."""
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from ....display import format_bytes, format_count
+from ....stores.kafka import DEFAULT_RETENTION
+from ....units import days
+from ....workload.popularity import MAX_OBJECTS
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.resources import bytes_per_object, is_kafka
+from ...values.quantity import quantity
+from ...values.text import counted
+from ..tables.cluster_tables import PlanTables
+from ..tables.timeline import Timeline
+from ..tables.workload import DEFAULT_OBJECT_BYTES, WorkloadTable
+from .data_size import with_objects
+
+DEFAULT_SIZE_NOTE = "Object size is not set, so 1 kB is assumed. Set workload.object_bytes to change it."
+
+
+class StatedLoad(NamedTuple):
+    """The [workload] table in the terms of the model, and what the conversion assumed.
+
+    Attributes
+    ----------
+    table : WorkloadTable
+        Its `rate` counts all requests. It has a `retention` only if the data grows with the load.
+    rates : mapping of str to float
+        The keys that set the load, with today's values.
+    groups : int
+        The consumer groups whose reads were added to the stated load.
+    default_size : bool
+        Whether the size of an object is assumed.
+    default_retention : bool
+        Whether the store is a log, and the plan does not say how much it retains.
+    """
+
+    table: WorkloadTable
+    rates: Mapping[str, float]
+    groups: int = 0
+    default_size: bool = False
+    default_retention: bool = False
+
+
+def requests_per_stated_request(tables: Mapping[str, Any]) -> int:
+    """Return the requests that one unit of a plan's rate stands for. Each consumer group reads a produced message."""
+    workload = tables.get("workload", {})
+    if not is_kafka(tables.get("system", "")) or "read_fraction" in workload:
+        return 1
+    return 1 + round(quantity(workload.get("groups", 1), "count", "workload.groups"))
+
+
+def stated_load(tables: PlanTables, timeline: Timeline) -> StatedLoad:
+    """Convert the [workload] table of a cluster.
+
+    Raises
+    ------
+    ValueError
+        If the load is missing, or keys contradict each other.
+    """
+    is_log = is_kafka(tables.system)
+    table = tables.workload.with_history(timeline)
+    _check_keys(table, is_log=is_log)
+    table = table.with_trace()
+    rates = {f"workload.{key}": rate for key in ("rate", "ingest") if (rate := getattr(table, key)) is not None}
+    is_produced = is_log and (table.ingest is not None or "read_fraction" not in table.model_fields_set)
+    groups = (table.groups or 1) if is_produced else 0
+    if is_log and table.rate is not None and table.ingest is not None:
+        table = table.model_copy(update={"object_bytes": table.ingest / table.rate})
+    has_size = table.object_bytes is not None or (table.data is not None and table.stated_objects is not None)
+    table = with_objects(table, tables.cluster.compression, tables.placement.object_overhead)
+    table = _with_all_requests(table, groups)
+    states_data = table.stated_objects is not None or timeline.stored is not None
+    has_default_retention = is_log and table.retention is None and not states_data and table.read_fraction < 1
+    if has_default_retention and (tables.cluster.disk is not None or table.ingest is not None):
+        table = table.model_copy(update={"retention": DEFAULT_RETENTION})
+    needs_size = is_produced or table.ingest is not None or table.retention is not None
+    if needs_size and table.object_bytes is None and not (timeline.stored and table.stated_objects):
+        table = table.model_copy(update={"object_bytes": DEFAULT_OBJECT_BYTES})
+    table = _with_retained_objects(table, is_log=is_log)
+    if timeline.stored is not None:
+        table = table.model_copy(update={"retention": None})  # the data follows its own history
+    has_default_size = not has_size and table.object_bytes is not None
+    return StatedLoad(table, rates, groups, has_default_size, has_default_retention)
+
+
+def _check_keys(table: WorkloadTable, *, is_log: bool) -> None:
+    """Refuse a missing load, and keys that say the same thing twice."""
+    if table.rate is None and table.ingest is None:
+        raise ValueError("workload.rate is missing: add it, or set workload.history")
+    if table.groups is not None and not is_log:
+        raise ValueError("workload.groups counts the consumer groups of Kafka, MSK or Redpanda: remove it")
+    if "read_fraction" in table.model_fields_set:
+        for key in ("ingest", "groups"):
+            if getattr(table, key) is not None:
+                meaning = "the messages produced" if is_log else "only the reads"
+                raise ValueError(
+                    f"workload.{key} cannot be combined with workload.read_fraction: remove read_fraction, and let "
+                    f"rate count {meaning}"
+                )
+    if is_log and None not in (table.rate, table.ingest, table.object_bytes):
+        raise ValueError("workload.ingest is workload.rate times workload.object_bytes: remove one of the three")
+    if None not in (table.data, table.stated_objects, table.object_bytes):
+        raise ValueError("workload.data is workload.objects times workload.object_bytes: remove one of the three")
+    for key, value in (("data", table.data), ("objects", table.stated_objects)):
+        if table.retention is not None and value is not None:
+            raise ValueError(f"workload.retention and workload.{key} both set the size of the data: remove one")
+
+
+def _with_all_requests(table: WorkloadTable, groups: int) -> WorkloadTable:
+    """Return the table with a rate that includes the writes of `ingest`, and the reads of consumer groups."""
+    if table.ingest is not None:
+        writes = table.ingest / (table.object_bytes or DEFAULT_OBJECT_BYTES)
+    elif groups:
+        writes = table.rate or 0.0
+    else:
+        return table
+    reads = groups * writes if groups else table.rate or 0.0
+    return table.model_copy(update={"rate": reads + writes, "read_fraction": reads / (reads + writes)})
+
+
+def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTable:
+    """Return the table with the objects that its retention keeps. The objects of a log imply a retention.
+
+    A log with a retention of less than a day is fullest after the daily peak.
+    """
+    if table.retention is None:
+        if is_log and table.stated_objects and table.write_rate:
+            return table.model_copy(update={"retention": table.stated_objects / table.write_rate})
+        return table
+    if not table.write_rate:
+        raise ValueError(
+            "workload.retention needs writes, but all requests are reads: set workload.ingest or workload.read_fraction"
+        )
+    is_filled_at_peak = is_log and table.retention < days
+    objects = table.write_rate * table.retention * (table.peak if is_filled_at_peak else 1)
+    if objects > MAX_OBJECTS:
+        raise ValueError(f"workload.retention must keep at most {MAX_OBJECTS:.2g} objects (got {objects:.2g})")
+    return table.model_copy(update={"objects": max(round(objects), 1)})
+
+
+def load_notes(load: StatedLoad, design: Design) -> tuple[str, ...]:
+    """Say what the request rates count, and which sizes are defaults."""
+    table = load.table
+    notes = []
+    write_rate_text = format_count(table.write_rate)
+    total = f"Request rates count both: {format_count(table.rate or 0.0)} per second on average."
+    if load.groups:
+        notes.append(
+            f"{write_rate_text} messages/s are produced, and read by {counted(load.groups, 'consumer group')}. {total}"
+        )
+    elif table.ingest is not None and table.read_fraction:
+        notes.append(f"The ingest adds {write_rate_text} writes/s to the reads. {total}")
+    if load.default_size:
+        notes.append(DEFAULT_SIZE_NOTE)
+    if load.default_retention:
+        notes.append(_default_retention_note(table, design))
+    return tuple(notes)
+
+
+def _default_retention_note(table: WorkloadTable, design: Design) -> str:
+    """Say that the default retention is assumed, or what it would need where it is not checked."""
+    period = f"{DEFAULT_RETENTION / days:g} days"
+    if table.retention is not None:
+        return f"Retention is not set, so Kafka's default of {period} is assumed. Set workload.retention to change it."
+    size = bytes_per_object(design, table.object_bytes or DEFAULT_OBJECT_BYTES)
+    bytes_per_node = table.write_rate * DEFAULT_RETENTION * size / design.nodes
+    disk_clause = "" if design.disk is None else f", and has {format_bytes(design.disk)}"
+    return (
+        f"Warning: retained messages are neither checked nor priced. At Kafka's default retention of {period}, each "
+        f"broker needs {format_bytes(bytes_per_node)}{disk_clause}. Set workload.retention."
+    )

@@ -1,0 +1,88 @@
+"""The ingest and the retention of a store in a system, whose requests come from the calls to it."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from ....display import format_bytes
+from ....services.components import System
+from ....workload import Workload
+from ...cluster_model.state.resources import is_kafka
+from ...system_model.store_component import StoreRules, loads_of
+from ...values.names import store_name
+from ..tables.values import KEY_PLACEHOLDER, Throughput
+from .data_size import MAX_SIZE_RATIO
+from .misread_values import misreading_notes
+
+SIZE_KEYS = ("data", "ingest", "retention")
+"""The keys that need the size of an object, and assume one by default."""
+
+
+def workload_keys(store: Mapping[str, Any], load: Mapping[str, float]) -> dict[str, float]:
+    """Return the keys of [workload] that the calls to a store add to its own keys.
+
+    With an ingest, the calls that write give the size of an object, unless the store has one.
+
+    Examples
+    --------
+    >>> workload_keys({"system": "mysql", "ingest": "2 MB/s"}, {"rate": 1000, "read_fraction": 0.5})
+    {'rate': 500.0, 'object_bytes': 4000.0}
+    """
+    if "groups" in store:
+        raise ValueError("groups is a key of a queue: move the component to [queues]")
+    if "ingest" not in store:
+        return {"read_fraction": 0.0, **load} if "retention" in store else dict(load)
+    reads = load["rate"] * load.get("read_fraction", 1.0)
+    writes = load["rate"] - reads
+    workload_values = {key: value for key, value in load.items() if key not in ("rate", "read_fraction")}
+    if reads and not is_kafka(store_name(str(store["system"]))):
+        workload_values["rate"] = reads
+    if writes and not _has_object_size(store):
+        workload_values["object_bytes"] = _ingest_of(store) / writes
+    return workload_values
+
+
+def _has_object_size(store: Mapping[str, Any]) -> bool:
+    return "object_bytes" in store or {"data", "objects"} <= store.keys()
+
+
+def _ingest_of(store: Mapping[str, Any]) -> float:
+    try:
+        return float(Throughput("bytes", above=True).read(store["ingest"]))
+    except ValueError as error:
+        raise ValueError(str(error).replace(KEY_PLACEHOLDER, "ingest")) from None
+
+
+def with_retained_calls(workload: Workload, load: Mapping[str, float]) -> Workload:
+    """Return the workload of a store's own plan with the objects that it retains of the writes of a system."""
+    writes = load["rate"] * (1 - load.get("read_fraction", 1.0))
+    if workload.retention is None or workload.popularity is None or not writes:
+        return workload
+    own_writes = workload.load.mean() * (1 - workload.read_fraction)
+    return replace(workload, popularity=workload.popularity.grown(writes / own_writes))
+
+
+def store_data_notes(system: System, stores: Mapping[str, Any]) -> Iterator[str]:
+    """Say which sizes of the stores of a system are assumed, and which may be misread."""
+    for name, store in stores.items():
+        rules = system.parts[name].rules
+        if not isinstance(rules, StoreRules) or not isinstance(store, Mapping) or "system" not in store:
+            continue
+        yield from misreading_notes(rules.design, store.get("replicas"), name)
+        if "ingest" in store:
+            yield from _ingest_warning(system, name, _ingest_of(store), rules.workload)
+        elif store.keys() & SIZE_KEYS and not _has_object_size(store):
+            yield f"The object size of {name} is not set, so 1 kB is assumed. Set stores.{name}.object_bytes."
+        if rules.workload.retention is not None and not store.keys() & {"retention", "objects", "data"}:
+            yield f"The retention of {name} is not set, so Kafka's 7 days are assumed. Set stores.{name}.retention."
+
+
+def _ingest_warning(system: System, name: str, ingest: float, workload: Workload) -> Iterator[str]:
+    """Warn if the calls to a store write much more or much less than its ingest."""
+    load = loads_of(system, [name]).get(name, {"rate": 0.0, "read_fraction": 1.0})
+    written_bytes_per_second = load["rate"] * (1 - load["read_fraction"]) * workload.mean_object_size
+    if not ingest / MAX_SIZE_RATIO <= written_bytes_per_second <= ingest * MAX_SIZE_RATIO:
+        yield (
+            f"Warning: stores.{name}.ingest is {format_bytes(ingest)}/s, but the calls to {name}.write carry "
+            f"{format_bytes(written_bytes_per_second)}/s. The ingest sets the data, and the calls set the load."
+        )

@@ -1,0 +1,322 @@
+"""All tables of a plan's file, and the design that they describe."""
+
+from dataclasses import replace
+from typing import Annotated, Any
+
+from pydantic import AfterValidator, ConfigDict, Field
+
+from ....stores import read_nodes, store_of
+from ....stores.placing import Placing
+from ....topology import RoundTrips
+from ...cluster_model.checks.targets import Part, Targets
+from ...cluster_model.design.clients import MAX_RECOVERY_TIME
+from ...cluster_model.design.connections import Connections
+from ...cluster_model.design.design import Design, evenly
+from ...cluster_model.design.node import NODE_KEYS, Node
+from ...cluster_model.design.search_space import Space
+from ...values.managed_machines import system_machine, without_engine
+from .cluster import (
+    CacheTable,
+    ClientsTable,
+    ClusterTable,
+    ConsistencyTable,
+    OtherTableTable,
+    PlacementTable,
+    QuorumTable,
+    RisksTable,
+)
+from .connections import connections_of
+from .errors import unknown_key_message
+from .events import EventTable, tolerated_during
+from .latency import LatencyTable
+from .observed import ObservedTable
+from .timeline import Months, Timeline
+from .values import CodeTable, Count, Price, Seconds, Share, StrictTable, Times, Whole, Within, key_of
+from .workload import WorkloadTable
+
+_CASSANDRA_OPTIONS = {"num_tokens": 16, "allocation": "replicas"}
+"""The default options of Cassandra's placement, which need no validation."""
+
+
+class TargetsTable(StrictTable):
+    """The targets."""
+
+    read_p50: Within | None = None
+    read_p99: Within | None = None
+    read_p999: Within | None = None
+    write_p50: Within | None = None
+    write_p99: Within | None = None
+    write_p999: Within | None = None
+    availability: Share | None = None
+    stale_reads: Share | None = None
+    stale_after: Seconds = 0.010
+    utilisation: Share | None = None
+    disk: Share | None = None
+    cost: Price | None = None
+    recovery: Seconds | None = None
+    confidence: Share | None = None
+    lead_time: Months | None = None
+    survive: Part | tuple[Part, ...] | None = None  # or several at once
+
+
+class RangeTable(StrictTable):
+    """An inclusive range of numbers."""
+
+    from_: Whole
+    to: Whole
+
+    model_config = ConfigDict(extra="forbid", frozen=True, alias_generator=key_of)
+
+
+class ExploreTable(StrictTable):
+    """The search space."""
+
+    nodes: RangeTable | list[Whole] | None = None
+    replicas: list[Whole] | None = None
+    consistency: list[Any] | None = None
+    zones: list[Whole] | None = None
+    machine: list[str] | None = None
+    cache: list[Count] | None = None
+    horizon: Months | None = None
+
+    def build(self, design: Design, prices: str) -> Space:
+        """Return the search space."""
+        nodes = self.nodes
+        sizes = range(nodes.from_, nodes.to + 1) if isinstance(nodes, RangeTable) else nodes
+        choices = {
+            name: value for name, value in dict(self).items() if value is not None and name not in ("nodes", "horizon")
+        }
+        return Space(design, nodes=sizes, prices=prices, **choices)
+
+
+class PlanTables(StrictTable):
+    """The tables of a plan, defaults filled in."""
+
+    title: Annotated[str, AfterValidator(lambda title: title.strip() or "This plan")] = "This plan"
+    system: str = ""
+    workload: WorkloadTable
+    cluster: ClusterTable = ClusterTable()
+    placement: PlacementTable
+    consistency: ConsistencyTable | None = None
+    quorum: QuorumTable | None = None
+    tables: dict[str, OtherTableTable] = Field(default_factory=dict)
+    latency: LatencyTable = LatencyTable()
+    cache: CacheTable | None = None
+    clients: ClientsTable | None = None
+    risks: RisksTable = RisksTable()
+    promises: TargetsTable = TargetsTable()
+    events: dict[str, Times | EventTable] = Field(default_factory=dict)
+    explore: ExploreTable = ExploreTable()
+    alternatives: dict[str, dict[str, Any]] = Field(default_factory=dict)
+    observed: ObservedTable | None = None
+
+    def timeline(self) -> Timeline:
+        """Return the plan's timeline."""
+        timeline = Timeline.of(self.workload)
+        targets = self.promises
+        return replace(
+            timeline, lead_time=targets.lead_time, horizon=self.explore.horizon, confidence=targets.confidence
+        )
+
+    def targets(self) -> Targets:
+        """Return the targets. A plan with clients must also recover from an outage."""
+        default_disk = self.placement.max_fill if self.promises.disk is None else None
+        targets = Targets(
+            **{name: value for name, value in self.promises if name != "lead_time"}, default_disk=default_disk
+        )
+        targets = replace(targets, survive_during=tolerated_during(self.events))
+        if self.clients is None or targets.recovery is not None:
+            return targets
+        return replace(targets, recovery=MAX_RECOVERY_TIME)
+
+    def design(self) -> Design:
+        """Build the design."""
+        cluster = self.cluster
+        placement = self.placement
+        regions = tuple(cluster.regions)
+        zones = cluster.zones if isinstance(cluster.zones, int) else len(cluster.zones)
+        listing = (
+            read_nodes(*([cluster.from_] if isinstance(cluster.from_, str) else cluster.from_))
+            if cluster.from_ and not isinstance(cluster.from_, CodeTable)
+            else None
+        )
+        if listing is None:
+            nodes, zone_sizes_by_region = self._nodes(max(len(regions), 1), zones)
+        else:
+            nodes = cluster.nodes or len(listing.members)
+            zone_sizes_by_region = listing.sizes
+            regions = listing.regions or regions
+            zones = max(map(len, listing.sizes))
+        replicas = sum(placement.replicas.values()) if isinstance(placement.replicas, dict) else placement.replicas
+        if listing is not None and listing.held and not listing.ring:
+            replicas = max(len(shard.members) for shard in listing.held)
+        replicas = nodes if isinstance(replicas, str) else replicas
+        if placement.partition is not None and zones == 1 and "zone" in self.targets().lost:
+            zones = replicas // max(len(regions), 1)  # a provider keeps the replicas of a partition apart
+        placing = placement.build(_scheme_options(placement), without_engine(self.system or "custom"))
+        if placing.reads_from == "all_shards" and self.workload.retention is not None:
+            placing = replace(placing, has_rolling_indices=True)
+        if self.workload.data is not None:  # a size on disk includes the indices
+            placing = replace(placing, index_overhead=0.0)
+        node = self._node(placing)
+        if self.quorum is not None:
+            consistency = self.quorum.build(replicas)
+        else:
+            assert self.consistency is not None  # a system always has one
+            consistency = self.consistency.build()
+        trips = {trip.between: trip.seconds for trip in cluster.round_trips}
+        # A managed service spans several zones, even if the plan has only one.
+        is_managed = placement.hosted or placement.partition is not None
+        levels = ["node", "zone", "region"] if zones > 1 or not is_managed else ["node", "region"]
+        design = Design(
+            nodes=nodes,
+            capacity=self._capacity(node, placing),
+            zones=zones,
+            replicas=replicas,
+            consistency=consistency,
+            latency=self.latency.build(),
+            cache=None if self.cache is None else self.cache.build(traced=self.workload.trace is not None),
+            placing=placing,
+            risks=self.risks.build(levels),
+            price=node.yearly_price,
+            disk=node.space(placing),
+            node=node,
+            machine=cluster.machine or "",
+            bandwidth=cluster.rebalance_bandwidth,
+            regions=regions,
+            round_trips=RoundTrips(trips, within=0.0) if trips else None,
+            clients=None if self.clients is None else self.clients.build(),
+            connections=self._connections(),
+            nodes_in=zone_sizes_by_region,
+            replicas_in=by_region(placement.replicas, regions, "placement.replicas"),
+            sent_from=by_region(self.workload.regions, regions, "workload.regions"),
+            zone_names=() if isinstance(cluster.zones, int) else tuple(cluster.zones),
+            listing=listing,
+            hot_keys=self.workload.hot_keys,
+            others=tuple(table.build(name) for name, table in self.tables.items()),
+            item_bytes=self.workload.with_trace().object_bytes or 1.0,
+            unit_prices=cluster.unit_prices,
+            traffic_prices={} if placement.hosted or placement.partition else cluster.traffic_prices,
+        )
+        if design.in_groups and listing is None:
+            _check_groups(design)
+        if node.cpu_cost(placing) is None:
+            return design
+        node = replace(node, write_share=_write_share(design, self.workload.read_fraction))
+        return replace(design, node=node, capacity=self._capacity(node, placing))
+
+    def _connections(self) -> Connections:
+        clients = self.clients or ClientsTable()
+        cluster = self.cluster
+        return connections_of(cluster.max_connections, cluster.pooler, clients.processes, clients.pool, clients.at_once)
+
+    def _nodes(self, region_count: int, zone_count: int) -> tuple[int, tuple[tuple[int, ...], ...]]:
+        """Return the node count, and the nodes per zone of each region if the plan lists them."""
+        cluster = self.cluster
+        placement = self.placement
+        sizes: tuple[tuple[int, ...], ...] = ()
+        if isinstance(cluster.zones, dict):
+            sizes = (tuple(cluster.zones.values()),) * region_count
+        if isinstance(cluster.regions, dict):
+            if sizes:
+                raise ValueError(
+                    "cluster.zones and cluster.regions both set node counts: change one to a list of names"
+                )
+            sizes = tuple(evenly(nodes, zone_count) for nodes in cluster.regions.values())
+        total = sum(map(sum, sizes))
+        if sizes and cluster.nodes not in (None, total):
+            raise ValueError(f"cluster.nodes is {cluster.nodes}, but the zones or regions add up to {total}")
+        if cluster.nodes is None and not sizes:
+            if placement.partition is None:
+                raise ValueError("cluster.nodes is missing: add it")
+            return int(placement.replicas), ()  # type: ignore[arg-type]  # one partition; the service adds others
+        return cluster.nodes or total, sizes
+
+    def _node(self, placing: Placing) -> Node:
+        """Build a node: its machine, and what the plan says in place of the machine's figures."""
+        cluster = self.cluster
+        system = self.system or "custom"
+        has_speed = cluster.capacity is not None or cluster.operations_per_vcpu is not None
+        by_cpu_time = not (has_speed or placing.hosted or placing.partition)
+        return Node(
+            machine=None if cluster.machine is None else system_machine(cluster.machine, system, cluster.machines),
+            price_list=cluster.machines,
+            given_capacity=cluster.capacity is not None,
+            cpu=cluster.cpu.build() if cluster.cpu is not None and by_cpu_time else None,
+            store=store_of(system).name if cluster.cpu is None and by_cpu_time else "",
+            **{key: getattr(cluster, key) for key in NODE_KEYS},
+        )
+
+    def _capacity(self, node: Node, placing: Placing) -> float:
+        """Return the operations per second of a node: as given, or from its cores."""
+        cluster = self.cluster
+        cores = node.cores(placing)
+        if cluster.capacity is not None:
+            return cluster.capacity
+        if placing.partition is not None:
+            return placing.partition.writes
+        if cores is not None and (cost := node.cpu_cost(placing)) is not None:
+            return cores / node.operation_time(cost, self.workload.object_bytes or 1.0)
+        if cores is not None and cluster.operations_per_vcpu is not None:
+            return cores * cluster.operations_per_vcpu
+        if node.cpu is not None:
+            raise ValueError("cluster.cpu needs the number of cores: set cluster.machine or cluster.vcpu")
+        raise ValueError(
+            "cluster.capacity is missing: set the operations per second of one node, or set cluster.machine"
+        )
+
+
+def _write_share(design: Design, read_fraction: float) -> float:
+    """Return the share of the busiest node's operations that write."""
+    placing = design.placing
+    write_fraction = 1 - read_fraction
+    if placing.shards and placing.reads_from == "first":  # a primary serves all requests of its shard
+        return write_fraction
+    if placing.reads_from == "all_shards":
+        reads = read_fraction * design.nodes / design.replicas
+    else:
+        reads = read_fraction * (sum(design.needed("reads").values()) or design.replicas)
+    return write_fraction * design.replicas / (write_fraction * design.replicas + reads)
+
+
+def _check_groups(design: Design) -> None:
+    """Refuse regions without enough nodes for their replicas of each shard."""
+    regional_nodes = tuple(map(sum, design.nodes_in))
+    regional_replicas = tuple(design.held.values())
+    if any(
+        nodes < regional_nodes[0] // regional_replicas[0] * copies
+        for nodes, copies in zip(regional_nodes, regional_replicas, strict=False)
+    ):
+        sizes_text = ", ".join(
+            f"{region} = {sum(zones)}" for region, zones in zip(design.regions, design.sizes, strict=True)
+        )
+        raise ValueError(
+            f"the regions have too few nodes for {' + '.join(map(str, regional_replicas))} replicas of each shard: "
+            f"set cluster.regions = {{ {sizes_text} }}"
+        )
+
+
+def by_region(table: Any, regions: tuple[str, ...], key: str) -> Any:
+    """Return a table's values in the order of the regions; empty if the value is not a table."""
+    if not isinstance(table, dict) or not table:
+        return ()
+    if set(table) != set(regions):
+        raise ValueError(
+            f"{key} must name the same regions as cluster.regions, {', '.join(regions) or 'which has none'} "
+            f"(got {', '.join(table)})"
+        )
+    return tuple(table[region] for region in regions)
+
+
+def _scheme_options(placement: PlacementTable) -> dict[str, Any]:
+    options = dict(placement.model_extra or {})
+    if options.items() - _CASSANDRA_OPTIONS.items():
+        from ....placement import build, scheme_options  # imported on use: most plans have the default options
+
+        allowed_options = [option for option in scheme_options(placement.scheme) if option != "weights"]
+        if unknown := [key for key in options if key not in allowed_options]:
+            raise ValueError(
+                f"placement.{unknown_key_message(unknown[0], [*type(placement).model_fields, *allowed_options])}"
+            )
+        build(placement.scheme, 3, **options)  # refuses values that an option cannot have
+    return options

@@ -1,0 +1,216 @@
+"""The tables of a system's components: their calls and their capacity."""
+
+import math
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from typing import Annotated, Any
+
+from pydantic import Field
+
+from .... import _check
+from ....capacity.lag_scaling import LagScaler
+from ....latency import Constant, Exponential, Latency
+from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
+from ...cluster_model.design.node import Node
+from ...values.managed_machines import component_system, system_machine
+from ...values.names import system_name
+from .amounts import YearlyPrice
+from .connections import ConnectionCount, PoolerTable
+from .latency import DistributionTable
+from .limits import MAX_STATED_NODES
+from .observed import ObservedCpuTable
+from .trace import TracedHitsTable
+from .values import Amount, CodeTable, Count, Down, Share, StrictTable, Whole, Within
+
+Rate = Annotated[float, Amount("rate", above=True)]
+
+COMPONENT_TABLES: Mapping[Kind, str] = {"service": "services", "cache": "caches", "store": "stores", "queue": "queues"}
+"""The tables that hold the components of each kind."""
+
+
+class CallTable(StrictTable):
+    """A call that not every request makes, or that is made several times at once."""
+
+    to: str
+    share: Share = 1.0
+    times: Whole = 1
+    every_node: bool = False
+    latency: DistributionTable | Within | None = None
+
+    def build(self, stores: Collection[str]) -> Call:
+        """Return the call; ``orders.write`` is a write to the store `orders`."""
+        name, dot, side = self.to.rpartition(".")
+        has_side = bool(dot) and name in stores and side in ("read", "write")
+        return Call(
+            to=name if has_side else self.to,
+            write=has_side and side == "write",
+            share=self.share,
+            times=self.times,
+            every_node=self.every_node,
+            latency=None
+            if self.latency is None
+            else distribution_of(self.latency, f"latency of the call of {self.to}"),
+        )
+
+
+CallEntry = str | CallTable
+Calls = list[CallEntry | list[CallEntry]]
+
+
+def call_of(call: CallEntry, stores: Collection[str]) -> Call:
+    """Return a call; a name alone is one that every request makes once."""
+    return (CallTable(to=call) if isinstance(call, str) else call).build(stores)
+
+
+def steps_of(calls: Calls, stores: Collection[str]) -> Steps:
+    """Return the sequential steps. The calls of an inner list run in parallel."""
+    return tuple(
+        tuple(call_of(call, stores) for call in (step if isinstance(step, list) else [step])) for step in calls
+    )
+
+
+class TargetKeys(StrictTable):
+    """The targets that requests and components may have."""
+
+    p50: Within | None = None
+    p99: Within | None = None
+    p999: Within | None = None
+    availability: Share | None = None
+
+    @property
+    def targets(self) -> Targets:
+        """The targets as one object."""
+        return Targets(self.p50, self.p99, self.p999, self.availability)
+
+
+class CallersTable(TargetKeys):
+    """The timeout, attempts and targets of a component's callers."""
+
+    timeout: Within | None = None
+    attempts: Whole = 1
+
+
+def distribution_of(latency: DistributionTable | float, where: str) -> Latency:
+    """Return a component's service time distribution. A single duration is the mean of an exponential one."""
+    if not isinstance(latency, DistributionTable):
+        return Exponential(latency) if latency else Constant(0.0)
+    parameters = latency.model_extra or {}
+    if set(parameters) == {"constant"}:
+        return DistributionTable(law="constant", value=parameters["constant"]).build(where)  # type: ignore[call-arg]
+    return latency.build(where)
+
+
+def node_of(price: float | None, machine: str | None, where: str, system: str = "") -> Node:
+    """Return a node with its price: as given, or that of its machine."""
+    return Node(system_machine(machine, system, key=where) if machine and price is None else None, price=price)
+
+
+class ScaleTable(StrictTable):
+    """How the number of nodes follows the load, or the lag of their queue, as KEDA and Kubernetes do it."""
+
+    max_replicas: Whole
+    lag_threshold: Count = 10.0
+    polling_interval: Within = 15.0
+    start_delay: Within = 60.0
+    window: Within = 300.0
+
+
+class ComponentTable(CallersTable):
+    """The keys that all components share."""
+
+    from_: str | CodeTable | None = Field(default=None, alias="from")
+    nodes: Whole
+    latency: DistributionTable | Within
+    workers: Whole | None = None
+    capacity: Rate | None = None
+    zones: Whole = 3
+    regions: Whole = 1
+    threads: Whole | None = None
+    scale: ScaleTable | None = None
+    machine: str | None = None
+    price: Annotated[float, YearlyPrice("money")] | None = None
+    down: Down | None = None  # or the uptime, as in an SLA
+    calls: Calls = Field(default_factory=list)
+    pool: ConnectionCount | dict[str, ConnectionCount] | None = None
+    max_connections: ConnectionCount | None = None
+    pooler: PoolerTable | None = None
+    observed: ObservedCpuTable | None = None  # replaced by a capacity before the table is validated
+
+    def build(self, name: str, kind: Kind, stores: Collection[str]) -> Part:
+        """Return the component."""
+        _check.whole(self.nodes, f"{COMPONENT_TABLES[kind]}.{name}.nodes", 1, MAX_STATED_NODES)
+        latency = distribution_of(self.latency, f"{COMPONENT_TABLES[kind]}.{name}.latency")
+        if self.capacity is None and self.workers is None:
+            raise ValueError(
+                f"{COMPONENT_TABLES[kind]}.{name} has neither capacity nor workers: "
+                "set the requests per second of a node, "
+                "such as capacity = 500, or its concurrent requests, such as workers = 4"
+            )
+        workers = self.workers or max(1, round((self.capacity or 0) * latency.mean()))  # Little's law
+        common_arguments = {
+            key: getattr(self, key) for key in ("nodes", "capacity", "zones", "regions", "threads", "attempts")
+        }
+        node = node_of(self.price, self.machine, f"{COMPONENT_TABLES[kind]}.{name}.machine", self._machine_system)
+        return Part(
+            name,
+            kind,
+            latency=latency,
+            workers=workers,
+            price=node.yearly_price,
+            price_basis=node.price_kind if node.machine else "",
+            down=self.down,
+            hosted=self.down is not None,
+            calls=steps_of(self.calls, stores),
+            targets=self.targets,
+            timeout=math.inf if self.timeout is None else self.timeout,
+            scale=self._scale(f"{COMPONENT_TABLES[kind]}.{name}.scale"),
+            server=ServerConnections(self.max_connections, None if self.pooler is None else self.pooler.build()),
+            **common_arguments,
+            **self._specific_arguments(stores),
+        )
+
+    @property
+    def _machine_system(self) -> str:
+        """The system whose machines the component can name."""
+        return ""
+
+    def _scale(self, where: str) -> LagScaler | None:
+        """Return the autoscaling rule. It never scales below the current node count."""
+        if self.scale is None:
+            return None
+        if self.scale.max_replicas < self.nodes:
+            raise ValueError(
+                f"{where}.max_replicas must be at least nodes, {self.nodes} (got {self.scale.max_replicas})"
+            )
+        return LagScaler(min_replicas=self.nodes, **self.scale.model_dump())
+
+    def _specific_arguments(self, stores: Collection[str]) -> dict[str, Any]:
+        """Return the arguments that are specific to this kind of component."""
+        return {}
+
+
+class CacheComponentTable(ComponentTable):
+    """A cache. Only misses go on to the components that it calls."""
+
+    hits: Share | TracedHitsTable
+    system: str | None = None
+
+    @property
+    def _machine_system(self) -> str:
+        return component_system(self.system)
+
+    def build(self, name: str, kind: Kind, stores: Collection[str]) -> Part:
+        """Return the cache, with the hit ratio of its trace if it has one."""
+        hits = self.hits.replay(f"caches.{name}.hits")[0] if isinstance(self.hits, TracedHitsTable) else self.hits
+        cache = super().build(name, kind, stores)
+        return replace(cache, hits=hits, server=cache.server._replace(system=system_name(self.system or "")))
+
+
+class QueueTable(ComponentTable):
+    """A queue or a log: the caller gets its response once the message is stored."""
+
+    consumer: CallEntry
+    partitions: Whole | None = None
+
+    def _specific_arguments(self, stores: Collection[str]) -> dict[str, Any]:
+        return {"consumer": call_of(self.consumer, stores), "partitions": self.partitions}

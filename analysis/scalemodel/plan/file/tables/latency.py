@@ -1,0 +1,80 @@
+"""Latencies in a plan's file: percentiles, or a named distribution."""
+
+import inspect
+import re
+from collections.abc import Callable
+from functools import lru_cache
+from typing import Any
+
+from pydantic import ConfigDict
+
+from .... import _check, latency
+from ...._check import nearest
+from ...cluster_model.design.design import Latencies
+from ...values.quantity import quantity
+from .errors import unknown_key_message
+from .values import StrictTable
+
+
+class DistributionTable(StrictTable):
+    """Percentiles, or a named distribution with its parameters as keys. Durations may have units."""
+
+    model_config = ConfigDict(extra="allow")
+
+    law: str = "percentiles"
+
+    def build(self, where: str) -> latency.Latency:
+        """Return the distribution. Equal tables give the same object, which keeps its caches."""
+        parameters = tuple(sorted((self.model_extra or {}).items()))
+        return _distribution(self.law, parameters, where)
+
+
+@lru_cache(maxsize=64)
+def _distribution(name: str, parameters: tuple[tuple[str, Any], ...], key_path: str) -> latency.Latency:
+    if name not in _DISTRIBUTIONS:
+        allowed_text = f"one of {', '.join(_DISTRIBUTIONS)}"
+        raise ValueError(_check.must_be(f"{key_path}.law", allowed_text, name) + nearest(name, _DISTRIBUTIONS))
+    arguments = {key: quantity(value, "seconds", f"{key_path}.{key}") for key, value in parameters}
+    if name == "percentiles":
+        return latency.from_percentiles({_percentile(key, key_path): value for key, value in arguments.items()})
+    constructor = _DISTRIBUTIONS[name]
+    parameter_names = list(inspect.signature(constructor).parameters)
+    if unknown_keys := [key for key in arguments if key not in parameter_names]:
+        raise ValueError(f"{key_path}.{unknown_key_message(unknown_keys[0], ['law', *parameter_names])}")
+    if missing_keys := [key for key in parameter_names if key not in arguments]:
+        raise ValueError(f"{key_path}.{missing_keys[0]} is missing: add it")
+    return constructor(**arguments)
+
+
+_DISTRIBUTIONS: dict[str, Callable[..., latency.Latency]] = {
+    "percentiles": latency.from_percentiles,
+    "constant": latency.Constant,
+    "uniform": latency.Uniform,
+    "exponential": latency.Exponential,
+    "gamma": latency.Gamma,
+    "weibull": latency.Weibull,
+    "pareto": latency.Pareto,
+    "lognormal": latency.LogNormal,
+}
+
+
+def _percentile(key: str, key_path: str) -> float:
+    """Return the share that a key such as p50, p99 or p999 names."""
+    if not re.fullmatch(r"p\d\d+", key):
+        raise ValueError(f"{key_path}.{key} is not a percentile: write p50, p99, p999 and so on")
+    return float(f"0.{key[1:]}")
+
+
+class LatencyTable(StrictTable):
+    """The latencies of one replica and of the cache."""
+
+    read: DistributionTable | None = None
+    write: DistributionTable | None = None
+    hit: DistributionTable | None = None
+
+    def build(self) -> Latencies:
+        """Return the latencies."""
+        tables = {name: getattr(self, name) for name in ("read", "write", "hit")}
+        return Latencies(
+            **{name: table.build(f"latency.{name}") for name, table in tables.items() if table is not None}
+        )

@@ -1,0 +1,61 @@
+"""The table [observed]: measurements of a running system, and the context in which they were taken."""
+
+from collections.abc import Mapping
+from typing import Annotated, Any
+
+from pydantic import ConfigDict
+
+from .... import _check
+from .values import KEY_PLACEHOLDER, Amount, Bandwidth, Cores, Positive, StrictTable, Whole
+
+NOT_SET = "not set"
+"""The value of a context key that the plan sets now, and did not set when it was observed."""
+
+MEASUREMENTS = ("cpu", "iops", "disk_bandwidth", "network", "disk", "connections", "read_p99", "write_p99")
+"""The keys that are measurements. All others are context."""
+
+
+class CpuShare(Amount):
+    """A measured CPU utilisation. An idle or saturated node does not show what a request costs."""
+
+    def read(self, value: Any) -> float:
+        """Return the utilisation as a share."""
+        share = self._number(value)
+        if not 0 < share < 1:
+            allowed = 'above 0% and below 100% of the cores that the node can use, such as "45%"'
+            raise ValueError(_check.must_be(KEY_PLACEHOLDER, allowed, value))
+        return share
+
+
+class ObservedTable(StrictTable):
+    """Measurements of the busiest node. Every other key states the value that a key of the plan had at that time."""
+
+    model_config = ConfigDict(extra="allow")
+
+    rate: Annotated[float, Amount("rate", above=True)]
+    nodes: Whole | None = None
+    machine: str | None = None
+    vcpu: Cores | str | None = None
+    replicas: Whole | str | dict[str, Whole] | None = None
+    cpu: Annotated[float, CpuShare("share", whole=True)] | None = None
+    iops: Annotated[float, Amount("rate")] | None = None
+    disk_bandwidth: Annotated[float, Bandwidth("bytes")] | None = None
+    network: Annotated[float, Bandwidth("bytes", above=True)] | None = None
+    disk: Annotated[float, Amount("bytes", above=True)] | None = None
+    connections: Positive | None = None
+    read_p99: Annotated[float, Amount("seconds", above=True)] | None = None
+    write_p99: Annotated[float, Amount("seconds", above=True)] | None = None
+
+    @property
+    def measurements(self) -> Mapping[str, float]:
+        """The measurements that the table has, by key."""
+        return {key: getattr(self, key) for key in MEASUREMENTS if getattr(self, key) is not None}
+
+
+class ObservedCpuTable(StrictTable):
+    """The measured CPU of the busiest node of a component that is a pool of identical nodes."""
+
+    rate: Annotated[float, Amount("rate", above=True)]
+    nodes: Whole
+    machine: str | None = None
+    cpu: Annotated[float, CpuShare("share", whole=True)]

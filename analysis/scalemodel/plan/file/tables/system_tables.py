@@ -1,0 +1,254 @@
+"""The tables of a file with [requests], and the system that they describe."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from typing import Annotated, Any, Literal, get_args
+
+from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
+
+from ...._mapping import FrozenMapping
+from ....failures import USUAL_NODE, USUAL_ZONE
+from ....latency import Constant
+from ....services.components import Level, Part, Request, System
+from ....services.queue_rules import QueueRules
+from ....stores.queues import LeaderQueue
+from ...values.round_trips import default_round_trips
+from .cluster import TripTable
+from .components import (
+    COMPONENT_TABLES,
+    CacheComponentTable,
+    Calls,
+    ComponentTable,
+    QueueTable,
+    Rate,
+    TargetKeys,
+    steps_of,
+)
+from .events import EventTable, timed_events, tolerated_during, with_events
+from .limits import MAX_REGIONS
+from .system_connections import with_connections
+from .timeline import DataHistoryTable, Date, HistoryTable, Months, Timeline
+from .values import KEY_PLACEHOLDER, Count, Down, Growth, Price, Share, StrictTable, Times, Whole, Within
+from .vendor_queues import VendorQueueTable
+
+
+class RequestTable(TargetKeys):
+    """A type of request: its rate, its entry service, and the calls that it causes."""
+
+    rate: Rate | None = None
+    users: Whole | None = None
+    think_time: Within | None = None
+    service: str
+    calls: Calls = Field(default_factory=list)
+
+    def build(self, name: str, stores: Collection[str]) -> Request:
+        """Return the type of request."""
+        table_key = f"requests.{name}"
+        if self.rate is None and self.users is None:
+            raise ValueError(
+                f"{table_key} has neither rate nor users: set the requests per second, such as rate = 100, or "
+                "the concurrent users, such as users = 40"
+            )
+        if self.rate is not None and self.users is not None:
+            raise ValueError(f"{table_key} has both rate and users: remove rate, which follows from the users")
+        if self.think_time is not None and self.users is None:
+            raise ValueError(f"{table_key} has a think_time but no users: set users instead of rate")
+        calls = steps_of(self.calls, stores)
+        think_time = self.think_time or 0.0
+        return Request(
+            name=name,
+            rate=self.rate or 0.0,
+            service=self.service,
+            calls=calls,
+            targets=self.targets,
+            users=self.users,
+            think_time=think_time,
+        )
+
+
+class SystemLoadTable(StrictTable):
+    """Settings that apply to all requests."""
+
+    peak: Times = 1.0
+    growth: Growth = 0.0
+    history: str | HistoryTable | None = None
+    data_history: str | DataHistoryTable | None = None
+    as_of: Date | None = None
+
+
+class SystemTargetsTable(StrictTable):
+    """Targets of every component, and of the whole."""
+
+    utilisation: Share | None = None
+    disk: Share | None = None
+    availability: Share | None = None
+    cost: Price | None = None
+    lead_time: Months | None = None
+    survive: Level | tuple[Level, ...] = ()
+
+
+class SystemExploreTable(StrictTable):
+    """How a search sizes the system. Every other key names a key of a component, and has the values to try."""
+
+    model_config = ConfigDict(extra="allow")
+
+    horizon: Months | None = None
+
+
+class SystemRisksTable(StrictTable):
+    """The unavailability of nodes, zones and regions, and how often leaders are replaced."""
+
+    down: dict[Literal["node", "zone", "region"], Down] = Field(default_factory=dict)  # or the uptime, as in an SLA
+    failovers_per_year: Count | None = None
+
+    @property
+    def all_down(self) -> dict[str, float]:
+        """The probabilities of being down, with defaults filled in."""
+        return {"node": USUAL_NODE, "zone": USUAL_ZONE} | dict(self.down)
+
+
+def _queue_table_name(table: Any) -> str:
+    """Return which table describes a queue: one with `system` has that vendor's limits."""
+    return "VendorQueueTable" if isinstance(table, Mapping) and "system" in table else "QueueTable"
+
+
+AnyQueue = Annotated[
+    Annotated[QueueTable, Tag("QueueTable")] | Annotated[VendorQueueTable, Tag("VendorQueueTable")],
+    Discriminator(_queue_table_name),
+]
+
+
+def _distinct(regions: tuple[str, ...]) -> tuple[str, ...]:
+    if len(set(regions)) < len(regions):
+        raise ValueError("must name each region only once")
+    if len(regions) > MAX_REGIONS:
+        raise ValueError(f"{KEY_PLACEHOLDER} must have at most {MAX_REGIONS} entries (got {len(regions):,})")
+    return regions
+
+
+class SystemTables(StrictTable):
+    """The tables of a system."""
+
+    title: Annotated[str, AfterValidator(lambda title: title.strip() or "This system")] = "This system"
+    regions: Annotated[tuple[str, ...], AfterValidator(_distinct)] = ()
+    round_trips: tuple[TripTable, ...] = ()
+    requests: dict[str, RequestTable]
+    services: dict[str, ComponentTable] = Field(default_factory=dict)
+    caches: dict[str, CacheComponentTable] = Field(default_factory=dict)
+    stores: dict[str, ComponentTable] = Field(default_factory=dict)
+    queues: dict[str, AnyQueue] = Field(default_factory=dict)
+    workload: SystemLoadTable = SystemLoadTable()
+    promises: SystemTargetsTable = SystemTargetsTable()
+    risks: SystemRisksTable = SystemRisksTable()
+    events: dict[str, Times | EventTable] = Field(default_factory=dict)
+    explore: SystemExploreTable = SystemExploreTable()
+    alternatives: dict[str, dict[str, Any]] = Field(default_factory=dict)
+
+    def timeline(self) -> Timeline:
+        """Return the plan's timeline."""
+        timeline = replace(Timeline.of(self.workload), lead_time=self.promises.lead_time, horizon=self.explore.horizon)
+        return with_events(timeline, self.events, timeline.replacing(self.workload).get("peak", self.workload.peak))
+
+    def _with_round_trip(self, part: Part) -> Part:
+        """Add to a stretched queue the wait for other regions: the nearest for a majority, else the farthest."""
+        if not isinstance(part.rules, QueueRules) or part.rules.clusters == part.regions:
+            return part
+        if len(self.regions) < part.regions:
+            raise ValueError(f"queues.{part.name} spans {part.regions} regions: name them in `regions`")
+        trips = {frozenset(trip["between"]): trip["seconds"] for trip in default_round_trips(self.regions)}
+        trips |= {frozenset(trip.between): trip.seconds for trip in self.round_trips}
+        first_region, *other_regions = self.regions[: part.regions]
+        if region_without_trip := next(
+            (other for other in other_regions if frozenset((first_region, other)) not in trips), None
+        ):
+            raise ValueError(
+                f"queues.{part.name} needs the round trip between its regions: set round_trips = "
+                f'[{{ between = ["{first_region}", "{region_without_trip}"], seconds = "70 ms" }}]'
+            )
+        trip_seconds = [trips[frozenset((first_region, other))] for other in other_regions]
+        latency = part.latency + Constant(
+            min(trip_seconds) if isinstance(part.rules.queue, LeaderQueue) else max(trip_seconds)
+        )
+        return replace(part, latency=latency, rules=replace(part.rules, latency=latency))
+
+    def build(self, stores_with_rules: Mapping[str, Part] = FrozenMapping({})) -> System:
+        """Return the system that the tables describe, given its stores with rules of their own."""
+        parts: dict[str, Part] = dict(stores_with_rules)
+        stores = {*self.stores, *stores_with_rules}
+        for kind, table in COMPONENT_TABLES.items():
+            for name, component in getattr(self, table).items():
+                if name in parts:
+                    raise ValueError(f"{table}.{name} has the same name as a {parts[name].kind}: rename one of them")
+                if self.regions and "regions" not in component.model_fields_set:
+                    component = component.model_copy(update={"regions": len(self.regions)})
+                parts[name] = self._with_round_trip(component.build(name, kind, stores))
+        for queue in [part for part in parts.values() if part.consumer and not part.partitions]:
+            assert queue.consumer is not None
+            if queue.consumer.to in parts:
+                parts[queue.consumer.to] = parts[queue.consumer.to].routed("shared")
+        parts |= {name: _with_handling_time(part, parts) for name, part in parts.items()}
+        if (failovers := self.risks.failovers_per_year) is not None:
+            parts |= {
+                name: replace(part, rules=replace(part.rules, failovers_per_year=failovers))
+                for name, part in parts.items()
+                if isinstance(part.rules, QueueRules)
+            }
+        consumers = {part.consumer.to for part in parts.values() if part.consumer is not None}
+        for part in parts.values():
+            if part.scale is not None and part.kind != "service" and part.name not in consumers:
+                raise ValueError(
+                    f"{part.kind}s.{part.name}.scale applies only to services and to consumers of a queue: remove it"
+                )
+        requests = tuple(request.build(name, stores) for name, request in self.requests.items())
+        tolerated_failures = self.promises.survive
+        if self.workload.peak < 1:
+            raise ValueError(
+                f"workload.peak must be at least 1, as a multiple of the mean (got {self.workload.peak:g})"
+            )
+        timeline = self.timeline()
+        load = {"peak": self.workload.peak, "growth": self.workload.growth} | timeline.replacing(self.workload)
+        if "ingest" in load:
+            raise ValueError("workload.history of a system must count requests, but the file has bytes per second")
+        if "rate" in load:
+            requests = _scaled_to_rate(requests, load["rate"])
+        events, years_until_event = timed_events(self.events, timeline, load["peak"], load["growth"])
+        system = System(
+            self.title,
+            requests,
+            parts,
+            peak=load["peak"],
+            events=events,
+            growth=load["growth"],
+            once=years_until_event,
+            survive_during=tolerated_during(self.events),
+            survive=(tolerated_failures,) if tolerated_failures in get_args(Level) else tolerated_failures,  # type: ignore[arg-type]
+            utilisation=self.promises.utilisation,
+            disk=self.promises.disk,
+            availability=self.promises.availability,
+            cost=self.promises.cost,
+            down=self.risks.all_down,
+        )
+        return with_connections(system, self._pools)
+
+    @property
+    def _pools(self) -> dict[str, int | Mapping[str, int]]:
+        """The `pool` key of each component that has one."""
+        tables = (getattr(self, table).items() for table in COMPONENT_TABLES.values())
+        return {
+            name: pool for table in tables for name, component in table if (pool := getattr(component, "pool", None))
+        }
+
+
+def _with_handling_time(part: Part, parts: Mapping[str, Part]) -> Part:
+    """Return a vendor's queue with the mean time that its consumer spends on a message."""
+    if not isinstance(part.rules, QueueRules) or part.consumer is None or part.consumer.to not in parts:
+        return part
+    return replace(part, rules=replace(part.rules, handling=parts[part.consumer.to].latency.mean()))
+
+
+def _scaled_to_rate(requests: tuple[Request, ...], rate: float) -> tuple[Request, ...]:
+    """Return requests in the same mix, whose rates add up to that of a history."""
+    total = sum(request.rate for request in requests)
+    if not total or any(request.users for request in requests):
+        raise ValueError("workload.history counts requests, so every entry in [requests] needs a rate instead of users")
+    return tuple(replace(request, rate=request.rate * rate / total) for request in requests)

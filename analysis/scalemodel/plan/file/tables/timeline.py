@@ -1,0 +1,289 @@
+"""The time-related keys of a plan: load and data histories, dates, the lead time of an order and the horizon."""
+
+import datetime
+import math
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
+
+from pydantic import BeforeValidator, ConfigDict
+
+from .... import _check
+from ...._mapping import FrozenMapping
+from ...._tables import dates
+from ....units import days, years
+from ...history.months import date_of, is_time, parse_times
+from ...values.quantity import quantity
+from .values import KEY_PLACEHOLDER, Amount, StrictTable, Times, Whole
+
+if TYPE_CHECKING:
+    from ...history.reading import FileReading
+    from ...history.trend import Trend
+
+_DAY = re.compile(r"\d.*(?<!\d)\d{4}(?!\d)|[a-z].*\d.*\d{4}|\d{4}[-/.]\d\d?[-/.]\d\d?", re.IGNORECASE)
+
+MONTH = years / 12
+
+MAX_MONTHS = 120
+"""The furthest that a forecast looks ahead."""
+
+MAX_AGE_DAYS = 62
+"""The age of a history or of `workload.as_of` above which a plan is reported as out of date."""
+
+
+class Horizon(Amount):
+    """A time from now, within the reach of a forecast."""
+
+    def read(self, value: Any) -> Any:
+        """Return the time in seconds."""
+        seconds = super().read(value)
+        if seconds > MAX_MONTHS * MONTH:
+            raise ValueError(f"{KEY_PLACEHOLDER} must be at most {MAX_MONTHS // 12} years (got {_check.quoted(value)})")
+        return seconds
+
+
+class DateOrHorizon(Amount):
+    """A time from now, or a date."""
+
+    def read(self, value: Any) -> Any:
+        """Return a date as it is, and a time in seconds."""
+        return value if isinstance(value, datetime.date) else super().read(value)
+
+
+class Unit(Amount):
+    """An amount that may be written as its unit alone: "GB" is "1 GB"."""
+
+    def _quantity(self, value: Any, name: str) -> float:
+        return quantity(f"1 {value}" if isinstance(value, str) and value[:1].isalpha() else value, self.kind, name)
+
+
+Months = Annotated[float, Horizon("seconds", plain=(days, math.inf), units=("months", "weeks"))]
+Date = Annotated[
+    datetime.date, BeforeValidator(lambda value: as_date(value, KEY_PLACEHOLDER), json_schema_input_type=str)
+]
+
+
+class SeriesTable(StrictTable):
+    """A file with a series, and how to read it."""
+
+    file: str
+    column: str | None = None
+    dates: Literal["day first", "month first"] | None = None
+    decimal: Literal[".", ","] | None = None
+    sum: bool = False
+    unit: Annotated[float, Unit("bytes", above=True)] | None = None
+
+
+class HistoryTable(SeriesTable):
+    """The past load."""
+
+    per: Annotated[float, Unit("seconds", above=True)] | None = None
+    burst: Times | None = None
+
+
+class DataHistoryTable(SeriesTable):
+    """The past bytes on all disks together, or those of some copies of the data."""
+
+    copies: Whole | None = None
+
+
+class TimeKeys(StrictTable):
+    """The keys of [workload] that say when the plan is."""
+
+    history: str | HistoryTable | None = None
+    data_history: str | DataHistoryTable | None = None
+    as_of: Date | None = None
+    growth: Any = None
+
+    model_config = ConfigDict(extra="ignore", frozen=True, defer_build=True)
+
+
+class LastingChange(NamedTuple):
+    """A change of the load that stays: the seconds until it, and the factor on the load."""
+
+    seconds: float
+    times: float
+
+
+@dataclass(frozen=True)
+class Timeline:
+    """What a plan says about time.
+
+    Attributes
+    ----------
+    start : date, optional
+        The day from which time counts: the end of the history, or `workload.as_of`.
+    load, data : Trend, optional
+        The models of `workload.history` and `workload.data_history`.
+    events : mapping of str to float
+        The seconds until each event that has a date.
+    lead_time, horizon : float, optional
+        In seconds.
+    confidence : float, optional
+        The share of forecast paths for which the orders must be sufficient.
+    changes : bool
+        Whether the plan says how its demand changes: by a history, or by a growth, even one of 0.
+    copies : int, optional
+        The copies of the data that `data` counts; by default all.
+    lasting : mapping of str to LastingChange
+        The lasting events by name.
+    warnings : tuple of str
+        Warnings about events and histories that may not mean what they were written for.
+    """
+
+    start: datetime.date | None = None
+    load: "Trend | None" = None
+    data: "Trend | None" = None
+    events: Mapping[str, float] = field(default_factory=dict)
+    lead_time: float | None = None
+    horizon: float | None = None
+    confidence: float | None = None
+    changes: bool = False
+    copies: int | None = None
+    lasting: Mapping[str, LastingChange] = FrozenMapping({})
+    warnings: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, workload: StrictTable | Mapping[str, Any] | None) -> "Timeline":
+        """Read the histories that a [workload] table names."""
+        if isinstance(workload, StrictTable):
+            workload = {key: getattr(workload, key) for key in workload.model_fields_set}
+        keys = TimeKeys.model_validate(workload or {})
+        if keys.history is not None and keys.as_of is not None:
+            raise ValueError("workload.as_of cannot be combined with workload.history, whose last date is used instead")
+        if isinstance(keys.history, HistoryTable) and (keys.history.burst or 1) < 1:
+            raise ValueError(f"workload.history.burst must be 1 or more (got {keys.history.burst:g})")
+        load_trend = _trend(keys.history, "load")
+        data_trend = _trend(keys.data_history, "data")
+        main_trend = load_trend or data_trend
+        return cls(
+            start=keys.as_of or (main_trend.history.end if main_trend else None),
+            load=load_trend,
+            data=data_trend,
+            changes=bool(main_trend) or keys.growth is not None,
+            copies=keys.data_history.copies if isinstance(keys.data_history, DataHistoryTable) else None,
+        )
+
+    @property
+    def readings(self) -> "tuple[FileReading, ...]":
+        """How the file of each history was read."""
+        readings = (trend.history.reading for trend in (self.load, self.data) if trend is not None)
+        return tuple(reading for reading in readings if reading is not None)
+
+    @property
+    def file_notes(self) -> tuple[str, ...]:
+        """For each history, the line on how it was read, and the warnings about what may be missing."""
+        return tuple(note for reading in self.readings for note in (reading.text, *reading.warnings))
+
+    def level_at(self, seconds: float) -> float:
+        """Return the factor by which the lasting events have changed the load at some time."""
+        return math.prod(change.times for change in self.lasting.values() if change.seconds <= seconds)
+
+    def seconds_until(self, when: float | datetime.date, name: str) -> float:
+        """Return the seconds until a date; they count from today only in a plan without a date of its own."""
+        if not isinstance(when, datetime.date):
+            return when
+        days_left = (when - (self.start or datetime.date.today())).days
+        if days_left < 0:
+            requirement = f"after {self.start}" if self.start else "in the future"
+            raise ValueError(f"{name} must be a date {requirement} (got {when})")
+        return days_left * days
+
+    def replacing(self, workload: StrictTable) -> dict[str, float]:
+        """Return the rate, the peak and the growth that the history gives in place of a table's; none without one."""
+        if self.load is None:
+            return {}
+        figures = figures_of(self.load)
+        if conflicting_keys := [f"workload.{key}" for key in figures if key in workload.model_fields_set]:
+            raise ValueError(f"workload.history replaces {' and '.join(conflicting_keys)}: remove one or the other")
+        return figures
+
+    @property
+    def data_growth(self) -> float | None:
+        """The annual growth of the data; None if it grows with the load."""
+        if self.data is None:
+            return None if self.load is None else 0.0
+        if self.data_per_year is not None:
+            return self.data_per_year / float(self.data.history.peaks[-1])
+        return max(self.data.growth, 0.0)
+
+    @property
+    def data_per_year(self) -> float | None:
+        """The bytes added per year, if the history of the data is a straight line."""
+        if self.data is None:
+            return None
+        from ...history.straight_line import linear_growth  # imported on use: most plans have no history
+
+        slope = linear_growth(self.data.history)
+        return None if slope is None else slope * years
+
+    @property
+    def stored(self) -> float | None:
+        """Today's bytes in the copies that a history counts; None without one."""
+        return None if self.data is None else float(self.data.history.peaks[-1])
+
+
+def is_date(value: Any) -> bool:
+    """Return whether a value is a date, or a text that has a day and a year.
+
+    Examples
+    --------
+    >>> is_date("27 Nov 2026"), is_date("2026-11-27"), is_date("4 months"), is_date(2026)
+    (True, True, False, False)
+    """
+    if isinstance(value, str):
+        return len(value) <= _check.MAX_QUOTED_LENGTH and _DAY.fullmatch(value.strip()) is not None
+    return isinstance(value, datetime.date)
+
+
+def as_date(value: Any, name: str) -> datetime.date:
+    """Return a date as it was typed; a month alone stands for its first day.
+
+    Raises
+    ------
+    ValueError
+        If the value is not a date, or its day and month are ambiguous.
+
+    Examples
+    --------
+    >>> as_date("27 Nov 2026", "in").isoformat(), as_date("2026-11", "as_of").isoformat()
+    ('2026-11-27', '2026-11-01')
+    """
+    if isinstance(value, datetime.date):
+        return value.date() if isinstance(value, datetime.datetime) else value
+    quoted_value = _check.quoted(value)
+    try:
+        day_first, month_first = (_parse_date(value, order) for order in dates.ORDERS)
+    except ValueError:
+        alternative = ', or a duration such as "4 months"' if name.endswith(".in") else ""
+        raise ValueError(f'{name} must be a date such as "2026-11-27"{alternative} (got {quoted_value})') from None
+    if day_first != month_first:
+        raise ValueError(f"{name} is ambiguous (got {quoted_value}): write {day_first} or {month_first}")
+    return day_first
+
+
+def _parse_date(text: Any, order: str) -> datetime.date:
+    if not isinstance(text, str) or len(text) > _check.MAX_QUOTED_LENGTH or not is_time(text.strip()):
+        raise ValueError(text)
+    return date_of(parse_times([text.strip()], order)[0][0] // days)
+
+
+def figures_of(trend: "Trend") -> dict[str, float]:
+    """Return the rate, the peak and the growth of a history. A history in bytes gives an ingest instead of a rate."""
+    rate = trend.history.recent
+    return {
+        "ingest" if trend.history.in_bytes else "rate": rate,
+        "peak": max(trend.next_peak / rate, 1.0),
+        "growth": trend.growth,
+    }
+
+
+def _trend(source: str | SeriesTable | None, subject: Literal["load", "data"]) -> "Trend | None":
+    if source is None:
+        return None
+    from ...history.history import HistorySource, read_history  # imported on use: most plans have no history
+    from ...history.trend import trend_of
+
+    options = {"file": source} if isinstance(source, str) else source.model_dump(exclude={"copies"})
+    return trend_of(read_history(HistorySource(**options), subject))

@@ -1,0 +1,93 @@
+"""A trace of requests in a plan's file: `workload.trace`, and the `hits` of a cache in a whole system."""
+
+from functools import lru_cache
+from importlib.util import find_spec
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Literal
+
+from .values import Bytes, Positive, StrictTable
+
+if TYPE_CHECKING:
+    from ....workload.traced import Recording, Traced
+
+ReplayedPolicy = Literal[
+    "lru", "fifo", "random", "lfu", "qlru", "klru",
+    "clock", "slru", "2q", "arc", "lirs", "sieve", "s3fifo", "wtinylfu", "gdsf", "lruk", "lecar", "hyperbolic",
+]  # fmt: skip
+"""The policies of `scalemodel mrc`, without those that know the future."""
+
+PACKAGES = ("numba", "pandas", "pyarrow")
+"""Packages that reading a trace needs. A minimal installation omits them."""
+
+
+class TraceTable(StrictTable):
+    """A trace and how to read it; the keys are the options of `scalemodel mrc`."""
+
+    file: str
+    format: str = "auto"
+    column: str | int | None = None
+    dates: str | None = None
+    decimal: str | None = None
+
+
+def read_trace(trace: str | TraceTable, key: str) -> "Recording":
+    """Return the requests of a trace. A file is read once, however many plans a command derives from its own."""
+    if missing_packages := [package for package in PACKAGES if find_spec(package) is None]:
+        raise ModuleNotFoundError(f"{key} needs more packages: pip install {' '.join(missing_packages)}")
+    table = TraceTable(file=trace) if isinstance(trace, str) else trace
+    path = Path(table.file).resolve()
+    if not path.is_file():
+        raise ValueError(f"{key} must be a file, relative to the plan (got {table.file!r})")
+    try:
+        return _read(path, path.stat().st_mtime_ns, path.stat().st_size, table.model_copy(update={"file": ""}))
+    except ValueError as error:
+        raise ValueError(f"{key}: {error}") from None
+
+
+@lru_cache(maxsize=4)
+def _read(path: Path, mtime_ns: int, size: int, table: TraceTable) -> "Recording":
+    from ....workload.traced import Recording  # imported on use: most plans have no trace
+
+    column = None if table.column is None else str(table.column)
+    return Recording.read(path, table.format, key=column, dates=table.dates, decimal=table.decimal)
+
+
+def traced_popularity(recording: "Recording", objects: int | None) -> "Traced":
+    """Return the popularity of a recording over `objects` keys, or over the recorded keys if there are more."""
+    from ....workload.traced import Traced
+
+    return Traced(recording, max(objects or 0, recording.trace.objects))
+
+
+class TracedHitsTable(StrictTable):
+    """The hit ratio of a cache in a whole system, from a trace of its requests and its total size."""
+
+    trace: str | TraceTable
+    objects: Positive | None = None
+    bytes: Bytes | None = None
+    policy: ReplayedPolicy = "lru"
+
+    def replay(self, key: str) -> tuple[float, str]:
+        """Return the hit ratio, and a warning if the trace is too short."""
+        from ....cache.traced_hits import short_trace_warning
+        from ....workload import ConstantSize
+
+        size = self.objects or self.bytes
+        if size is None or (self.objects and self.bytes):
+            raise ValueError(f"{key} needs either objects or bytes: set one of them to the total cache size")
+        recording = read_trace(self.trace, f"{key}.trace")
+        options: dict[str, Any] = {"read_fraction": recording.read_fraction or 1.0}
+        if self.bytes is not None:
+            if recording.object_bytes is None:
+                raise ValueError(f"{key}.bytes needs a trace with object sizes: use {key}.objects instead")
+            options["object_size"] = ConstantSize(recording.object_bytes)
+        popularity = traced_popularity(recording, None)
+        objects = self.objects or size / (recording.object_bytes or 1.0)
+        return _replayed_hit_ratio(popularity, size, self.policy, **options), short_trace_warning(popularity, objects)
+
+
+@lru_cache(maxsize=64)
+def _replayed_hit_ratio(popularity: "Traced", size: float, policy: str, **options: Any) -> float:
+    from ....cache.traced_hits import replayed_hits
+
+    return replayed_hits(popularity, size, policy, **options).hit_ratio

@@ -1,0 +1,1 @@
+"""Plans and alternatives side by side."""

@@ -1,0 +1,332 @@
+"""Build the options of a comparison from plans, [alternatives] or varied keys, and compute their figures."""
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from itertools import product
+from typing import TYPE_CHECKING, Any
+
+from ...._planner.checks import checks
+from ...._planner.moves import RESIZES, MoveChoice
+from ...._planner.situations import LEVELS, Level
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.state.bill import Bill
+from ...cluster_model.wording.calibration_notes import coverage_notes
+from ...cluster_model.wording.notes import price_note
+from ...cluster_model.wording.wording import ClusterWording
+from ...evaluation.display.speed_wording import scaled_note, unscaled_note
+from ...evaluation.evaluate import evaluate
+from ...evaluation.verdict import Verdict
+from ...file.inputs.differences import alternatives_of, current_name, differences, inputs_of, parsed_values, value_text
+from ...file.inputs.editing import BaseDescription
+from ...file.inputs.other_store import without_foreign_keys
+from ...file.inputs.stated_speeds import machine_changes, scaled_keys
+from ...values.names import as_typed
+from .guarantees import RegionFailure, region_failure, worst_of
+from .option_sizes import remaining_failure, size_with_quorum, size_without_quorum
+
+if TYPE_CHECKING:
+    from ....services.components import Part
+
+MAX_OPTIONS = 32
+
+UNKNOWN_REGION_FAILURE = RegionFailure(None, None)
+
+CURRENT_PLAN_NAME = "current"
+"""The name of the plan itself, beside its alternatives."""
+
+
+@dataclass(frozen=True)
+class Figures:
+    """The figures by which clusters and whole systems are compared.
+
+    Attributes
+    ----------
+    nodes : int, optional
+        None where a provider chooses the node count.
+    availability : float, optional
+        The availability of a key, or of the least available request.
+    p99 : mapping of str to float
+        Seconds at peak load: of reads and writes, or of each request. Infinite where they are not served.
+    stores : mapping of str to Design
+        The stores by name. For a single cluster, the name is empty.
+    region_failure : RegionFailure
+        The data lost and the time to recover when a region fails.
+    """
+
+    nodes: int | None
+    availability: float | None
+    p99: Mapping[str, float]
+    stores: Mapping[str, Design]
+    region_failure: RegionFailure = UNKNOWN_REGION_FAILURE
+
+
+@dataclass(frozen=True, eq=False)
+class ComparedOption:
+    """One column of a comparison.
+
+    Attributes
+    ----------
+    name : str
+    plan : Plan or SystemPlan
+    changes : mapping
+        The keys that differ from the first plan, as typed. None stands for a key that the option does not set.
+    note : str
+        Why the option could not be sized, or that a larger size fails.
+    speed_notes : tuple of str
+        What became of the stated speeds whose machines differ from those of the first plan.
+    is_sized, has_no_size : bool
+        Whether the option has its best resize, and whether none meets its targets.
+    moves : tuple of str
+        The names of the moves that were tried to size it.
+    lasts_horizon : bool
+        False if it has the size that lasts longest, because none lasts until the horizon.
+    """
+
+    name: str
+    plan: BaseDescription = field(repr=False)
+    changes: Mapping[str, Any]
+    note: str = ""
+    speed_notes: tuple[str, ...] = ()
+    is_sized: bool = False
+    has_no_size: bool = False
+    moves: tuple[str, ...] = ()
+    lasts_horizon: bool = True
+
+    @cached_property
+    def evaluation(self) -> Verdict[Any]:
+        """What `evaluate` returns for the option."""
+        return evaluate(self.plan)
+
+    @property
+    def holds(self) -> bool:
+        """Whether all targets are met."""
+        return self.evaluation.holds
+
+    @property
+    def headroom(self) -> float:
+        """The share by which the load can grow before a target is missed. Negative if one is missed today."""
+        return self.evaluation.limit.factor - 1
+
+    @property
+    def cost(self) -> float | None:
+        """The cost per year, or None if it is unknown or no size is enough."""
+        return None if self.has_no_size else self.evaluation.cost
+
+    @property
+    def bill(self) -> Bill:
+        """The cost per year by part. It is empty if no size is enough."""
+        return Bill({}) if self.has_no_size else self.evaluation.bill
+
+    @property
+    def nodes(self) -> int | None:
+        """The number of nodes, or None if a provider chooses it or no number is enough."""
+        return None if self.has_no_size else self.figures.nodes
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """The defaults that the option's figures and prices depend on."""
+        model = self.evaluation.planned
+        if isinstance(model, ClusterModel):
+            price_notes = [price_note(model.design)]
+        else:
+            from ...system_model.notes import price_notes_of  # imported late, as most plans have one cluster
+
+            price_notes = price_notes_of(model)
+        unmeasured_notes = [note for component in self.plan._calibrated for note in coverage_notes(component)]
+        sizing_notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
+        return *sizing_notes, *self.speed_notes, *unmeasured_notes, *self.plan.notes, *filter(None, price_notes)  # type: ignore[attr-defined]
+
+    @cached_property
+    def remaining_cause(self) -> str:
+        """Why the option misses its targets even with ample nodes. Empty unless no size is enough."""
+        check = remaining_failure(self.evaluation.planned) if self.has_no_size else None
+        if check is None:
+            return ""
+        if isinstance(check.model, ClusterModel):
+            return ClusterWording(check.model).failure(check)
+        return self.evaluation.words.failure(check)
+
+    @cached_property
+    def tolerates(self) -> tuple[Level, ...]:
+        """The single failures with which the targets are met at peak, whether the plan requires that or not."""
+        model = self.evaluation.planned
+        targets = [target for target in model.targets if target.metric.per_situation]
+        failures = {level: model.demand.failure((level,)) for level in LEVELS if not model.demand.exhausted((level,))}
+        return tuple(
+            level
+            for level, failure in failures.items()
+            if not any(check.missed for check in checks(model, targets, [failure]))
+        )
+
+    @cached_property
+    def figures(self) -> Figures:
+        """The nodes, availability and latencies."""
+        model = self.evaluation.planned
+        return _cluster_figures(model) if isinstance(model, ClusterModel) else _system_figures(model)
+
+    def sized(self, choice: MoveChoice = RESIZES) -> "ComparedOption":
+        """Return the option with the best resize that lasts until its horizon, or with a note that there is none."""
+        verdict = self.evaluation
+        search = verdict._search_with(choice, verdict._horizon)
+        if (fix := search.over_budget or search.recommended) is not None:
+            sized_model = fix.model
+            sizes = dict(fix.change)
+        elif (sized_model := size_with_quorum(verdict._at_horizon)) is not None:
+            sizes = dict(sized_model.resized(verdict.planned))
+        else:
+            note = "No number of nodes is enough. The table has its other figures at the original size."
+            return replace(self, note=note, has_no_size=True)
+        larger_size = size_without_quorum(sized_model)
+        note = f"With {larger_size:,} nodes it fails, because one failure then takes a quorum." if larger_size else ""
+        return replace(
+            self,
+            plan=self.plan.with_values(sizes),
+            changes={**self.changes, **{current_name(key): value for key, value in sizes.items()}},
+            note=note,
+            is_sized=True,
+            moves=tuple(verdict._move_names(choice)),
+            lasts_horizon=search.lasts_horizon or search.over_budget is not None,
+        )
+
+
+def _cluster_figures(model: ClusterModel) -> Figures:
+    state = model.state(model.demand.at_peak)
+    read_fraction = model.workload.read_fraction
+    sides = {"read": (state.reads, read_fraction), "write": (state.writes, 1 - read_fraction)}
+    p99 = {
+        side: math.inf if latency is None else float(latency.quantile(0.99))
+        for side, (latency, share) in sides.items()
+        if share > 0
+    }
+    nodes = None if model.design.placing.partition else model.design.nodes
+    return Figures(
+        nodes=nodes,
+        availability=state.uptime,
+        p99=p99,
+        stores={"": model.design},
+        region_failure=region_failure(model.design),
+    )
+
+
+def _system_figures(model: Any) -> Figures:
+    from ..designs.system_figures import p99_name, system_figures  # imported late, as most plans have one cluster
+
+    figures = system_figures(model)
+    p99 = {request.name: figures[p99_name(request)] for request in model.system.requests}
+    stores = {name: store.design for name, store in model.stores.items()}
+    return Figures(
+        nodes=int(figures["nodes"]),
+        availability=1 - figures["unavailability"],
+        p99=p99,
+        stores=stores,
+        region_failure=worst_of(_component_region_failure(part, stores) for part in model.system.parts.values()),
+    )
+
+
+def _component_region_failure(part: "Part", stores: Mapping[str, Design]) -> RegionFailure:
+    """Return what a region failure does to a component. Only stores count as losing data."""
+    if part.name in stores:
+        return region_failure(stores[part.name])
+    if part.kind == "store":  # its replication is unknown
+        return UNKNOWN_REGION_FAILURE if part.regions > 1 else RegionFailure(math.inf, math.inf)
+    return RegionFailure(0.0, 0.0 if part.regions > 1 else math.inf)
+
+
+def with_alternatives(plan: BaseDescription) -> list[ComparedOption]:
+    """Return a plan and each of its [alternatives.NAME]."""
+    alternatives = alternatives_of(plan)
+    check_count(1 + len(alternatives))
+    if CURRENT_PLAN_NAME in alternatives:
+        raise ValueError(
+            f'the name "{CURRENT_PLAN_NAME}" is reserved for the plan itself: rename alternatives.{CURRENT_PLAN_NAME}'
+        )
+    options = [ComparedOption(CURRENT_PLAN_NAME, plan, {})]
+    for name, values in alternatives.items():
+        try:
+            options.append(_changed_option(options[0], name, values))
+        except (ValueError, TypeError) as error:
+            raise ValueError(f"alternatives.{name}: {error}") from None
+    return options
+
+
+def options_of_plans(plans: Mapping[str, BaseDescription] | Sequence[BaseDescription]) -> list[ComparedOption]:
+    """Return an option for each plan, with the keys in which it differs from the first."""
+    check_count(len(plans))
+    plans_by_name = dict(plans) if isinstance(plans, Mapping) else dict(zip(_names(plans), plans, strict=True))
+    inputs = [inputs_of(plan) for plan in plans_by_name.values()]
+    first_speeds = next(iter(plans_by_name.values()))._speeds
+    return [
+        ComparedOption(
+            str(name),
+            plan,
+            {key: new_value for key, (_, new_value) in differences(inputs[0], plan_inputs).items()},
+            speed_notes=tuple(map(unscaled_note, machine_changes(first_speeds, plan._speeds))),
+        )
+        for (name, plan), plan_inputs in zip(plans_by_name.items(), inputs, strict=True)
+    ]
+
+
+def _names(plans: Sequence[BaseDescription]) -> list[str]:
+    """Name plans by file name, path or title, whichever is the first to be unique. Otherwise number them."""
+    files = [plan.file for plan in plans if plan.file is not None]
+    for names in ([file.stem for file in files], [str(file) for file in files], [plan.title for plan in plans]):
+        if len(set(names)) == len(plans):
+            return names
+    return [f"plan {number}" for number in range(1, len(plans) + 1)]
+
+
+def with_varied_values(
+    options: Sequence[ComparedOption], vary: Mapping[str, Iterable[Any]]
+) -> tuple[list[ComparedOption], list[str]]:
+    """Return each option with each combination of some values, and why the impossible combinations are left out."""
+    choices = {}
+    for key, values in vary.items():
+        if isinstance(values, str | Mapping) or not isinstance(values, Iterable) or not (values := list(values)):
+            raise ValueError(f"{key} must be a list of values to compare, such as [3, 5] (got {values!r})")
+        choices[key] = values
+    check_count(len(options) * math.prod(map(len, choices.values())))
+    short_keys = [key.rpartition(".")[2] for key in choices]
+    labels = short_keys if len(set(short_keys)) == len(choices) else list(choices)
+    valid_options = dict[str, ComparedOption]()
+    errors = dict[str, str]()
+    for option, combination in product(options, product(*choices.values())):
+        value_labels = [f"{label} {value_text(value)}" for label, value in zip(labels, combination, strict=True)]
+        name = "; ".join([option.name, *value_labels] if len(options) > 1 else value_labels)
+        try:
+            valid_options[name] = _changed_option(option, name, dict(zip(choices, combination, strict=True)))
+        except (ValueError, TypeError) as error:
+            errors[name] = str(error)
+    if not valid_options:
+        raise ValueError(next(iter(errors.values())))
+    return list(valid_options.values()), [f'"{name}" is left out: {error}.' for name, error in errors.items()]
+
+
+def _changed_option(option: ComparedOption, name: str, values: Mapping[str, Any]) -> ComparedOption:
+    keys = {current_name(option.plan.full_key(key)): value for key, value in values.items()}
+    try:
+        tables, dropped_keys = without_foreign_keys(option.plan._tables, keys)
+        base = replace(option.plan, _tables=tables)  # type: ignore[type-var]
+        plan, moved_speeds = base._changed(parsed_values(base, keys))
+    except ValueError as error:
+        raise ValueError(as_typed(str(error), {"targets": {"tolerate": ""}})) from None
+    removals = (
+        dict.fromkeys(key for key in inputs_of(option.plan) if _is_within(key, dropped_keys)) if dropped_keys else {}
+    )
+    changes = {**option.changes, **removals, **keys, **scaled_keys(moved_speeds)}
+    return ComparedOption(name, plan, changes, speed_notes=tuple(map(scaled_note, moved_speeds)) or option.speed_notes)
+
+
+def _is_within(key: str, tables: Iterable[str]) -> bool:
+    """Return whether a key is one of some keys, or in one of their tables."""
+    return any(f"{key}.".startswith(f"{current_name(table)}.") for table in tables)
+
+
+def check_count(count: int) -> None:
+    """Refuse a comparison without options, or with more than a table can show."""
+    if not 0 < count <= MAX_OPTIONS:
+        raise ValueError(
+            f"a comparison must have 1 to {MAX_OPTIONS} options (got {count:,}): use explore or optimize for more"
+        )

@@ -1,0 +1,300 @@
+"""Compare plans side by side: the cheapest that meets all targets, and what the others offer for their cost."""
+
+import json
+import math
+import textwrap
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import zip_longest
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ...._progress import steps
+from ...._terminal import WIDTH, bullet, wrap
+from ....display import Shown, axes, html_text, plot_text, style
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.consistency import level_name
+from ...cluster_model.state.key_availability import sla_of
+from ...evaluation.display.table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, html_of, text_of
+from ...evaluation.estimates.estimate_wording import estimate_sentence
+from ...evaluation.verdict import finite
+from ...file.inputs.differences import KeyValue, inputs_of
+from ...file.inputs.editing import BaseDescription
+from ...values.as_toml import printable
+from ...values.text import joined, listed
+from .alternatives import ComparedOption, options_of_plans, with_alternatives, with_varied_values
+from .comparison_rows import has_fresh_reads, option_availability_text, rows_of
+from .comparison_wording import cost_and_gains_text, failure_text, notes_on_terms, title_text
+from .guarantees import RegionFailure
+from .option_sizes import resizes_for
+
+MAX_LABEL_WIDTH = 24
+MIN_LABEL_WIDTH = 12
+MIN_COLUMN_WIDTH = 10
+
+LEGEND = (
+    "p99 is at peak load. A failure is tolerated if all targets are met at peak during that failure. "
+    "Headroom is how much the load can grow before a target is missed."
+)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Comparison(Shown):
+    """Several plans side by side.
+
+    Attributes
+    ----------
+    options : tuple
+        Each has `name`, `plan`, `changes`, `evaluation`, `holds`, `headroom`, `cost` and `tolerates`.
+    """
+
+    options: tuple[ComparedOption, ...]
+    _first_inputs: Mapping[str, KeyValue]
+    _skipped_notes: tuple[str, ...] = ()
+
+    @cached_property
+    def _passing(self) -> list[ComparedOption]:
+        """The options that meet all targets, the cheapest first. Where a cost is unknown, the nodes decide."""
+        passing_options = [option for option in self.options if option.holds]
+        if all(option.cost is not None for option in passing_options):
+            return sorted(passing_options, key=lambda option: round(option.cost or 0.0, 2))
+        return sorted(passing_options, key=lambda option: option.figures.nodes or math.inf)
+
+    @property
+    def best(self) -> str | None:
+        """The name of the cheapest option that meets all targets, or None if none does."""
+        return self._passing[0].name if self._passing else None
+
+    @property
+    def moves(self) -> list[str]:
+        """The names of the moves that were tried to size the options. Empty unless they were sized."""
+        return list(dict.fromkeys(move for option in self.options for move in option.moves))
+
+    @property
+    def title(self) -> str:
+        """The option to choose."""
+        return title_text(self._passing)
+
+    @cached_property
+    def reasons(self) -> tuple[str, ...]:
+        """For each other option, what it offers for its extra cost, or why it fails."""
+        tradeoff_sentences = [cost_and_gains_text(option, self._passing[0]) for option in self._passing[1:]]
+        warnings = [
+            f'"{option.name}" passes only at its size. {option.note}' for option in self._passing if option.note
+        ]
+        failures = [failure_text(option) for option in self.options if not option.holds]
+        return tuple(filter(None, (*tradeoff_sentences, *warnings, *failures, self._estimates)))
+
+    @property
+    def _estimates(self) -> str:
+        """The sentence that names the options whose verdict depends on a default. Empty if there are none."""
+        estimated_options = [option for option in self.options if option.evaluation._verdict_defaults]
+        names = listed(f'"{option.name}"' for option in estimated_options) if estimated_options else ""
+        subject = "Each verdict" if len(estimated_options) == len(self.options) else f"The verdict on {names}"
+        defaults = [default for option in estimated_options for default in option.evaluation._verdict_defaults]
+        return estimate_sentence(defaults, subject)
+
+    @property
+    def decision(self) -> str:
+        """The option to choose, followed by the `reasons`."""
+        return joined(f"{self.title}.", *self.reasons)
+
+    @cached_property
+    def notes(self) -> tuple[str, ...]:
+        """The combinations that are left out, the defaults that the figures depend on, and how to read the table."""
+        options_by_note: dict[str, list[str]] = {}
+        for option in self.options:
+            for note in dict.fromkeys(option.notes):
+                options_by_note.setdefault(note, []).append(f'"{option.name}"')
+        notes = [
+            note if len(names) == len(self.options) else f"{listed(names)}: {note}"
+            for note, names in options_by_note.items()
+        ]
+        sizing_notes = [f"Sized with these moves: {listed(self.moves)}."] if self.moves else []
+        return *self._skipped_notes, *sizing_notes, *notes, *notes_on_terms(self.options), LEGEND
+
+    @cached_property
+    def _rows(self) -> list[list[TableEntry]]:
+        """The table with its header row: a column for each option."""
+        return rows_of(self.options, self._first_inputs)
+
+    @property
+    def in_words(self) -> "pd.DataFrame":
+        """A formatted table with a column for each option."""
+        header_row, *body = ([entry.text for entry in row] for row in self._rows)
+        return pd.DataFrame(body, columns=["option", *header_row[1:]])
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each option, in base units."""
+        return pd.DataFrame(
+            {"name": option.name, "changes": dict(option.changes), "holds": option.holds}
+            | {f"{subject} p99": seconds for subject, seconds in option.figures.p99.items()}
+            | {"availability": option.figures.availability, "tolerates": option.tolerates}
+            | {"headroom": option.headroom, "nodes": option.nodes, "cost": option.cost}
+            for option in self.options
+        )
+
+    @property
+    def checks(self) -> "pd.DataFrame":
+        """The value of every check in each option, joined on subject, metric and situation."""
+        keys = ["subject", "metric", "situation"]
+        columns = {
+            option.name: {tuple(check[key] for key in keys): check["value"] for check in _checks(option)}
+            for option in self.options
+        }
+        return pd.DataFrame(columns).rename_axis(keys)
+
+    def to_dict(self) -> dict[str, Any]:
+        """Return the comparison as JSON-compatible values. Unknown and infinite values are None."""
+        options = [
+            {
+                "name": option.name,
+                "changes": json.loads(json.dumps(dict(option.changes), default=str), parse_constant=str),
+                "holds": option.holds,
+                "headroom": finite(option.headroom),
+                "nodes": option.nodes,
+                "cost": option.cost,
+                "availability": option.figures.availability,
+                "p99": {subject: finite(seconds) for subject, seconds in option.figures.p99.items()},
+                "tolerates": list(option.tolerates),
+                **option.bill.to_dict(),
+                "stores": [_store_dict(name, design) for name, design in option.figures.stores.items()],
+                "region_failure": _region_failure_dict(option.figures.region_failure),
+                "checks": _checks(option),
+            }
+            for option in self.options
+        ]
+        notes = list(self.notes[:-1])
+        return {"decision": self.decision, "best": self.best, "options": options, "moves": self.moves, "notes": notes}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the cost of each option, or its nodes where a cost is unknown, with its verdict and availability."""
+        all_priced = all(option.cost is not None or option.has_no_size for option in self.options)
+        ax = axes(ax, height=1.5 + 0.55 * len(self.options))
+        with style():
+            for row, option in enumerate(self.options):
+                bar_length = (option.cost if all_priced else option.nodes) or 0
+                mark = MET_MARK if option.holds else MISSED_MARK
+                bar = ax.barh(row, bar_length, color=COLOURS[mark], hatch="" if option.holds else "//", height=0.6)
+                verdict = "passes" if option.holds else "fails"
+                detail = "at any size" if option.has_no_size else option_availability_text(option)
+                ax.bar_label(bar, [f"{verdict}\n{detail}"], padding=4)
+            names = ["\n".join(textwrap.wrap(printable(option.name), 22, max_lines=3)) for option in self.options]
+            ax.set_yticks(range(len(names)), list(map(plot_text, names)))
+            ax.invert_yaxis()
+            ax.margins(x=0.4)
+            ax.locator_params(axis="x", nbins=4)
+            ax.xaxis.set_major_formatter("{x:,.0f}")
+            currencies = {option.evaluation.words.currency for option in self.options}
+            unit = " (USD)" if currencies == {"USD"} else ""
+            ax.set(
+                title="Cost of each option" if all_priced else "Size of each option",
+                xlabel=f"cost per year{unit}" if all_priced else "nodes",
+            )
+        return ax
+
+    def _table(self, label_width: int) -> str:
+        """Format the table for a terminal. Options that do not fit continue in another block."""
+        width = max((WIDTH - label_width) // len(self.options) - 4, MIN_COLUMN_WIDTH)
+        lines = []
+        for label, *entries in self._rows:
+            cells = [_wrapped(label, label_width), *(_wrapped(entry, width) for entry in entries)]
+            lines += [list(line) for line in zip_longest(*cells, fillvalue=TableEntry(""))]
+        return text_of(lines)
+
+    def __str__(self) -> str:
+        widest_label = min(max(len(row[0].text) for row in self._rows), MAX_LABEL_WIDTH)
+        tables = (self._table(width) for width in range(widest_label, min(widest_label, MIN_LABEL_WIDTH) - 1, -1))
+        table = next((table for table in tables if "\n\n" not in table), None) or self._table(widest_label)
+        summary_lines = [wrap(printable(text), others="  ") for text in (f"{self.title}.", *self.reasons)]
+        return "\n".join([*summary_lines, "", table, "", "Notes:", *(bullet(printable(note)) for note in self.notes)])
+
+    def _repr_html_(self) -> str:
+        reasons = "".join(f"<br>{html_text(reason)}" for reason in self.reasons)
+        notes = "".join(f"\n<p><small>{html_text(note)}</small></p>" for note in self.notes)
+        return f"<p><b>{html_text(self.title)}.</b>{reasons}</p>\n{html_of(self._rows)}{notes}"
+
+
+def compare(
+    plans: BaseDescription | Iterable[BaseDescription] | Mapping[str, BaseDescription],
+    *,
+    sized: bool = False,
+    **vary: Iterable[Any],
+) -> Comparison:
+    """Evaluate several plans side by side, and name the cheapest that meets all targets.
+
+    Parameters
+    ----------
+    plans : plan, or list or dict of plans
+        A single plan is compared with its [alternatives.NAME]. The keys of a dict name the options.
+    sized : bool
+        Whether to resize each option first, up or down and for its horizon: its nodes, volumes and machine size.
+    **vary : list
+        Values by key, as in a plan file. Each combination is an option, and [alternatives] is ignored.
+
+    Examples
+    --------
+    >>> from scalemodel.plan import Plan
+    >>> plan = Plan.of(workload={"rate": 9000}, cluster={"nodes": 3, "capacity": 5000}, targets={"utilisation": 0.7})
+    >>> compare(plan, nodes=[3, 12, 24]).best
+    'nodes 12'
+    """
+    if isinstance(plans, BaseDescription | str):  # a string is refused below, instead of being iterated
+        plans = [plans]
+    candidates = plans if isinstance(plans, Mapping) else list(plans)
+    for plan in candidates.values() if isinstance(candidates, Mapping) else candidates:
+        if not isinstance(plan, BaseDescription):
+            raise TypeError(f"plans must be Plan objects (got {_check.quoted(plan)}): load a file with read_plan")
+    options = options_of_plans(candidates)
+    skipped_notes = list[str]()
+    first_plan = options[0].plan
+    if vary:
+        options, skipped_notes = with_varied_values(options, vary)
+    elif len(options) == 1 and not isinstance(candidates, Mapping):
+        options = with_alternatives(first_plan)
+    if sized:
+        model_moves = [move for option in options for move in option.plan._model.moves]
+        choice = resizes_for([option.changes for option in options], model_moves)
+        options = [option.sized(choice) for option in steps(options, "Sizing options")]
+    return Comparison(tuple(options), inputs_of(first_plan), tuple(skipped_notes))
+
+
+def _wrapped(entry: TableEntry, width: int) -> list[TableEntry]:
+    """Break an entry into lines. Only a word that would not fit a terminal is split."""
+    longest_word = max(map(len, entry.text.split()), default=0)
+    lines = textwrap.wrap(entry.text, max(width, min(longest_word, WIDTH // 2 - 4)), break_on_hyphens=False)
+    return [entry._replace(text=line) for line in lines]
+
+
+def _checks(option: ComparedOption) -> list[dict[str, Any]]:
+    """Return every check of an option. `met` is None where the target does not apply or cannot be checked."""
+    rows = []
+    for check in option.evaluation.checks:
+        cell = option.evaluation.cell(check)
+        rows.append(
+            {"subject": check.target.subject, "metric": check.target.metric.name, "situation": cell.situation}
+            | {"value": finite(cell.got), "limit": finite(check.target.limit), "met": cell.kept}
+        )
+    return rows
+
+
+def _store_dict(name: str, design: Design) -> dict[str, Any]:
+    """Return the guarantees of a store. A single cluster has no name."""
+    return {
+        "name": name or None,
+        "consistency": level_name(design),
+        "stale_reads": not has_fresh_reads(design),
+        "sla": sla_of(design),
+    }
+
+
+def _region_failure_dict(failure: RegionFailure) -> dict[str, Any]:
+    """Return the seconds of data lost and of recovery. Where they are unlimited, a flag says why."""
+    return {
+        "data_lost": finite(failure.data_lost),
+        "recovery": finite(failure.recovery),
+        "needs_backup": failure.data_lost == math.inf,
+        "needs_operator": failure.recovery == math.inf,
+    }

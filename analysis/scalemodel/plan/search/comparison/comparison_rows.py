@@ -1,0 +1,163 @@
+"""The rows of a comparison's table: what differs between the options, their results, guarantees and costs."""
+
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from ....display import format_time
+from ...cluster_model.checks.targets import OVERLOADED, availability_text
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.bill import PART_LABELS
+from ...cluster_model.state.consistency import always_fresh, level_name
+from ...cluster_model.state.key_availability import sla_of
+from ...cluster_model.wording.bill_wording import unpriced_text
+from ...cluster_model.wording.notes import split_text
+from ...evaluation.display.table import MET_MARK, MISSED_MARK, TableEntry
+from ...evaluation.figures import headroom_text
+from ...file.inputs.differences import KeyValue, value_text
+from ...values.as_toml import printable
+from ...values.text import joined, money
+from .alternatives import ComparedOption
+
+NO_SIZE_MARK = "–"
+"""The nodes and costs of an option for which no size is enough."""
+
+LabelledCells = tuple[str, list[str]]
+
+
+def rows_of(options: Sequence[ComparedOption], first_inputs: Mapping[str, KeyValue]) -> list[list[TableEntry]]:
+    """Return the table with its header row: a column for each option."""
+    verdicts = [TableEntry("pass", MET_MARK) if option.holds else TableEntry("fail", MISSED_MARK) for option in options]
+    return [
+        *_entries(_differences(options, first_inputs)),
+        [TableEntry("verdict"), *verdicts],
+        *_entries([*_results(options), *_guarantees(options), *_costs(options)]),
+    ]
+
+
+def _entries(rows: Iterable[LabelledCells]) -> list[list[TableEntry]]:
+    return [[TableEntry(printable(text)) for text in (label, *cells)] for label, cells in rows]
+
+
+def _all_keys(mappings: Iterable[Mapping[str, Any]]) -> Sequence[str]:
+    return list(dict.fromkeys(key for mapping in mappings for key in mapping))
+
+
+def _differences(options: Sequence[ComparedOption], first_inputs: Mapping[str, KeyValue]) -> Iterator[LabelledCells]:
+    yield "", [option.name for option in options]
+    for key in sorted(_all_keys(option.changes for option in options)):
+        first_value = first_inputs[key].typed if key in first_inputs else None
+        cells = [
+            NO_SIZE_MARK
+            if option.has_no_size and key.endswith(".nodes")
+            else value_text(option.changes.get(key, first_value))
+            for option in options
+        ]
+        yield key, cells
+    for store in _all_keys(option.figures.stores for option in options):
+        if any(len(design.regions) > 1 for option in options if (design := option.figures.stores.get(store))):
+            yield joined(store, "replicas by region"), _store_cells(options, store, split_text)
+
+
+def _store_cells(options: Sequence[ComparedOption], store: str, format_design: Callable[[Design], str]) -> list[str]:
+    designs = (option.figures.stores.get(store) for option in options)
+    return ["" if design is None else format_design(design) for design in designs]
+
+
+def _results(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
+    for subject in _all_keys(option.figures.p99 for option in options):
+        yield f"{subject} p99", [p99_text(option, subject) for option in options]
+    yield "headroom", [headroom_text(option.headroom) for option in options]
+    yield "availability", [option_availability_text(option) for option in options]
+
+
+def _guarantees(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
+    stores = _all_keys(option.figures.stores for option in options)
+    for store in stores:
+        if any(slas := _store_cells(options, store, _sla_text)):
+            yield joined(store, "SLA"), slas
+    yield "failures tolerated", [", ".join(option.tolerates) or "none" for option in options]
+    yield "region fails: data lost", [_data_lost_text(option.figures.region_failure.data_lost) for option in options]
+    yield "region fails: recovery", [_recovery_text(option.figures.region_failure.recovery) for option in options]
+    for store in stores:
+        yield joined(store, "consistency"), _store_cells(options, store, level_name)
+        yield joined(store, "stale reads"), _store_cells(options, store, _staleness_text)
+
+
+def _costs(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
+    yield "nodes", [_nodes_text(option) for option in options]
+    yield "cost per year", [option_cost_text(option) for option in options]
+    parts = [part for part in PART_LABELS if any(part in option.bill.parts for option in options)]
+    for part in parts if parts != ["nodes"] else ():
+        yield f"cost of {PART_LABELS[part]}", [_part_text(option, part) for option in options]
+    if any(option.bill.basis for option in options):
+        yield "price basis", [", ".join(option.bill.basis) for option in options]
+    unpriced_texts = [unpriced_text(option.bill.unpriced) for option in options]
+    if len(set(unpriced_texts)) > 1:
+        yield "not priced", unpriced_texts
+
+
+def _sla_text(design: Design) -> str:
+    sla = sla_of(design)
+    return "" if sla is None else f"{100 * sla:g}%"
+
+
+def _staleness_text(design: Design) -> str:
+    return "never" if has_fresh_reads(design) else "possible"
+
+
+def has_fresh_reads(design: Design) -> bool:
+    """Return whether every read of a store sees the latest write. Reads from a cache may not."""
+    return design.cache is None and always_fresh(design)
+
+
+def _data_lost_text(seconds: float | None) -> str:
+    if seconds is None:
+        return "unknown"
+    if math.isinf(seconds):
+        return "since last backup"
+    return f"last {format_time(seconds)} or more" if seconds else "none"
+
+
+def _recovery_text(seconds: float | None) -> str:
+    if seconds is None:
+        return "unknown"
+    if math.isinf(seconds):
+        return "manual"
+    return format_time(seconds) if seconds else "immediate"
+
+
+def _nodes_text(option: ComparedOption) -> str:
+    if option.has_no_size:
+        return NO_SIZE_MARK
+    return f"{option.nodes:,}" if option.nodes else "managed"
+
+
+def _part_text(option: ComparedOption, part: str) -> str:
+    if option.has_no_size or part not in option.bill.parts:
+        return ""
+    return money(option.bill.parts[part], option.evaluation.words.currency)
+
+
+def option_cost_text(option: ComparedOption) -> str:
+    """Write the cost of an option, or that of its priced components."""
+    currency = option.evaluation.words.currency
+    if option.has_no_size:
+        return NO_SIZE_MARK
+    if option.cost is None and option.bill.total:
+        return f"at least {money(option.bill.total, currency)}"
+    return money(option.cost, currency)
+
+
+def p99_text(option: ComparedOption, subject: str) -> str:
+    """Write the p99 of a request, or of reads or writes."""
+    seconds = option.figures.p99.get(subject)
+    if seconds is None:
+        return ""
+    return format_time(seconds) if math.isfinite(seconds) else OVERLOADED
+
+
+def option_availability_text(option: ComparedOption) -> str:
+    """Write the availability of an option."""
+    availability = option.figures.availability
+    return "unknown" if availability is None else availability_text(availability)

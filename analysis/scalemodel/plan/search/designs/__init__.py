@@ -1,0 +1,1 @@
+"""Searches over designs: explore, optimize and the Pareto front."""

@@ -1,0 +1,278 @@
+"""The search space, workload and targets of a search for one cluster, and how its designs are sized and checked."""
+
+import math
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from typing import Any, Self
+
+from .... import _check
+from ...._planner.checks import holds, without_cost
+from ...._progress import Stage
+from ....workload import Workload
+from ...cluster_model.checks.targets import Targets
+from ...cluster_model.design.design import Design
+from ...cluster_model.design.search_space import Space
+from ...cluster_model.model import ClusterModel, at_fewest
+from ...cluster_model.moves.machines import safe_choices
+from ...cluster_model.moves.screen import Objective, Screen, ScreenedDesign
+from ...cluster_model.moves.sizes import least_nodes
+from ...cluster_model.state.state import Model
+from ...cluster_model.wording.notes import billing_notes, hit_ratio_note
+from ...evaluation.cluster_evaluation import Evaluation
+from ...evaluation.evaluate import evaluate, require_workload
+from ...file.descriptions.cluster_description import ClusterDescription
+from ...file.descriptions.plan_type import cluster_plan
+from ...file.inputs.editing import BaseDescription
+from ...file.tables.limits import MAX_STATED_NODES
+from ...forecasting.outlook import at_horizon
+from .cluster_figures import changed_choices, choice_value
+from .proposal import (
+    MAX_PROPOSALS,
+    SHORT_LIVED_TEXT,
+    Proposal,
+    SearchSummary,
+    design_keys,
+    horizon_of,
+    propose_for_horizon,
+)
+from .ranking import LAST_RANK, DesignRank, design_rank
+from .search_options import PlanAdvice, design_remedies, proposal_rank
+
+MAX_DESIGNS = 20_000
+"""Combinations of choices other than node counts in one search. With an executor or a store there is no limit."""
+
+NO_DESIGN_ERROR = (
+    "the search space has no valid design: consistency must not need more replicas than placement.replicas"
+)
+
+FEW_CACHE_SIZES_NOTE = "Only a few cache sizes were tried. `scalemodel ask cache-size` finds the best size."
+
+
+def all_options(plan: ClusterDescription) -> Space:
+    """Return the search space of `explore`."""
+    return plan.options
+
+
+def safe_options(plan: ClusterDescription) -> Space:
+    """Return the search space of `optimize` and `pareto`. By default, no design has fewer replicas than the plan."""
+    if plan.space.choices:
+        return plan.space
+    replicas = [count for count in plan.options.replicas or () if count >= plan.design.replicas]
+    return replace(plan.savings, replicas=replicas or None)
+
+
+@dataclass(frozen=True, eq=False)
+class ClusterSearch:
+    """A search space, the workload to size for, the targets, and the plan that they come from, if any.
+
+    `is_default` says that neither the plan nor the caller has chosen the space.
+    """
+
+    space: Space
+    workload: Workload
+    targets: Targets
+    plan: ClusterDescription | None = None
+    is_default: bool = False
+
+    @classmethod
+    def of(
+        cls,
+        source: Design | Space | ClusterDescription,
+        workload: Workload | None,
+        targets: Targets | None,
+        choices: Mapping[str, Sequence[Any]],
+        default_space: Callable[[ClusterDescription], Space],
+    ) -> Self:
+        """Read the arguments of a search. A plan brings the workload of its horizon, and its `default_space`."""
+        if isinstance(source, Design | Space):
+            return cls(*safe_choices(Space.of(source, **choices), require_workload(workload), targets or Targets()))
+        if workload is not None or not isinstance(source, ClusterDescription):
+            if isinstance(source, BaseDescription):
+                cluster_plan(source, "this function", "call the plan's method of the same name")
+            raise TypeError(f"pass a plan alone, or a Design with a workload (got {_check.quoted(source)})")
+        space = (
+            Space.of(Space(source.design, prices=source.space.prices), **choices) if choices else default_space(source)
+        )
+        plan = source if targets in (None, source.targets) else None
+        is_default = not (choices or source.space.choices)
+        return cls(*safe_choices(space, at_horizon(source)[0].workload, targets or source.targets), plan, is_default)
+
+    def designs(self, *, limit: float = MAX_DESIGNS) -> list[Design]:
+        """Return the designs, with their node counts left open.
+
+        Raises
+        ------
+        ValueError
+            If there are none, or too many.
+        """
+        self._check_size(limit)
+        designs = list(self.space)
+        if not designs:
+            raise ValueError(NO_DESIGN_ERROR)
+        return designs
+
+    def _check_size(self, limit: float) -> None:
+        count = math.prod(map(len, self.space.choices.values()))
+        if count > limit:
+            raise ValueError(
+                f"the search space must have at most {limit:,} designs (got {count:,}): remove some choices"
+            )
+        if self.space.nodes is not None and self.space.nodes[MAX_STATED_NODES:]:
+            raise ValueError(f"explore.nodes must have at most {MAX_STATED_NODES:,} values: use a smaller range")
+
+    def screen(self, objective: Objective, *, limit: float = MAX_DESIGNS) -> Screen:
+        """Return the designs in the order of a lower bound of an objective. Only those that are taken are built."""
+        self._check_size(limit)
+        space = self.space
+        layouts = list(replace(space, machine=None))
+        if not layouts:
+            raise ValueError(NO_DESIGN_ERROR)
+        if objective != "nodes":
+            self.objective(space.design, "cost")
+        machines = [space.design.on_machine(name, space.prices) for name in space.machine or [space.design.machine]]
+        return Screen(machines, self.workload, self.targets, layouts=layouts, objective=objective, allowed=space.nodes)
+
+    def rank(self, design: Design, value: float, *tie_breakers: float, is_over_budget: bool = False) -> DesignRank:
+        """Return the rank of a design whose objective has some value."""
+        return design_rank(value, *tie_breakers, is_over_budget=is_over_budget, adds_cache=self.adds_cache(design))
+
+    def adds_cache(self, design: Design) -> bool:
+        """Return whether a design has a cache that neither the plan nor the caller has asked for."""
+        return self.is_default and design.cache is not None and self.space.design.cache is None
+
+    def best(self, objective: str, sizes: Mapping[Design, float] | None = None) -> Proposal | None:
+        """Return the best design within the cost target, or else the best that meets the other targets.
+
+        `sizes` are the minimum node counts of all designs, if they are known.
+        """
+        screen = self.screen("nodes" if objective == "nodes" else "cost", limit=math.inf if sizes else MAX_DESIGNS)
+        best = None
+        best_rank = LAST_RANK
+        rejections = 0
+
+        def max_bound() -> float:
+            return math.inf if best_rank.is_over_budget and objective == "nodes" else best_rank.objective
+
+        for screened in candidates(screen, max_bound):
+            design = screened.design
+            choices = {name: choice_value(design, name) for name in self.space.choices}
+            tie_breakers = changed_choices(choices, self.space), screened.layout, screened.machine
+            if self.rank(design, screened.bound, *tie_breakers) > best_rank:
+                continue
+            if sizes is None or len(design.nodes_in) > 1:  # a total does not give the nodes of each region
+                sized_design = self.smallest(design)
+            else:
+                sized_design = None if math.isnan(sizes[design]) else replace(design, nodes=int(sizes[design]))
+            if (
+                sized_design is None
+                or self.rank(design, self.objective(sized_design, objective), *tie_breakers) > best_rank
+            ):
+                continue
+            if (proposal := self.propose(sized_design)) is None:
+                rejections += 1
+            else:
+                value = self.objective(proposal.model.design, objective)
+                if (rank := self.rank(design, value, *tie_breakers, is_over_budget=not proposal.passes)) < best_rank:
+                    best = proposal
+                    best_rank = rank
+            if rejections >= MAX_PROPOSALS:
+                break
+        return best
+
+    def best_of_all(
+        self, objective: str, advice: PlanAdvice | None, sizes: Mapping[Design, float] | None = None
+    ) -> Proposal | None:
+        """Return the best of the space and of the verdict's options. The space is also tried in the options' zones."""
+        proposal = self.best(objective, sizes)
+        if advice is None:
+            return proposal
+        zone_counts = {fix.after.design.zones for fix in advice.fixes} - {self.space.design.zones}
+        searches = (replace(self, space=replace(self.space, zones=[zones])) for zones in sorted(zone_counts))
+        return advice.cheapest(min([proposal, *(search.best(objective) for search in searches)], key=proposal_rank))
+
+    def advice(self, objective: str = "cost") -> PlanAdvice | None:
+        """Return what the plan's verdict adds to the search. Its options compete only for the lowest cost."""
+        if self.plan is None:
+            return None
+        includes_fixes = self.is_default and objective == "cost" and self.space.nodes is None
+        return PlanAdvice(self.plan, tuple(self.space.choices), includes_fixes)
+
+    def objective(self, design: Design, objective: str) -> float:
+        """Return the value to minimise: the "cost" or the "nodes"."""
+        if objective == "nodes":
+            return float(design.nodes)
+        cost = Model(design, self.workload).cost
+        if cost is None:
+            raise ValueError("the cost is unknown: set cluster.price or cluster.machine, or use --objective nodes")
+        return cost
+
+    def lower_bound(self, design: Design, objective: str) -> float:
+        """Return the objective of a design if all its nodes were equally busy."""
+        return self.objective(replace(design, nodes=least_nodes(design, self.workload, self.targets.least)), objective)
+
+    def smallest(self, design: Design) -> Design | None:
+        """Return a design with the fewest allowed nodes that meet the targets, or None if no number does."""
+        return at_fewest(design, self.workload, self.targets, self.space.nodes)
+
+    def model(self, design: Design) -> ClusterModel:
+        """Return the planner's model of a design."""
+        return ClusterModel.of(design, self.workload, self.targets)
+
+    def evaluation(self, design: Design, title: str) -> Evaluation:
+        """Return the evaluation of a design."""
+        return evaluate(design, self.workload, self.targets, title=title)
+
+    @cached_property
+    def current(self) -> Evaluation:
+        """The evaluation of the current cluster."""
+        return self.evaluation(self.space.design, "The current cluster")
+
+    def propose(self, design: Design) -> Proposal | None:
+        """Return a sized design as a proposal, or None if it does not pass the checks with an allowed node count."""
+        if self.plan is None:
+            model = self.model(design)
+            change = design_keys(self.space.design, design, lambda _: None, sizes_first=False, keep_quorum=False)
+            if not holds(model, without_cost(model)):
+                return None
+            return Proposal(change, model, self.current.planned, model, design_remedies(self.space.design, design))
+        change = design_keys(self.plan.design, design, self.plan.value, sizes_first=False, keep_quorum=False)
+        proposal = propose_for_horizon(self.plan, change)
+        if proposal is None:
+            return None
+        is_allowed = self.space.nodes is None or design.splits or proposal.model.design.nodes in self.space.nodes
+        return replace(proposal, remedies=design_remedies(self.plan.design, design)) if is_allowed else None
+
+    def summary(
+        self,
+        proposal: Proposal | None,
+        advice: PlanAdvice | None,
+        shown_designs: Iterable[Design] = (),
+        *notes: str,
+        medians: bool = True,
+    ) -> SearchSummary:
+        """Return a proposal with the horizon, and with the defaults that it and `shown_designs` depend on."""
+        if self.plan is None or advice is None:
+            return SearchSummary(proposal, notes=notes)
+        hit_ratio_caveat = hit_ratio_note(self.plan.workload, *(design.cache for design in shown_designs))
+        adds_default_cache = proposal is not None and "cache" in proposal.change and not self.plan.space.choices
+        default_notes = (
+            FEW_CACHE_SIZES_NOTE if adds_default_cache else "",
+            self.plan.assumed_price,
+            self.plan.medians if medians else "",
+            hit_ratio_caveat,
+        )
+        notes_on_billing = [] if proposal is None else billing_notes(proposal.model)
+        return SearchSummary(
+            proposal=proposal,
+            horizon=horizon_of(self.plan) if advice.lasts_horizon(proposal) else SHORT_LIVED_TEXT,
+            notes=(*notes, *filter(None, default_notes), *notes_on_billing),
+            find_options=partial(advice.options, for_medians=medians),
+        )
+
+
+def candidates(screen: Screen, max_bound: Callable[[], float]) -> Iterator[ScreenedDesign]:
+    """Yield the designs of a screen for as long as their bounds are within a limit, which the caller lowers."""
+    with Stage("Sizing designs"):
+        while (screened := screen.pop(up_to=max_bound())) is not None:
+            yield screened

@@ -1,0 +1,388 @@
+"""Compare designs, each at its minimum node count, with the current cluster."""
+
+import math
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from concurrent.futures import Executor
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from itertools import combinations
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from ...._lazy import Axes, pd
+from ....display import PALETTE, Shown, axes, format_count, html_table, html_text, plot_text, small
+from ....sweep import rows_of
+from ....workload import Workload
+from ...cluster_model.checks.targets import MEASURES, Targets, breach
+from ...cluster_model.design.design import Cache, Design
+from ...cluster_model.design.search_space import Space
+from ...cluster_model.model import ClusterModel, at_fewest
+from ...cluster_model.wording.wording import infeasible_reason
+from ...evaluation.cluster_evaluation import Evaluation
+from ...evaluation.figures import cost_scope_note, cost_with_scope, heading, named_frame
+from ...values.text import counted, joined
+from .cluster_figures import (
+    AT_PEAK_NOTE,
+    FIGURES,
+    NOW_LABEL,
+    TOLERANCE_LABELS,
+    changed_choices,
+    choice_label,
+    choice_value,
+    distinct_values,
+    figures,
+    formatted_columns,
+    json_row,
+    node_columns,
+    nodes_text,
+    row_of,
+    table_and_notes,
+    tolerated_failure,
+)
+from .cluster_search import ClusterSearch, all_options, safe_options
+from .proposal import MAX_PROPOSALS, PricedSearchResult, Proposal, SearchSummary
+from .ranking import DesignRank, design_rank
+from .search_options import proposal_rank
+
+if TYPE_CHECKING:
+    from ...file.descriptions.cluster_description import ClusterDescription
+
+HOT_KEY_CACHE_SIZE = 10
+"""Keys in the small cache that is tried where no design meets all targets without one."""
+
+CHOICE_TEXTS = {"cache": "a cache of {}", "consistency": "consistency {}"}
+
+INFEASIBLE_HEADING = "Infeasible:"
+"""The heading of the designs that miss their targets at any node count."""
+
+
+def describe(
+    design: Design, workload: Workload, targets: Targets, allowed: Sequence[int] | None = None
+) -> dict[str, Any]:
+    """Return the row of a design at its minimum node count; without figures where no node count is enough."""
+    sized_design = at_fewest(design, workload, targets, allowed)
+    if sized_design is None:
+        nodes_are_limited = allowed is not None or design.placing.most_nodes is not None
+        reason = infeasible_reason(ClusterModel.of(design, workload, targets))
+        default_reason = "needs more nodes than allowed" if nodes_are_limited else "no number of nodes is enough"
+        return _infeasible_row(design, reason or default_reason)
+    return _row(sized_design, workload, targets)
+
+
+def _row(design: Design, workload: Workload, targets: Targets) -> dict[str, Any]:
+    """Return the row of a design that meets all targets except, possibly, the cost."""
+    row = (
+        node_columns(design)
+        | figures(design, workload, targets)
+        | {"survives": tolerated_failure(design, workload, targets)}
+    )
+    over_budget = targets.cost is not None and not row["cost"] <= targets.cost * (1 + 1e-9)
+    return row | {"broken": breach(design, targets, "cost") if over_budget else ""}
+
+
+def _infeasible_row(design: Design, reason: str) -> dict[str, Any]:
+    return dict.fromkeys((*node_columns(design), *FIGURES), math.nan) | {"survives": "", "broken": reason}
+
+
+@dataclass(frozen=True, eq=False, repr=False, init=False)
+class Exploration(PricedSearchResult, Shown):
+    """Designs at their minimum node count, compared with the current cluster.
+
+    Attributes
+    ----------
+    table : DataFrame
+        One row per design. The columns are its choices, `nodes` (NaN if infeasible), `cost`, and the figures at peak
+        load in base units: `utilisation`, `read_p99`, `write_p99`, `stale_reads` and `unavailability`. `survives` is
+        the largest tolerated failure, and `broken` describes the missed target, if any.
+    space : Space
+    helped : str
+        A remedy that was added to every design because no design meets all targets without it. Usually empty.
+    current : Evaluation, optional
+        The current cluster. It is shown as the first row, marked "now", but is not in `table`.
+    """
+
+    table: "pd.DataFrame"
+    space: Space
+    helped: str
+    current: Evaluation | None
+    _search_summary: SearchSummary
+    _best_row: dict[str, Any] | None
+
+    def __init__(
+        self,
+        table: Any,
+        space: Space,
+        helped: str = "",
+        current: Evaluation | None = None,
+        _search_summary: SearchSummary | None = None,
+        _best_row: dict[str, Any] | None = None,
+    ) -> None:
+        is_list = isinstance(
+            table, list
+        )  # a list of rows; `table` is then built on first use, as most answers need none
+        fields = {"rows": table} if is_list else {"rows": table.to_dict("records"), "table": table}
+        fields |= {
+            "space": space,
+            "helped": helped,
+            "current": current,
+            "_search_summary": _search_summary or SearchSummary(),
+            "_best_row": _best_row,
+        }
+        for name, value in fields.items():
+            object.__setattr__(self, name, value)
+
+    def __getattr__(self, name: str) -> Any:
+        if name != "table":
+            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}")
+        object.__setattr__(self, name, pd.DataFrame(self.rows))
+        return self.table
+
+    @property
+    def now(self) -> dict[str, Any] | None:
+        """The current cluster as a row of `table`. `broken` lists all missed targets."""
+        return None if self.current is None else row_of(self.current, self.space.choices)
+
+    @property
+    def kept(self) -> "pd.DataFrame":
+        """The designs that meet all targets, cheapest first."""
+        return self.table[self.table["broken"] == ""].sort_values(["cost", "nodes"], kind="stable")
+
+    def name(self, row: Any, choices: Iterable[str] | None = None) -> str:
+        """Write the choices of a row, or some of them."""
+        names = self.space.choices if choices is None else choices
+        return ", ".join(_choice_text(name, row[name]) for name in names) or "this design"
+
+    def _design_text(self, row: Any) -> str:
+        """Write a design with its nodes and its cost."""
+        choices = self.name(row) if self.space.choices else ""
+        nodes = "" if self.space.design.splits else nodes_text(row, " nodes")
+        return ", ".join(filter(None, [nodes, choices, self.helped, cost_with_scope(row["cost"], self.current)]))
+
+    @cached_property
+    def _ranked_rows(self) -> list[dict[str, Any]]:
+        """The feasible designs: those that meet all targets first, the cheapest of them first."""
+        feasible_rows = [row for row in self.rows if not math.isnan(row["nodes"])]
+        return sorted(feasible_rows, key=partial(_rank, space=self.space))
+
+    @property
+    def title(self) -> str:
+        """The cheapest design that meets all targets."""
+        return self._search_summary.horizon + self._decision
+
+    @property
+    def _decision(self) -> str:
+        if (proposal := self._recommended) is not None and self._best_row is None:
+            label = ", ".join(filter(None, [proposal.fix.label, cost_with_scope(proposal.model.cost, self.current)]))
+            return f"Cheapest design that meets all targets (not in the table): {label}"
+        if not self._ranked_rows:
+            causes = Counter(row["broken"] for row in self.rows)
+            commonest_cause = min(cause for cause, count in causes.items() if count == max(causes.values()))
+            return f"No design meets all targets. Most frequent cause: {commonest_cause}"
+        best = self._best_row or self._ranked_rows[0]
+        if best["broken"]:
+            return f"No design meets all targets. Closest: {self._design_text(best)}, but {best['broken']}"
+        remedy_note = f"No design meets all targets without {self.helped}. " if self.helped else ""
+        return f"{remedy_note}Cheapest design that meets all targets: {self._design_text(best)}"
+
+    def to_dict(self) -> dict[str, Any]:
+        """Return the designs, the current cluster and the recommended change as JSON-compatible values."""
+        current_row = {} if self.now is None else {"now": json_row(self.now)}
+        return {"title": self.title, "designs": list(map(json_row, self.rows))} | current_row | self._recommendation
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the table."""
+        return self.table
+
+    @property
+    def _columns(self) -> dict[str, list[str]]:
+        """The formatted columns of the feasible designs."""
+        choices = list(self.space.choices)
+        if self.current is None:
+            choices = [name for name in choices if len(distinct_values(self.rows, name)) > 1]
+        return formatted_columns(self._ranked_rows, choices, self.current, self.now, nodes=not self.space.design.splits)
+
+    @property
+    def in_words(self) -> "pd.DataFrame":
+        """A formatted table of the current cluster and the feasible designs, cheapest first."""
+        return named_frame(self._columns, self.current)
+
+    @property
+    def ruled_out(self) -> list[str]:
+        """The infeasible designs, grouped by cause."""
+        lines = []
+        rows = self.rows
+        choices = [name for name in self.space.choices if len(distinct_values(rows, name)) > 1]
+        infeasible_indices = {index for index, row in enumerate(rows) if math.isnan(row["nodes"])}
+        # Name each group by as few choices as possible, so that "5 replicas" covers all designs with five replicas.
+        for choice_count in range(len(choices) + 1):
+            for choice_names in combinations(choices, choice_count):
+                groups: dict[Any, list[int]] = {}
+                for index, row in enumerate(rows):
+                    groups.setdefault(tuple(row[name] for name in choice_names), []).append(index)
+                for group in groups.values():
+                    if (
+                        infeasible_indices.issuperset(group)
+                        and len(causes := {rows[index]["broken"] for index in group}) == 1
+                    ):
+                        subject = self.name(rows[group[0]], choice_names) if choice_names else "all designs"
+                        lines.append(f"{subject}: {causes.pop()}")
+                        infeasible_indices -= set(group)
+        return lines
+
+    def _repr_html_(self) -> str:
+        notes = joined(AT_PEAK_NOTE, cost_scope_note(self.current), *self._remarks)
+        table = html_table(pd.DataFrame(self._columns), self.title, rows=60) + small(notes) + self._options_html
+        items = "".join(f"<li>{html_text(line)}</li>" for line in self.ruled_out)
+        return f"{table}\n<p>{INFEASIBLE_HEADING}</p><ul>{items}</ul>" if items else table
+
+    def __str__(self) -> str:
+        table, notes = table_and_notes(self._columns)
+        return self._report(self.title, table, [*notes, cost_scope_note(self.current)], self.ruled_out)
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the cost of each design, labelled with its nodes, latency and tolerated failure."""
+        feasible_rows = self.table[self.table["nodes"].notna()]
+        names = [plot_text(self.name(row)) for _, row in feasible_rows.iterrows()]
+        if (current_row := self.now) is not None:
+            feasible_rows = pd.concat([pd.DataFrame([current_row]), feasible_rows])
+            names = [NOW_LABEL, *names]
+        ax = axes(ax, height=1.2 + 0.32 * max(len(feasible_rows), 3))
+        column = "cost" if feasible_rows["cost"].notna().any() else "nodes"
+        bars = ax.barh(
+            names,
+            feasible_rows[column],
+            color=[PALETTE[0] if not broken else PALETTE[3] for broken in feasible_rows["broken"]],
+        )
+        labels = [
+            f"{row['nodes']:,.0f} nodes, p99 {MEASURES['read_p99'].text(row['read_p99'])}, "
+            f"{'misses targets' if row['broken'] else 'tolerates ' + TOLERANCE_LABELS[row['survives']]}"
+            for _, row in feasible_rows.iterrows()
+        ]
+        ax.bar_label(bars, labels, padding=4, fontsize="small")
+        ax.set_xlim(0, 2.1 * max(feasible_rows[column], default=1.0))
+        ax.invert_yaxis()
+        ax.grid(visible=False, axis="y")
+        ax.xaxis.set_major_formatter(lambda value, _: format_count(value))
+        label = heading(self.current) if column == "cost" else "nodes"
+        ax.set(xlabel=label, title="Designs at their minimum node count")
+        return ax
+
+
+def _choice_text(name: str, value: Any) -> str:
+    if name in ("replicas", "zones"):
+        return counted(value, name.removesuffix("s"))
+    if (name, value) == ("cache", "none"):
+        return "no cache"
+    return CHOICE_TEXTS.get(name, "{}").format(choice_label(name, value))
+
+
+def _rank(row: Mapping[str, Any], space: Space, *, adds_cache: bool = False) -> DesignRank:
+    """Order feasible designs: those that meet all targets first, then by cost and by nodes."""
+    cost = math.inf if math.isnan(row["cost"]) else row["cost"]
+    tie_breakers = row["nodes"], changed_choices(row, space)
+    return design_rank(cost, *tie_breakers, is_over_budget=row["broken"] != "", adds_cache=adds_cache)
+
+
+def explore(
+    design: "Design | Space | ClusterDescription",
+    workload: Workload | None = None,
+    promises: Targets | None = None,
+    *,
+    executor: Executor | Any | None = None,
+    store: str | Path | None = None,
+    progress: bool = True,
+    **choices: Sequence[Any],
+) -> Exploration:
+    """Compare designs, each at its minimum node count for the targets.
+
+    Parameters
+    ----------
+    design : Design, Space or Plan
+        The current cluster, a search space, or a plan. A plan includes its workload and targets.
+    workload : Workload
+    promises : Targets, optional
+    executor, store, progress
+        As in `scalemodel.sweep`: run on other processes or machines, and resume an interrupted exploration.
+    **choices : sequence
+        Allowed values of `replicas`, `consistency`, `zones`, `machine`, `cache` and `nodes`.
+
+    Examples
+    --------
+    >>> from scalemodel.workload import Workload, Zipf
+    >>> workload = Workload(50_000, 0.7, Zipf(10**8, 0.8))
+    >>> design = Design(nodes=12, capacity=15_000, zones=3)
+    >>> designs = explore(design, workload, Targets(utilisation=0.7), replicas=[3, 5])
+    >>> designs.table["nodes"].tolist()
+    [12.0, 18.0]
+    """
+    search = ClusterSearch.of(design, workload, promises, choices, all_options)
+    space = search.space
+    options = {"executor": executor, "store": store, "progress": progress}
+    designs, rows = describe_designs(search, **options)
+    remedy = ""
+    can_cache = space.design.placing.cacheable and search.workload.popularity is not None
+    if can_cache and space.cache is None and space.design.cache is None and not _any_feasible(rows):
+        cached_space = replace(space, design=replace(space.design, cache=Cache(HOT_KEY_CACHE_SIZE, policy="lfu")))
+        cached_designs, cached_rows = describe_designs(replace(search, space=cached_space), **options | {"store": None})
+        if _any_feasible(cached_rows):
+            space = cached_space
+            designs = cached_designs
+            rows = cached_rows
+            remedy = f"a cache for the {HOT_KEY_CACHE_SIZE} hottest keys"
+    best_row, proposal = _confirm_best(search, designs, rows)
+    advice = search.advice()
+    if advice is not None and advice.includes_fixes and search.current.cost is not None:
+        # `optimize` tries more cache sizes, and the options of the verdict
+        other_proposal = ClusterSearch.of(design, None, None, {}, safe_options).best_of_all("cost", advice)
+        if other_proposal and other_proposal.passes and proposal_rank(other_proposal) < proposal_rank(proposal):
+            best_row = None
+            proposal = other_proposal
+    summary = search.summary(proposal, advice, designs)
+    return Exploration(rows, space, helped=remedy, current=search.current, _search_summary=summary, _best_row=best_row)
+
+
+def _any_feasible(rows: Iterable[Mapping[str, Any]]) -> bool:
+    return any(not math.isnan(row["nodes"]) for row in rows)
+
+
+def describe_designs(search: ClusterSearch, **options: Any) -> tuple[list[Design], list[dict[str, Any]]]:
+    """Return the different designs of a search, and the row of each. The options are those of `rows_of`."""
+    in_process = options.get("executor") is None and options.get("store") is None
+    all_designs = search.designs() if in_process else search.designs(limit=math.inf)
+    designs = list(dict.fromkeys(all_designs))  # in etcd, the replicas make no difference
+    describe_design = partial(describe, workload=search.workload, targets=search.targets, allowed=search.space.nodes)
+    rows = rows_of(describe_design, [{"design": design} for design in designs], **options)
+    choices = [{name: choice_value(design, name) for name in search.space.choices} for design in designs]
+    return designs, [choice | row for choice, row in zip(choices, rows, strict=True)]
+
+
+def _confirm_best(
+    search: ClusterSearch, designs: Sequence[Design], rows: list[dict[str, Any]]
+) -> tuple[dict[str, Any] | None, Proposal | None]:
+    """Return the best row and its proposal. A row is corrected if the changed plan file gives another result."""
+    proposals: dict[int, Proposal | None] = {}
+
+    def weighed_rank(index: int) -> DesignRank:
+        return _rank(rows[index], search.space, adds_cache=search.adds_cache(designs[index]))
+
+    while True:
+        passing_indices = [index for index, row in enumerate(rows) if row["broken"] == ""]
+        if len(proposals) >= MAX_PROPOSALS:
+            passing_indices = [index for index in passing_indices if index in proposals]
+        best_index = min(passing_indices, key=weighed_rank, default=None)
+        if best_index is None:
+            return None, None
+        if best_index in proposals:
+            return rows[best_index], proposals[best_index]
+        design = designs[best_index]
+        sized_design = (
+            search.smallest(design)
+            if len(design.nodes_in) > 1
+            else replace(design, nodes=int(rows[best_index]["nodes"]))
+        )
+        proposal = proposals[best_index] = None if sized_design is None else search.propose(sized_design)
+        if proposal is None:
+            rows[best_index] |= _infeasible_row(design, "fails the full evaluation of the plan")
+        elif proposal.model.design.nodes != rows[best_index]["nodes"] or not proposal.passes:
+            rows[best_index] |= _row(proposal.model.design, search.workload, search.targets)

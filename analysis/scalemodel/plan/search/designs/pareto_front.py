@@ -1,0 +1,307 @@
+"""The Pareto-optimal designs of a search space."""
+
+import math
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from itertools import islice
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ...._planner.checks import holds
+from ...._progress import steps
+from ....display import Shown, axes, format_count, format_share, html_table, plot_text, small
+from ....workload import Workload
+from ...cluster_model.checks.targets import MEASURES, Targets
+from ...cluster_model.design.design import Design
+from ...cluster_model.design.search_space import CHOICES, Space
+from ...cluster_model.moves.screen import Objective
+from ...cluster_model.moves.sizes import MAX_NODES
+from ...evaluation.figures import cost_scope_note, heading, named_frame, of_nodes_only
+from ...values.text import joined, listed, money
+from .cluster_figures import (
+    AT_PEAK_NOTE,
+    FIGURES,
+    choice_value,
+    figures,
+    formatted_columns,
+    json_row,
+    node_columns,
+    row_of,
+    shown_choices,
+    table_and_notes,
+)
+from .cluster_search import ClusterSearch, safe_options
+from .proposal import PricedSearchResult, Proposal, SearchSummary, proposal_fields
+
+if TYPE_CHECKING:
+    from ...file.descriptions.cluster_description import ClusterDescription
+
+MIN_DIFFERENCE = 0.05
+"""Smallest relative difference in an objective that counts."""
+
+SIZE_FACTORS = (1.1, 1.25, 1.5, 2.0, 3.0)
+"""Sizes to try besides the minimum, as multiples of it. More nodes make a design faster and more expensive."""
+
+MAX_FRONT_DESIGNS = 300
+"""Designs that are sized for one front. Of a larger space, these are the cheapest by a lower bound."""
+
+NEEDED_KEYS = {"cost": "cluster.price or cluster.machine", "unavailability": "risks.down"}
+"""The plan keys that an objective needs. All other objectives need [latency]."""
+
+NO_FEASIBLE_DESIGN = "no design meets all targets: run explore to see which targets each design misses"
+
+Row = dict[str, Any]
+
+
+class Candidate(NamedTuple):
+    """A design for the front: its row, and a function that checks the plan file with its keys."""
+
+    row: Row
+    propose: Callable[[], Proposal | None]
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Front(PricedSearchResult, Shown):
+    """The Pareto-optimal designs: no other design is at least as good in every objective.
+
+    Attributes
+    ----------
+    table : DataFrame
+        One row per design with its choices, nodes and figures, sorted by the first objective.
+    objectives : tuple of str
+    current : Evaluation, optional
+        The current plan. It is shown as the first row, marked "now", but is not in `table`.
+    """
+
+    table: "pd.DataFrame"
+    objectives: tuple[str, ...]
+    current: Any = field(default=None, repr=False)
+    _search_summary: SearchSummary = field(default_factory=SearchSummary, repr=False)
+    _proposals: tuple[Proposal, ...] = field(default=(), repr=False)
+
+    @property
+    def changes(self) -> list[dict[str, Any]]:
+        """Each design of `table` as keys for `plan.replace`. `change` is the first of them."""
+        return [dict(proposal.change) for proposal in self._proposals]
+
+    @property
+    def title(self) -> str:
+        """The number of designs, and the range of the first objective."""
+        horizon = self._search_summary.horizon
+        first_objective = self.objectives[0]
+        if len(self.table) == 1:
+            return f"{horizon}One design is best in all objectives ({listed(map(_label, self.objectives))})"
+        low, high = (
+            self._value_text(first_objective, value)
+            for value in (self.table[first_objective].min(), self.table[first_objective].max())
+        )
+        range_text = joined(
+            f"({_label(first_objective)}:", low, "to", high, self._cost_unit if first_objective == "cost" else ""
+        )
+        return f"{horizon}{len(self.table)} designs are Pareto-optimal {range_text})"
+
+    @property
+    def now(self) -> Row | None:
+        """The current plan as a row of `table`. `broken` lists the missed targets."""
+        return None if self.current is None else row_of(self.current, self._choices)
+
+    @property
+    def _choices(self) -> list[str]:
+        return [str(name) for name in self.table if name in CHOICES[:-1]]
+
+    @property
+    def _columns(self) -> dict[str, list[str]]:
+        return formatted_columns(self.table.to_dict("records"), self._choices, self.current, self.now)
+
+    @property
+    def _cost_unit(self) -> str:
+        return "per year for the nodes" if of_nodes_only(self.current) else "per year"
+
+    @property
+    def _cost_heading(self) -> str:
+        return heading(self.current)
+
+    @property
+    def _cost_note(self) -> str:
+        return cost_scope_note(self.current)
+
+    def _value_text(self, objective: str, value: float, _tick: int = 0) -> str:
+        if objective == "cost":
+            return money(value, "" if self.current is None else self.current.words.currency)
+        if objective in MEASURES:
+            return MEASURES[objective].text(value)
+        return format_share(value) if objective == "unavailability" else format_count(value)
+
+    @property
+    def _change_heading(self) -> str:
+        return "To use the first of these designs, set" if len(self.table) > 1 else super()._change_heading
+
+    @property
+    def in_words(self) -> "pd.DataFrame":
+        """A formatted table, with the current plan as the first row."""
+        return named_frame(self._columns, self.current)
+
+    def _repr_html_(self) -> str:
+        return (
+            html_table(pd.DataFrame(self._columns), self.title, rows=60)
+            + small(joined(AT_PEAK_NOTE, self._cost_note, *self._remarks))
+            + self._options_html
+        )
+
+    def __str__(self) -> str:
+        table, notes = table_and_notes(self._columns)
+        return self._report(self.title, table, [*notes, self._cost_note])
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the table."""
+        return self.table
+
+    def to_dict(self) -> dict[str, Any]:
+        """Return the designs, each with its change, and the current plan, as JSON-compatible values."""
+        designs = list(map(json_row, self.table.to_dict("records")))
+        for design, proposal in zip(designs, self._proposals, strict=False):
+            design |= proposal_fields(proposal)
+        current_row = {} if self.now is None else {"now": json_row(self.now)}
+        return {"title": self.title, "designs": designs} | current_row | self._recommendation
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the first two objectives against each other."""
+        ax = axes(ax)
+        x, y = self.objectives[:2]
+        ax.plot(self.table[x], self.table[y], "o-", drawstyle="steps-post")
+        for axis, name in ((ax.xaxis, x), (ax.yaxis, y)):
+            axis.set_major_formatter(partial(self._value_text, name))
+            axis.set_label_text(self._cost_heading if name == "cost" else plot_text(_label(name)))
+        ax.set(title="Pareto front")
+        return ax
+
+
+def _label(objective: str) -> str:
+    return MEASURES[objective].words if objective in MEASURES else objective
+
+
+def check_objectives(objectives: Sequence[str], allowed_objectives: Sequence[str]) -> None:
+    """Refuse unknown objectives, and fewer than two."""
+    for name in objectives:
+        _check.one_of(name, "an objective", allowed_objectives)
+    if len(set(objectives)) < 2:
+        raise ValueError("pareto needs at least two objectives: use optimize for a single one")
+
+
+def non_dominated(
+    candidates: Sequence[Candidate], objectives: Sequence[str], row_of_model: Callable[[Any], Row]
+) -> tuple["pd.DataFrame", tuple[Proposal, ...]]:
+    """Return the rows and the proposals of the designs that no other beats, in the order of the first objective.
+
+    Only designs that pass the checks enter the front. Their figures are those of the checked model.
+    """
+
+    def values(row: Mapping[str, Any]) -> list[float]:
+        return [row[name] for name in objectives]
+
+    def covers(row: Row, other: Row) -> bool:
+        return all(row[name] <= other[name] * (1 + MIN_DIFFERENCE) + 1e-30 for name in objectives)
+
+    front: list[tuple[Row, Proposal]] = []
+    for row, propose in sorted(candidates, key=lambda candidate: values(candidate.row)):
+        if any(covers(member, row) for member, _ in front):
+            continue
+        proposal = propose()
+        if proposal is None or not proposal.passes:
+            continue
+        checked_row = row | row_of_model(proposal.model)
+        if any(covers(member, checked_row) for member, _ in front):
+            continue
+        first_objective = objectives[0]
+        best_value = min((member[first_objective] for member, _ in front), default=math.inf)
+        # The best design in the first objective is that of `optimize`. It stays, however small its lead is.
+        front = [
+            entry
+            for entry in front
+            if not covers(checked_row, entry[0])
+            or entry[0][first_objective] == best_value < checked_row[first_objective]
+        ]
+        front.append((checked_row, proposal))
+    if not front:
+        raise ValueError(NO_FEASIBLE_DESIGN)
+    front.sort(key=lambda entry: values(entry[0]))
+    return pd.DataFrame([row for row, _ in front]), tuple(proposal for _, proposal in front)
+
+
+def pareto(
+    space: "Design | Space | ClusterDescription",
+    workload: Workload | None = None,
+    promises: Targets | None = None,
+    objectives: Sequence[str] = ("cost", "read_p99"),
+    **choices: Sequence[Any],
+) -> Front:
+    """Return the Pareto-optimal designs among those that meet all targets.
+
+    Parameters
+    ----------
+    space, workload, promises, **choices
+        As in `optimize`, with the same default search space.
+    objectives : sequence of str
+        Two or more of nodes, cost, utilisation, read_p99, write_p99, stale_reads and unavailability, to minimise.
+    """
+    search = ClusterSearch.of(space, workload, promises, choices, safe_options)
+    check_objectives(objectives, ("nodes", *FIGURES))
+
+    def row_of_design(design: Design) -> Row:
+        return node_columns(design) | figures(design, search.workload, search.targets)
+
+    objective: Objective = "nodes" if search.current.cost is None else "cost"
+    advice = search.advice(objective)
+    best = search.best_of_all(objective, advice)
+    designs, notes = _cheapest_designs(search, objective)
+    columns = shown_choices(search.space, [] if best is None else [best.model.design])
+
+    def candidate(design: Design, propose: Callable[[], Proposal | None]) -> Candidate:
+        return Candidate({name: choice_value(design, name) for name in columns} | row_of_design(design), propose)
+
+    candidates = [] if best is None else [candidate(best.model.design, lambda: best)]
+    min_value = 0.0 if best is None or not best.passes else search.objective(best.model.design, objective)
+
+    def saves_too_little(design: Design) -> bool:
+        value = search.objective(design, objective)
+        return search.adds_cache(design) and value < min_value <= search.rank(design, value).objective
+
+    for design in steps(designs, "Sizing designs"):
+        sizes = (size for size in _sizes(search, design) if not saves_too_little(size))
+        candidates += [candidate(size, partial(search.propose, size)) for size in sizes]
+    for name in objectives:
+        if any(math.isnan(candidate.row[name]) for candidate in candidates):
+            raise ValueError(f"{name} is unknown: set {NEEDED_KEYS.get(name, '[latency]')}, or choose other objectives")
+    table, proposals = non_dominated(candidates, objectives, lambda model: row_of_design(model.design))
+    summary = search.summary(proposals[0], advice, [proposal.model.design for proposal in proposals], *notes)
+    return Front(
+        table=table, objectives=tuple(objectives), current=search.current, _search_summary=summary, _proposals=proposals
+    )
+
+
+def _cheapest_designs(search: ClusterSearch, objective: Objective) -> tuple[list[Design], list[str]]:
+    """Return the designs to size, and a note if some are left out."""
+    if len(search.space) <= MAX_FRONT_DESIGNS:
+        return search.designs(), []
+    designs = [screened.design for screened in islice(search.screen(objective), MAX_FRONT_DESIGNS)]
+    return designs, [f"Only the {MAX_FRONT_DESIGNS} cheapest of {len(search.space):,} designs were compared."]
+
+
+def _sizes(search: ClusterSearch, design: Design) -> Iterator[Design]:
+    """Yield a design at its minimum node count, and at larger ones that also meet the targets."""
+    smallest_design = search.smallest(design)
+    if smallest_design is None:
+        return
+    yield smallest_design
+    allowed_sizes = search.space.nodes
+    step = design.step
+    node_counts = {math.ceil(smallest_design.nodes * factor / step - 1e-9) * step for factor in SIZE_FACTORS}
+    for nodes in sorted(node_counts):
+        if design.splits or nodes > (design.placing.most_nodes or MAX_NODES):
+            return
+        if allowed_sizes is None or nodes in allowed_sizes:
+            larger_design = replace(smallest_design, nodes=nodes)
+            if holds(search.model(larger_design)):  # a larger cluster can miss its availability target
+                yield larger_design

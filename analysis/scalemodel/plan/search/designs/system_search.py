@@ -1,0 +1,239 @@
+"""Find the minimum sizes of variants of a system. A group of components is resized only if a variant affects it."""
+
+import math
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from itertools import product
+from typing import Any, NamedTuple
+
+from ...._planner.checks import holds
+from ...._planner.interface import Change
+from ...._progress import steps
+from ....services.components import Part, System
+from ...evaluation.system_evaluation import SystemEvaluation
+from ...file.descriptions.system_description import SystemDescription, component_of, read_choices
+from ...file.inputs.stated_speeds import scaled_keys
+from ...forecasting.outlook import at_horizon
+from ...system_model.model import SystemModel
+from ...system_model.sizes import file_key
+from .proposal import SHORT_LIVED_TEXT, Proposal, SearchSummary, propose_for_horizon
+from .ranking import DesignRank, design_rank
+from .search_options import PlanAdvice, key_remedies
+
+Differences = Mapping[Hashable, str | None]
+"""How a variant differs from the plan. Each difference has the component that it touches, or None for all."""
+
+
+class Combination(NamedTuple):
+    """One value for each key of the search space.
+
+    Attributes
+    ----------
+    values : mapping
+    change : mapping
+        The values, and more nodes where today's cannot hold them.
+    system : System, optional
+        With the change, under the demand of the horizon. None if there is no such system.
+    differences : mapping
+    problem : str
+        Why there is no such system.
+    """
+
+    values: Mapping[str, Any]
+    change: Change
+    system: System | None
+    differences: Differences
+    problem: str = ""
+
+
+@dataclass(frozen=True, eq=False)
+class SystemSizer:
+    """Sizes variants of one system, and remembers the result for each group of components."""
+
+    _groups: dict[Hashable, Mapping[str, Part] | None] = field(default_factory=dict)
+
+    def cheapest(self, system: System, differences: Differences) -> System | None:
+        """Return the cheapest sizes that meet the targets, or the fewest nodes without prices. None if no size does."""
+        parts: dict[str, Part] = {}
+        for group in SystemModel(system).independent:
+            group_parts = group.system.parts
+            group_differences = frozenset(
+                key for key, name in differences.items() if name is None or name in group_parts
+            )
+            if (key := (frozenset(group_parts), group_differences)) not in self._groups:
+                minimal_group = group.minimal()  # only its parts are cached, as its states are large
+                self._groups[key] = None if minimal_group is None else minimal_group.system.parts
+            if (sized_parts := self._groups[key]) is None:
+                return None
+            parts |= sized_parts
+        return replace(system, parts={name: parts[name] for name in system.parts})
+
+    def fewest_nodes(self, system: System, differences: Differences) -> System | None:
+        """Return the fewest nodes that meet the targets, whatever they cost. None if no number does."""
+        if all(part.price is None for part in system.parts.values()):
+            return self.cheapest(system, differences)
+        unpriced_parts = {name: replace(part, price=None) for name, part in system.parts.items()}
+        sized_system = self.cheapest(replace(system, parts=unpriced_parts), {**differences, "no prices": None})
+        if sized_system is None:
+            return None
+        priced_parts = {
+            name: replace(part, price=system.parts[name].price) for name, part in sized_system.parts.items()
+        }
+        return replace(sized_system, parts=priced_parts)
+
+
+@dataclass(frozen=True, eq=False)
+class SystemSearch:
+    """The search space of a system: each combination of some values, at its minimum size.
+
+    Attributes
+    ----------
+    plan : SystemDescription
+    stated_choices : mapping
+        Lists of values by key. Without any, those of the plan's [explore].
+    progress : bool
+        Whether to show a progress bar.
+    """
+
+    plan: SystemDescription
+    stated_choices: Mapping[str, Any] = field(default_factory=dict)
+    progress: bool = False
+    sizes: SystemSizer = field(default_factory=SystemSizer)
+
+    def __post_init__(self) -> None:
+        if all(combination.system is None for combination in self.combinations):
+            raise ValueError(f"no combination of [explore] is a valid plan: {self.combinations[0].problem}")
+
+    @cached_property
+    def choices(self) -> Mapping[str, Sequence[Any]]:
+        """The values of each key."""
+        return read_choices(self.plan, self.stated_choices) if self.stated_choices else self.plan.choices
+
+    @cached_property
+    def system(self) -> System:
+        """The system under the demand that it is sized for, with a title that names the horizon."""
+        model, horizon = at_horizon(self.plan)
+        return replace(model.system, title=f"{self.plan.title}, for {horizon}") if horizon else self.plan.system
+
+    @cached_property
+    def current(self) -> SystemEvaluation:
+        """The evaluation of the current system, under that demand."""
+        return SystemEvaluation(self.system)
+
+    @cached_property
+    def combinations(self) -> list[Combination]:
+        """All combinations of the choices. Without choices, the only one is the plan."""
+        if not self.choices:
+            return [Combination(values={}, change={}, system=self.system, differences={})]
+        return [self._combination(dict(zip(self.choices, row, strict=True))) for row in product(*self.choices.values())]
+
+    def each_combination(self) -> Iterator[Combination]:
+        """Yield the combinations, and show the progress."""
+        return steps(self.combinations, "Sizing designs", shown=self.progress)
+
+    def _combination(self, values: Mapping[str, Any]) -> Combination:
+        change = {key: value for key, value in values.items() if value != self.plan.value(key)}
+        differences: Differences = {(key, repr(value)): component_of(self.plan, key) for key, value in change.items()}
+        problem = ""
+        for keys in (change, change | self._more_nodes(change)):
+            try:
+                plan, moved_speeds = self.plan._changed(keys)
+                system = at_horizon(plan)[0].system
+            except ValueError as error:
+                problem = problem or str(error)
+            else:
+                return Combination(
+                    values=values,
+                    change=keys | scaled_keys(moved_speeds),
+                    system=replace(system, title=self.system.title),
+                    differences=differences,
+                )
+        return Combination(values=values, change=change, system=None, differences=differences, problem=problem)
+
+    def _more_nodes(self, change: Change) -> dict[str, int]:
+        """Return node counts that can hold the chosen replicas in the chosen zones and regions."""
+        nodes: dict[str, int] = {}
+        for key, value in change.items():
+            if key.rpartition(".")[2] in ("replicas", "zones", "regions"):
+                part = self.plan.system.parts[component_of(self.plan, key)]
+                if isinstance(value, int):
+                    node_factor = value
+                elif isinstance(value, list):
+                    node_factor = len(value)
+                else:
+                    node_factor = 1
+                nodes[file_key(part, "nodes")] = nodes.get(file_key(part, "nodes"), part.nodes) * node_factor
+        return nodes
+
+    def smallest(self, combination: Combination, objective: str = "cost") -> System | None:
+        """Return a combination at its lowest "cost" or with its fewest "nodes". None if no size meets the targets."""
+        if combination.system is None:
+            return None
+        size_system = self.sizes.cheapest if objective == "cost" else self.sizes.fewest_nodes
+        return size_system(combination.system, combination.differences)
+
+    def propose(self, combination: Combination, sized_system: System) -> Proposal | None:
+        """Return a sized combination as a proposal, or None if it does not pass the checks."""
+        assert combination.system is not None
+        change = {**combination.change, **SystemModel(sized_system).resized(SystemModel(combination.system))}
+        current_nodes = {file_key(part, "nodes"): part.nodes for part in self.plan.system.parts.values()}
+        proposal = propose_for_horizon(
+            self.plan,
+            {key: value for key, value in change.items() if key not in current_nodes or current_nodes[key] != value},
+        )
+        if proposal is None:
+            return None
+        values = {key: value for key, value in combination.values.items() if key in combination.change}
+        return replace(proposal, remedies=tuple(key_remedies(proposal.before, proposal.after, values)))
+
+    @cached_property
+    def _advice_by_objective(self) -> dict[str, PlanAdvice]:
+        choices = tuple(self.choices)
+        return {"cost": PlanAdvice(self.plan, choices, not choices), "nodes": PlanAdvice(self.plan, choices)}
+
+    def summary(self, proposal: Proposal | None, objective: str = "cost", horizon: str = "") -> SearchSummary:
+        """Return a proposal with the options of the plan."""
+        advice = self._advice_by_objective[objective]
+        notes = () if advice.lasts_horizon(proposal) else (f"{SHORT_LIVED_TEXT}This one lasts longest.",)
+        return SearchSummary(proposal=proposal, horizon=horizon, notes=notes, find_options=advice.options)
+
+    def best(self, objective: str = "cost") -> Proposal | None:
+        """Return the best design within the cost target, or else the best that meets the other targets.
+
+        Nodes are minimised where a component has no price. Without choices, the options of the plan's verdict compete
+        for the lowest cost too.
+        """
+        sized_combinations = [
+            (combination, self.smallest(combination, objective)) for combination in self.each_combination()
+        ]
+        feasible_models = [
+            (combination, SystemModel(system)) for combination, system in sized_combinations if system is not None
+        ]
+        minimises_cost = objective == "cost" and all(model.cost is not None for _, model in feasible_models)
+
+        def rank(entry: tuple[Combination, SystemModel]) -> DesignRank:
+            combination, model = entry
+            over_budget = model.priced_cost > (self.system.cost or math.inf)
+            figures = model.priced_cost, float(nodes_of(model.system))
+            objective_value, tie_breaker = figures if minimises_cost else figures[::-1]
+            return design_rank(objective_value, tie_breaker, len(combination.change), is_over_budget=over_budget)
+
+        proposals = (
+            self.propose(combination, model.system) for combination, model in sorted(feasible_models, key=rank)
+        )
+        return self._advice_by_objective[objective].cheapest(next(filter(None, proposals), None))
+
+    def meets_targets(self, system: System) -> bool:
+        """Return whether a system meets the targets of the plan, whichever targets it was sized for."""
+        model = SystemModel(self.with_targets(system))
+        return model.priced_cost <= (self.system.cost or math.inf) and all(map(holds, model.independent))
+
+    def with_targets(self, system: System) -> System:
+        """Return the components of a system with the requests and the targets of the plan."""
+        return replace(self.system, parts=system.parts)
+
+
+def nodes_of(system: System) -> int:
+    """Return the nodes of all components except managed services."""
+    return sum(part.nodes for part in system.parts.values() if not part.hosted)

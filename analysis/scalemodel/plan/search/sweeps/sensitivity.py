@@ -1,0 +1,187 @@
+"""Sensitivity analysis: which input changes the number of nodes most."""
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, Any, cast
+
+import numpy as np
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ...._progress import steps
+from ...._terminal import bullet, table_text, wrap
+from ....display import PALETTE, Shown, axes, format_bytes, format_count, format_time, html_table, plot_text, small
+from ...file.descriptions.cluster_description import ClusterDescription
+from ...file.inputs.editing import BaseDescription
+from ...forecasting.outlook import at_horizon
+from ...values.text import counted, joined
+from ..designs.proposal import horizon_of
+from .sensitivity_inputs import SystemVariations, VariedInput, cluster_inputs, display_value
+
+if TYPE_CHECKING:
+    from ...file.descriptions.system_description import SystemDescription
+
+DEFAULT_SWING = 0.25
+"""Share by which the sensitivity analysis varies an input without quantiles."""
+
+INFEASIBLE_NODES = 1e9
+"""Stands for an infeasible design when inputs are ranked."""
+
+DEFAULTS_NOTE = "Inputs marked * are not set in the plan, so they are varied over a plausible range."
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Tornado(Shown):
+    """Sensitivity analysis: the nodes needed with each input lower and higher.
+
+    Attributes
+    ----------
+    table : DataFrame
+        The key, its low and high value, the nodes needed with each, and whether it is a default. The most sensitive
+        input is first. Nodes are infinite where infeasible. Latencies are p99 values, and CPU costs are per read.
+    nodes : float
+        The nodes needed with the plan's own values.
+    """
+
+    table: "pd.DataFrame"
+    nodes: float
+    _horizon: str = ""
+    _note: str = ""
+
+    @property
+    def title(self) -> str:
+        """The input with the largest effect, and the nodes needed at both ends."""
+        top_input = self.table.iloc[0]
+        low, high = top_input["nodes_low"], top_input["nodes_high"]
+        if low == high:
+            if math.isinf(low):
+                return f"{self._horizon}No number of nodes is enough, whichever input is varied"
+            return f"{self._horizon}{_nodes_needed_text(low)}, whichever input is varied"
+        end_sentences = [
+            f"If it is {_value_text(top_input['key'], top_input[end])}, {_nodes_needed_text(top_input[f'nodes_{end}'])}"
+            for end in ("low", "high")
+        ]
+        return f"{self._horizon}Input with the largest effect: {top_input['key']}. {'. '.join(end_sentences)}"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the table."""
+        return self.table
+
+    @property
+    def _columns(self) -> dict[str, list[str]]:
+        rows = self.table.to_dict("records")
+        columns = {"input": [f"{row['key']} *" if row.get("default") else row["key"] for row in rows]}
+        for end, nodes_heading in (("low", "nodes"), ("high", "nodes ")):
+            columns[f"{end} value"] = [_value_text(row["key"], row[end]) for row in rows]
+            node_counts = [row[f"nodes_{end}"] for row in rows]
+            columns[nodes_heading] = ["infeasible" if math.isinf(count) else f"{count:,.0f}" for count in node_counts]
+        return columns
+
+    @property
+    def in_words(self) -> "pd.DataFrame":
+        """A formatted version of `table`."""
+        return pd.DataFrame(self._columns)
+
+    @property
+    def _notes(self) -> list[str]:
+        defaults_note = DEFAULTS_NOTE if any(self.table.get("default", ())) else ""
+        return list(
+            filter(
+                None, [f"With all inputs as in the plan, {_nodes_needed_text(self.nodes)}.", defaults_note, self._note]
+            )
+        )
+
+    def _repr_html_(self) -> str:
+        return html_table(self.in_words, self.title, rows=60) + small(joined(*self._notes))
+
+    def __str__(self) -> str:
+        columns = dict(self._columns)
+        table = table_text([("", columns.pop("input")), *columns.items()])
+        return "\n".join([wrap(f"{self.title}."), "", table, "", "Notes:", *map(bullet, self._notes)])
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw a tornado chart: the nodes needed at both ends of each input. An infeasible end leaves the axes."""
+        ax = axes(ax, height=max(3.0, 1.2 + 0.25 * len(self.table)))
+        node_counts = np.append(self.table[["nodes_low", "nodes_high"]].to_numpy(), self.nodes)
+        axis_limit = 1.3 * node_counts[np.isfinite(node_counts)].max(initial=1.0)
+        baseline = min(self.nodes, axis_limit)
+        names = list(map(plot_text, self._columns["input"]))
+        for end, colour in (("low", PALETTE[7]), ("high", PALETTE[1])):
+            widths = self.table[f"nodes_{end}"].clip(upper=axis_limit) - baseline
+            ax.barh(names, widths, left=baseline, color=colour, label=f"{end} value")
+        ax.axvline(baseline, color="black", linewidth=1)
+        ax.invert_yaxis()
+        ax.legend()
+        ax.set(xlabel="nodes needed", xlim=(None, axis_limit), title="Sensitivity of the node count")
+        return ax
+
+
+def _value_text(key: str, value: float) -> str:
+    if key.endswith("observed.cpu"):
+        return f"{100 * value:.3g}%"
+    if {"latency", "cpu", "read_p99", "write_p99"} & set(key.split(".")[-2:]):
+        return format_time(value)
+    if key.rpartition(".")[2] in ("growth", "hits", "read_fraction", "down"):
+        return f"{100 * value:.3g}%"
+    if key.endswith((".bandwidth", ".ingest")):
+        return f"{value / 1e6:.4g} MB/s"
+    if key == "workload.retention":
+        return format_time(value)
+    if key == "workload.data":
+        return format_bytes(value)
+    return format_count(value)
+
+
+def _nodes_needed_text(nodes: float) -> str:
+    if math.isinf(nodes):
+        return "no number of nodes is enough"
+    return f"{counted(nodes, 'node')} {'is' if nodes == 1 else 'are'} enough"
+
+
+def sensitivity(plan: BaseDescription, swing: float = DEFAULT_SWING) -> Tornado:
+    """Vary one input at a time, and find the nodes needed at the plan's horizon.
+
+    Uncertain inputs vary from their 5th to their 95th percentile, and defaults over their range of uncertainty. All
+    other inputs vary by the fraction `swing`.
+    """
+    swing = _check.share(swing, "swing", ends=False)
+    if isinstance(plan, ClusterDescription):
+        table = _table(cluster_inputs(plan, swing), partial(_cluster_nodes_with, plan))
+        return Tornado(table, _cluster_nodes(plan), horizon_of(plan))
+    variations = SystemVariations(cast("SystemDescription", plan), swing)
+    table = _table(list(variations.inputs()), variations.nodes_with)
+    return Tornado(table, variations.nodes, _horizon=horizon_of(plan), _note=variations.note)
+
+
+def _cluster_nodes(plan: ClusterDescription) -> float:
+    minimal_model = at_horizon(plan)[0].minimal()
+    return math.inf if minimal_model is None else float(minimal_model.design.nodes)
+
+
+def _cluster_nodes_with(plan: ClusterDescription, varied_input: VariedInput, value: Any) -> float:
+    return _cluster_nodes(plan.with_values({varied_input.key: value}))
+
+
+def _table(inputs: Sequence[VariedInput], nodes_with: Callable[[VariedInput, Any], float]) -> "pd.DataFrame":
+    """Return a row for each input, the most sensitive first. Of equally sensitive ones, defaults come first."""
+    rows = []
+    for varied_input in steps(inputs, "Varying inputs"):
+        nodes = nodes_with(varied_input, varied_input.low), nodes_with(varied_input, varied_input.high)
+        rows.append(
+            (
+                varied_input.key,
+                display_value(varied_input.low),
+                display_value(varied_input.high),
+                *nodes,
+                varied_input.default,
+            )
+        )
+
+    def rank(row: tuple[Any, ...]) -> tuple[float, bool]:
+        *_, low, high, default = row
+        return -abs(min(high, INFEASIBLE_NODES) - min(low, INFEASIBLE_NODES)), not default
+
+    rows.sort(key=rank)
+    return pd.DataFrame(rows, columns=["key", "low", "high", "nodes_low", "nodes_high", "default"])
