@@ -7,7 +7,7 @@ import pytest
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.model import ClusterModel
 from scalemodel.plan.cluster_model.state.connection_load import limit_of
-from scalemodel.stores.connection_limits import DEFAULT_LIMITS
+from scalemodel.stores.systems import default_connection_limit
 from scalemodel.units import GiB
 
 PRIMARY = Plan.of(
@@ -134,7 +134,7 @@ def test_an_unknown_limit_is_not_checked():
     ],
 )
 def test_default_limits(system, memory, connections):
-    assert DEFAULT_LIMITS[system].on(memory) == connections
+    assert default_connection_limit(system).on(memory) == connections
 
 
 def test_the_default_of_rds_follows_the_machine():

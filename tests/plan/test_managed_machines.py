@@ -12,10 +12,9 @@ from click.testing import CliRunner
 from scalemodel.cli import main
 from scalemodel.plan import Plan
 from scalemodel.plan.search.designs.machine_search import optimize_machines
-from scalemodel.plan.values.managed_machines import PRODUCTS_WITH_CLASSES, offering_of, system_machine
-from scalemodel.stores import STORES
+from scalemodel.plan.values.managed_machines import offering_of, system_machine
+from scalemodel.stores import all_stores
 from scalemodel.stores.machine_classes import Family
-from scalemodel.stores.products import PRODUCTS
 from scalemodel.units import GiB
 
 SYSTEM_OF_PRODUCT = {
@@ -165,12 +164,10 @@ def test_a_family_is_one_row():
 
 
 def test_the_command_lists_what_a_store_runs_on():
-    stores = STORES | PRODUCTS
-    assert set(PRODUCTS_WITH_CLASSES) == {name for name, store in stores.items() if store.machine_classes}
     assert {name.split(".")[1][0] for name in listed("--system", "Amazon Aurora")} == {"r", "t", "x"}
     assert list(listed("--system", "rds", "r6g.x*")) == ["db.r6g.xlarge"]
     assert min(row["vcpu"] for row in listed("--system", "cockroachdb").values()) == 4
-    for system in PRODUCTS_WITH_CLASSES:
+    for system in (name for name, store in all_stores().items() if store.machine_classes):
         assert max(map(len, CliRunner().invoke(main, ["machines", "--system", system]).output.splitlines())) <= 80
 
 

@@ -10,7 +10,8 @@ from scalemodel.cli import main
 from scalemodel.plan import Model, read_plan
 from scalemodel.plan.file.starters.starters import starter_plan
 from scalemodel.stores import STORES
-from scalemodel.stores.products import PRODUCTS, PRODUCTS_WITHOUT_RULES
+from scalemodel.stores.borrowed_rules import PRODUCTS_WITHOUT_RULES
+from scalemodel.stores.products import PRODUCTS
 
 TODAY = datetime.date(2026, 12, 1)
 

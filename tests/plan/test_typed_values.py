@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS, argument
-from scalemodel.plan.values.names import STORE_ALIASES, store_name
+from scalemodel.plan.values.names import store_name
 from scalemodel.plan.values.quantity import quantity
 from scalemodel.stores import STORES
 from scalemodel.units import days, years
@@ -250,7 +250,7 @@ def test_a_replication_factor_counts_one_region_or_all():
 @pytest.mark.parametrize("name", STORES)
 def test_a_store_is_known_in_any_spelling(name):
     plain = (name, name.upper(), f" {name} ", name.replace("-", " "), f"Amazon {name} 7.2", STORES[name].title)
-    for text in (*plain, *STORE_ALIASES.get(name, "").split()):
+    for text in (*plain, *STORES[name].also):
         assert store_name(text) == name, text
 
 

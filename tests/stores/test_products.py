@@ -4,8 +4,9 @@ import pytest
 from asked import ask, busiest, plan, state
 
 from scalemodel.plan import Plan
-from scalemodel.stores import STORES, store_of
-from scalemodel.stores.products import PRODUCTS, PRODUCTS_WITHOUT_RULES
+from scalemodel.stores import store_of
+from scalemodel.stores.borrowed_rules import PRODUCTS_WITHOUT_RULES
+from scalemodel.stores.products import PRODUCTS
 
 ZONE = {"tolerate": "zone"}
 
@@ -29,7 +30,7 @@ def test_a_product_is_known_in_any_spelling(typed, name):
 @pytest.mark.parametrize("name", PRODUCTS_WITHOUT_RULES)
 def test_borrowed_rules_are_named_also_after_a_change(name):
     changed = plan(name.upper(), 100, 0.5, 6, 3).with_values({"workload.rate": 200})
-    assert store_of(name) is STORES[PRODUCTS_WITHOUT_RULES[name][0]]
+    assert store_of(name) is PRODUCTS_WITHOUT_RULES[name].store
     assert any(note.startswith(f"scalemodel has no specific rules for {name}") for note in changed.notes)
 
 

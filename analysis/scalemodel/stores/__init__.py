@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from .. import _check
 from .any_store import CUSTOM
 from .aurora import AURORA
+from .borrowed_rules import PRODUCTS_WITHOUT_RULES
 from .cassandra import CASSANDRA, SCYLLADB
 from .cockroachdb import COCKROACHDB
 from .dynamodb import DYNAMODB
@@ -25,14 +26,16 @@ from .listings import Listing
 from .memcached import MEMCACHED
 from .mongodb import MONGODB
 from .nats import Nats
-from .products import PRODUCTS, PRODUCTS_WITHOUT_RULES
+from .products import PRODUCTS
 from .queues import VendorQueue
 from .rabbitmq import RabbitMQ
 from .redis import REDIS, SENTINEL
-from .rules import Rule, Store
+from .rules import Rule
 from .spanner import SPANNER
+from .spelling import spellings_of
 from .sql import MYSQL, POSTGRESQL, SHARDED_SQL
 from .sqs import Sqs, SqsFifo
+from .store import Store
 
 STORES = {
     store.name: store
@@ -64,27 +67,37 @@ QUEUES: Mapping[str, type[VendorQueue]] = {
 }
 """The queues and logs that a whole system can include."""
 
-_STORES_BY_SPELLING = {
-    alias.replace("-", " "): store
-    for store in reversed((*STORES.values(), *PRODUCTS.values()))  # the first store with an alias keeps it
-    for alias in (store.name, store.title.lower(), *store.also)
-}
+
+def all_stores() -> dict[str, Store]:
+    """Return the stores, and the products that have rules of their own, by their names."""
+    return STORES | PRODUCTS
+
+
+def find_store(name: str) -> Store | None:
+    """Return the store whose rules a name selects, however people write it; None if there is none."""
+    if store := STORES.get(name) or PRODUCTS.get(name):
+        return store
+    for spelling in spellings_of(name):
+        for store in all_stores().values():
+            if store.is_spelled(spelling):
+                return store
+        for title, product in PRODUCTS_WITHOUT_RULES.items():
+            if spelling in spellings_of(title):
+                return product.store
+    return None
 
 
 def store_of(name: str) -> Store:
-    """Return a store by its name or one of its aliases.
+    """Return a store by any name that a plan accepts as its `system`.
 
     Examples
     --------
-    >>> store_of("Redis Cluster").name, store_of("Postgres").name
+    >>> store_of("Redis Cluster").name, store_of("Postgres 16").name
     ('redis', 'postgresql')
     """
-    spelling = " ".join(str(name).lower().replace("_", " ").replace("-", " ").split())
-    if name in PRODUCTS_WITHOUT_RULES:
-        return STORES[PRODUCTS_WITHOUT_RULES[name][0]]
-    if spelling in _STORES_BY_SPELLING:
-        return _STORES_BY_SPELLING[spelling]
-    _check.known(name, [*STORES, *PRODUCTS], f"system {_check.quoted(name)}")
+    if store := find_store(str(name)):
+        return store
+    _check.known(name, list(all_stores()), f"system {_check.quoted(name)}")
     return STORES[name]
 
 

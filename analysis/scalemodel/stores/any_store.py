@@ -1,15 +1,10 @@
 """The defaults common to all stores: a quorum store with three replicas, like Dynamo."""
 
-from .rules import ASSUMED, Rule, Store
+from .rules import ASSUMED, Rule
+from .service_terms import AWS_TRAFFIC_RULE
+from .store import Store
 
 DYNAMO_PAPER = "DeCandia et al., Dynamo, SOSP 2007, section 6: the common (N, R, W) is (3, 2, 2)"
-
-AWS_TRAFFIC_RULE = Rule(
-    "cluster.traffic_prices",
-    {"zone": 0.02e-9, "region": 0.02e-9},
-    "USD per byte, both directions combined: $0.02 per GB between zones and between most AWS regions",
-    "https://www.duckbillgroup.com/blog/aws-cross-az-data-transfer-costs-more-than-aws-says/",
-)
 
 CUSTOM = Store(
     "custom",
@@ -59,5 +54,5 @@ CUSTOM = Store(
     grows_by="one node per zone",
     priced_by="machines",
     fresh_reads="overlapping read and write quorums",
-    also=("dynamo", "riak", "voldemort", "a store that the plan describes"),
+    also=("riak", "voldemort", "a store that the plan describes"),
 )

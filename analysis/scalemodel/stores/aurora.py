@@ -8,19 +8,32 @@
 - Growth: readers add read capacity only. For more writes, use a larger writer.
 """
 
+import math
+
 from ..units import TiB
+from .connection_limits import DefaultLimit, rds_postgresql_limit
 from .machine_classes import AURORA_CLASSES
 from .resources import cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .service_terms import ServiceTerms
 from .sql import MYSQL_EXPORTER, POSTGRESQL_EXPORTER
+from .store import Store
 
 STORAGE_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/AuroraUserGuide/Aurora.Overview.StorageReliability.html"
 QUORUM_DOCS = "https://aws.amazon.com/blogs/database/amazon-aurora-under-the-hood-reducing-costs-using-quorum-sets/"
 ENDPOINT_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/AuroraUserGuide/Aurora.Overview.Endpoints.html"
 FAILOVER_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/AuroraUserGuide/Concepts.AuroraHighAvailability.html"
 LIMITS_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/AuroraUserGuide/index.html"
+CONNECTIONS_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/AuroraUserGuide/AuroraMySQL.Managing.Performance.html"
 PRICING_URL = "https://aws.amazon.com/rds/aurora/pricing/"
 PGBENCH_URL = "https://github.com/ClickHouse/PostgresBench/blob/main/aurora/results/aurora_4cpu_32gb_6849.json"
+
+
+def _connection_limit(memory: float) -> float:
+    """Return the lower of the limits of Aurora PostgreSQL and Aurora MySQL, because a plan names no engine."""
+    mysql = max(45 * math.log2(memory / 805_306_368), 1_000 * math.log2(memory / 8_187_281_408))
+    return min(rds_postgresql_limit(memory), mysql)
+
 
 AURORA = Store(
     "aurora",
@@ -68,9 +81,11 @@ AURORA = Store(
     grows_by="readers add read capacity only; for writes, use a larger writer",
     priced_by="instances, storage and I/O operations",
     fresh_reads="a read from the writer",
-    also=("amazon aurora", "aws aurora", "aurora mysql", "aurora postgresql"),
+    also=("amazon aurora", "aws aurora", "aurora mysql", "aurora postgresql", "aurora postgres", "rds aurora"),
     managed=True,
     machine_classes=AURORA_CLASSES,
     price_caveat="The I/O charge is an estimate from the share of the data that fits in memory.",
     exporters=(POSTGRESQL_EXPORTER, MYSQL_EXPORTER),
+    terms=ServiceTerms(sla=0.9999, free_replication=True, io_optimized_price_factors=(1.3, 2.25)),
+    connection_limit=DefaultLimit("Aurora", _connection_limit, CONNECTIONS_DOCS, has_poolers=True),
 )

@@ -14,7 +14,8 @@ from ..units import GB
 from .exporter import Exporter, LatencyHistogram
 from .machine_classes import MinMachine
 from .resources import BENCHANT_URL, LOG_STRUCTURED_RULES, cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 ARCHITECTURE_DOCS = "https://cassandra.apache.org/doc/stable/cassandra/architecture/dynamo.html"
 SETTINGS_URL = "https://github.com/apache/cassandra/blob/trunk/conf/cassandra.yaml"
@@ -133,7 +134,7 @@ CASSANDRA = Store(
     grows_by="one node per rack; adds throughput and storage, but not for a single key",
     priced_by="machines",
     fresh_reads="overlapping read and write levels, such as QUORUM for both",
-    also=("apache cassandra", "c*", "datastax", "dse"),
+    also=("apache cassandra", "cassandra db", "c*", "datastax", "dse"),
     min_machine=MinMachine(2, 8 * GB, 'Apache Cassandra documentation, "Hardware Choices"'),
     exporters=CASSANDRA_EXPORTERS,
 )

@@ -9,7 +9,8 @@
 
 from .machine_classes import MinMachine
 from .resources import LOG_STRUCTURED_RULES, cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 REPLICATION_DOCS = "https://www.cockroachlabs.com/docs/stable/architecture/replication-layer"
 TRANSACTION_DOCS = "https://www.cockroachlabs.com/docs/stable/architecture/life-of-a-distributed-transaction"

@@ -13,7 +13,9 @@
 """
 
 from .quotas import Quota
-from .rules import Rule, Store
+from .rules import Rule
+from .service_terms import ServiceTerms
+from .store import Store
 
 DYNAMODB_PAPER = "Elhemali et al., DynamoDB, USENIX ATC 2022"
 PARTITION_DOCS = "https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/bp-partition-key-design.html"
@@ -70,10 +72,11 @@ DYNAMODB = Store(
     grows_by="automatic partition splits; a single item is limited to one partition's throughput",
     priced_by="read and write units, and storage",
     fresh_reads="a full read unit instead of half, and must go to the leader",
-    also=("dynamo db", "ddb", "aws dynamodb", "amazon dynamodb"),
+    also=("dynamo", "dynamo db", "ddb", "aws dynamodb", "amazon dynamodb"),
     quotas=(
         Quota("max_read_units", 40_000, "Raise the table's read throughput in Service Quotas", QUOTAS_URL),
         Quota("max_write_units", 40_000, "Raise the table's write throughput in Service Quotas", QUOTAS_URL),
     ),
     managed=True,
+    terms=ServiceTerms(sla=0.9999, multi_region_sla=0.99999),
 )

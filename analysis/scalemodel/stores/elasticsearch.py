@@ -14,7 +14,8 @@ from .exporter import Exporter, ServerLatency, client_histogram
 from .machine_classes import MinMachine
 from .quotas import Quota
 from .resources import cpu_rule
-from .rules import ASSUMED, Rule, Store
+from .rules import ASSUMED, Rule
+from .store import Store
 
 REPLICATION_DOCS = "https://www.elastic.co/docs/deploy-manage/distributed-architecture/reading-and-writing-documents"
 SETTINGS_DOCS = "https://docs.opensearch.org/latest/install-and-configure/configuring-opensearch/index-settings/"

@@ -17,7 +17,8 @@ from .exporter import Exporter, LatencyHistogram
 from .machine_classes import MinMachine
 from .quotas import Quota
 from .resources import cpu_rule
-from .rules import ASSUMED, Rule, Store
+from .rules import ASSUMED, Rule
+from .store import Store
 
 FAQ_URL = "https://etcd.io/docs/v3.6/faq/"
 GUARANTEES_DOCS = "https://etcd.io/docs/v3.6/learning/api_guarantees/"

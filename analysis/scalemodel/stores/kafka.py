@@ -21,7 +21,8 @@ from .queues import Brokers, UsedShares
 from .quotas import Quota
 from .rack_assignment import replica_shares
 from .resources import CpuCost, cpu_rule
-from .rules import ASSUMED, Rule, Store
+from .rules import ASSUMED, Rule
+from .store import Store
 
 DESIGN_DOCS = "https://kafka.apache.org/documentation/#design"
 CONFIG_DOCS = "https://kafka.apache.org/documentation/#brokerconfigs"

@@ -78,6 +78,8 @@ class MachineClasses:
         Whether a class with local disks keeps the data on them. Otherwise they are a cache or temporary space.
     maxmemory : bool
         Whether the service sets `maxmemory`, which is less than the memory of the machine.
+    identifies_product : bool
+        Whether the name of a class selects this product in a component without a `system`.
     """
 
     pattern: str
@@ -86,6 +88,7 @@ class MachineClasses:
     engines: Mapping[str, float] = FrozenMapping({})
     local_disks: bool = False
     maxmemory: bool = False
+    identifies_product: bool = False
 
 
 MAXMEMORY_GIB = {1: 0.5, 2: 1.37, 4: 3.09, 8: 6.38, 16: 13.073}
@@ -196,6 +199,7 @@ ELASTICACHE_CLASSES = MachineClasses(
     reserved=0.45,
     engines=FrozenMapping({"valkey": 0.8}),
     maxmemory=True,
+    identifies_product=True,
 )
 
 MEMORYDB_CLASSES = MachineClasses(
@@ -219,6 +223,7 @@ MSK_CLASSES = MachineClasses(
         Family("m7g", UP_TO_16X, 2.5),
         Family("express.m7g", UP_TO_16X, 5.0, hardware="m7g"),
     ),
+    identifies_product=True,
 )
 
 OPENSEARCH_CLASSES = MachineClasses(
@@ -253,4 +258,5 @@ OPENSEARCH_CLASSES = MachineClasses(
     ),
     reserved=0.48,
     local_disks=True,
+    identifies_product=True,
 )

@@ -11,7 +11,8 @@ from .exporter import Exporter, client_histogram
 from .quotas import Quota
 from .redis import READ_LATENCY_RULE
 from .resources import DRAGONFLY_URL, cpu_rule
-from .rules import ASSUMED, Rule, Store
+from .rules import ASSUMED, Rule
+from .store import Store
 
 MEASURED_VERSION = "memcached 1.6.18"
 
@@ -83,4 +84,6 @@ MEMCACHED = Store(
     also=("memcache",),
     quotas=(Quota("max_item", 2**20, "Raise it with memcached -I", MANUAL_URL),),
     exporters=(EXPORTER,),
+    keeps_rules_on_classes=True,
+    serves_as_cache=True,
 )

@@ -13,7 +13,8 @@ from ..units import GB, MiB
 from .exporter import Exporter, ServerLatency, client_histogram
 from .machine_classes import MinMachine
 from .resources import B_TREE_RULES, BENCHANT_URL, cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 ELECTION_DOCS = "https://www.mongodb.com/docs/manual/core/replica-set-elections/"
 DEFAULTS_DOCS = "https://www.mongodb.com/docs/manual/reference/mongodb-defaults/"

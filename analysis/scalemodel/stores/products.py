@@ -1,9 +1,11 @@
 """Products that run another store or speak its protocol. Each lists only the rules in which it differs."""
 
+from .._mapping import FrozenMapping
 from ..units import GB, MB, MiB, TiB
 from .aurora import AURORA
 from .class_limits import MSK_QUOTAS, OPENSEARCH_QUOTAS, REDPANDA_SETTINGS
 from .cockroachdb import COCKROACHDB
+from .connection_limits import DefaultLimit, rds_postgresql_limit
 from .dynamodb import DYNAMODB
 from .elasticsearch import ELASTICSEARCH, STORAGE_DOCS
 from .kafka import KAFKA
@@ -20,15 +22,20 @@ from .mongodb import MONGODB
 from .quotas import Quota
 from .redis import REDIS, RESERVED_MEMORY_SOURCE
 from .rules import ASSUMED, Rule
+from .service_terms import TRAFFIC_KEY, ServiceTerms, VolumePrices, VolumeThroughput, WritePrice
 from .sql import MYSQL_EXPORTER, POSTGRESQL, POSTGRESQL_EXPORTER
 
 ELASTICACHE_GUIDE = "https://github.com/awsdocs/amazon-elasticache-docs/tree/6ea3dbf/doc_source/redis"
+ELASTICACHE_CLIENTS_URL = (
+    "https://aws.amazon.com/blogs/database/best-practices-redis-clients-and-amazon-elasticache-for-redis/"
+)
 MEMORYDB_GUIDE = "https://docs.aws.amazon.com/memorydb/latest/devguide"
 DOCUMENTDB_GUIDE = "https://docs.aws.amazon.com/documentdb/latest/developerguide"
 DOCUMENTDB_QUOTAS = f"{DOCUMENTDB_GUIDE}/limits.html"
 KEYSPACES_GUIDE = "https://docs.aws.amazon.com/keyspaces/latest/devguide"
 RDS_GUIDE = "https://github.com/awsdocs/amazon-rds-user-guide/tree/50e7617/doc_source"
 RDS_STORAGE_DOCS = "https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/USER_PIOPS.ModifyingExisting.html"
+RDS_LIMITS_URL = "https://docs.aws.amazon.com/AmazonRDS/latest/UserGuide/CHAP_Limits.html#RDS_Limits.MaxConnections"
 OPENSEARCH_GUIDE = "https://github.com/awsdocs/amazon-opensearch-service-developer-guide"
 REDPANDA_DOCS = "https://github.com/redpanda-data/docs"
 TIDB_LIMITS = "https://docs.pingcap.com/tidb/v8.4/tidb-limitations"
@@ -46,6 +53,13 @@ def _provider_failover_rules(source: str) -> tuple[Rule, ...]:
     )
 
 
+ELASTICACHE_TRAFFIC_RULE = Rule(
+    TRAFFIC_KEY,
+    {"zone": 0.01e-9, "region": 0.02e-9},
+    "USD per byte: between zones, only the client's side pays $0.01 per GB (not verified)",
+    "https://aws.amazon.com/elasticache/pricing/",
+)
+
 ELASTICACHE = REDIS.product(
     "elasticache",
     "Amazon ElastiCache",
@@ -56,6 +70,9 @@ ELASTICACHE = REDIS.product(
     quotas=(Quota("max_cluster_nodes", 90, NODE_QUOTA_REMEDY, ELASTICACHE_GUIDE, 500),),
     managed=True,
     machine_classes=ELASTICACHE_CLASSES,
+    terms=ServiceTerms(sla=0.9999, free_replication=True, traffic=ELASTICACHE_TRAFFIC_RULE),
+    connection_limit=DefaultLimit("ElastiCache", 65_000, ELASTICACHE_CLIENTS_URL, adjustable=False),
+    manages=("redis", "redis-sentinel", "memcached"),
 )
 
 MEMORYDB = REDIS.product(
@@ -77,6 +94,12 @@ MEMORYDB = REDIS.product(
     also=("memorydb redis", "memorydb valkey"),
     managed=True,
     machine_classes=MEMORYDB_CLASSES,
+    terms=ServiceTerms(
+        sla=0.9999,
+        free_replication=True,
+        write_price_by_engine=FrozenMapping({"valkey": WritePrice(0.04e-9, free_bytes_per_month=10e12)}),  # unverified
+    ),
+    manages=("redis", "redis-sentinel"),
 )
 
 KEYDB = REDIS.product(
@@ -84,6 +107,7 @@ KEYDB = REDIS.product(
     "KeyDB",
     Rule("placement.one_core", False, "several threads serve requests", "https://github.com/Snapchat/KeyDB"),
     Rule("placement.max_cores", 2, "server-threads is assumed to be 2", ASSUMED, "placement.one_core"),
+    connection_limit=REDIS.connection_limit,
 )
 
 DOCUMENTDB = AURORA.product(
@@ -103,6 +127,8 @@ DOCUMENTDB = AURORA.product(
     cpu=MONGODB.cpu,
     machine_classes=DOCUMENTDB_CLASSES,
     exporters=(),
+    terms=ServiceTerms(sla=0.9999, free_replication=True, io_optimized_price_factors=(1.1, 3.0)),
+    manages=("mongodb",),
 )
 
 KEYSPACES = DYNAMODB.product(
@@ -123,7 +149,13 @@ KEYSPACES = DYNAMODB.product(
     ),
     caveat="Amazon Keyspaces is serverless and always keeps 3 replicas, so node and replica settings have no effect.",
     price_caveat="These are DynamoDB prices, unverified for Keyspaces (set cluster.unit_prices).",
+    terms=ServiceTerms(sla=0.9999, multi_region_sla=0.99999),
 )
+
+
+def _rds_mysql_limit(memory: float) -> float:
+    return memory / 12_582_880
+
 
 RDS = POSTGRESQL.product(
     "rds",
@@ -145,6 +177,14 @@ RDS = POSTGRESQL.product(
     managed=True,
     machine_classes=RDS_CLASSES,
     exporters=(POSTGRESQL_EXPORTER, MYSQL_EXPORTER),
+    terms=ServiceTerms(
+        sla=0.9995, free_replication=True, volume=VolumePrices(0.115, 0.02, 0.08, striped_from=400 * GB)
+    ),
+    connection_limit=DefaultLimit("RDS for PostgreSQL", rds_postgresql_limit, RDS_LIMITS_URL, has_poolers=True),
+    connection_limit_by_engine=FrozenMapping(
+        {"mysql": DefaultLimit("RDS for MySQL", _rds_mysql_limit, RDS_LIMITS_URL, has_poolers=True)}
+    ),
+    manages=("postgresql", "mysql", "sharded-sql"),
 )
 
 OPENSEARCH_SERVICE = ELASTICSEARCH.product(
@@ -170,7 +210,27 @@ OPENSEARCH_SERVICE = ELASTICSEARCH.product(
     managed=True,
     caveat='Three unpriced dedicated masters are assumed. Without them, set placement.majority_failover = "nodes".',
     machine_classes=OPENSEARCH_CLASSES,
+    terms=ServiceTerms(
+        sla=0.999,
+        free_replication=True,
+        billed_coordinators_label="dedicated masters",
+        volume=VolumePrices(0.122, 0.008, 0.064),
+    ),
+    manages=("elasticsearch",),
 )
+
+MSK_VOLUME_THROUGHPUT = VolumeThroughput(
+    250 * MiB,
+    {
+        "m5.4xlarge": 593 * MiB,
+        "m5.8xlarge": 850 * MiB,
+        **dict.fromkeys(("m5.12xlarge", "m5.16xlarge", "m5.24xlarge"), 1000 * MiB),
+        "m7g.2xlarge": 312.5 * MiB,
+        "m7g.4xlarge": 625 * MiB,
+        **dict.fromkeys(("m7g.8xlarge", "m7g.12xlarge", "m7g.16xlarge"), 1000 * MiB),
+    },
+)
+"""Standard brokers: https://docs.aws.amazon.com/msk/latest/developerguide/msk-provision-throughput-management.html"""
 
 MSK = KAFKA.product(
     "msk",
@@ -183,6 +243,10 @@ MSK = KAFKA.product(
     coordinator="",
     managed=True,
     machine_classes=MSK_CLASSES,
+    terms=ServiceTerms(
+        sla=0.999, free_replication=True, volume=VolumePrices(0.10, 0.0, 0.08), volume_throughput=MSK_VOLUME_THROUGHPUT
+    ),
+    manages=("kafka",),
 )
 
 REDPANDA = KAFKA.product(
@@ -219,30 +283,3 @@ PRODUCTS = {
     product.name: product
     for product in (ELASTICACHE, MEMORYDB, KEYDB, DOCUMENTDB, KEYSPACES, RDS, OPENSEARCH_SERVICE, MSK, REDPANDA, TIDB)
 }
-
-PRODUCTS_WITHOUT_RULES = {
-    "Valkey": ("redis", "valkey"),
-    "Valkey Sentinel": ("redis-sentinel", "valkey"),
-    "Memorystore for Redis": ("redis", "memorystore"),
-    "Azure Cache for Redis": ("redis", "cache"),
-    "ElastiCache for Memcached": ("memcached", "elasticache"),
-    "Memorystore for Memcached": ("memcached", "memorystore"),
-    "Cloud SQL for PostgreSQL": ("postgresql", "cloudsql"),
-    "Cloud SQL for MySQL": ("mysql", "cloudsql"),
-    "Azure Database for PostgreSQL": ("postgresql", "database"),
-    "Azure Database for MySQL": ("mysql", "database"),
-    "MariaDB": ("mysql", "mariadb"),
-    "Percona": ("mysql", "percona"),
-    "Vitess": ("sharded-sql", "vitess"),
-    "Citus": ("sharded-sql", "citus"),
-    "PlanetScale": ("sharded-sql", "planetscale"),
-    "MongoDB Atlas": ("mongodb", "atlas"),
-    "YugabyteDB": ("cockroachdb", "yugabyte"),
-    "OpenSearch": ("elasticsearch", "opensearch"),
-    "Confluent": ("kafka", "confluent"),
-    "DataStax": ("cassandra", "datastax"),
-    "DSE": ("cassandra", "dse"),
-    "Riak": ("custom", "riak"),
-    "Voldemort": ("custom", "voldemort"),
-}
-"""Products without their own rules: the store whose rules they use, and the word that identifies the product."""

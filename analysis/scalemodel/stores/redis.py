@@ -10,9 +10,11 @@
 - Growth: one shard (a primary with its replicas) at a time. Replicas add no write capacity.
 """
 
+from .connection_limits import DefaultLimit
 from .exporter import Exporter, LatencyHistogram, ServerLatency, client_histogram
 from .resources import DRAGONFLY_URL, cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 CLUSTER_SPEC_URL = "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/"
 SETTINGS_URL = "https://github.com/redis/redis/blob/7.4/redis.conf"
@@ -20,6 +22,8 @@ SETTINGS_URL = "https://github.com/redis/redis/blob/7.4/redis.conf"
 MEASURED_VERSION = "redis 7.0.15"
 
 RESERVED_MEMORY_SOURCE = "Amazon ElastiCache, the parameter reserved-memory-percent"
+
+CONNECTION_LIMIT = DefaultLimit("Redis", 10_000, "https://github.com/redis/redis/blob/unstable/redis.conf")
 
 CPU_RULE = cpu_rule(
     4.8,
@@ -191,9 +195,11 @@ REDIS = Store(
     grows_by="one shard (a primary with its replicas); a hot key stays on one core",
     priced_by="machines",
     fresh_reads="nothing extra on the primary; replicas may lag",
-    also=("redis cluster", "valkey", "valkey cluster"),
+    also=("redis cluster", "redis cluster mode", "valkey", "valkey cluster", "memorystore valkey"),
     cpu=CPU_RULE,
     exporters=(EXPORTER,),
+    connection_limit=CONNECTION_LIMIT,
+    serves_as_cache=True,
 )
 
 SENTINEL = Store(
@@ -223,7 +229,10 @@ SENTINEL = Store(
     grows_by="replicas add fault tolerance and stale reads only; for writes, use a larger machine",
     priced_by="machines",
     fresh_reads="nothing extra on the primary; replicas may lag",
-    also=("sentinel", "redis sentinel", "standalone redis", "valkey sentinel"),
+    also=("sentinel", "redis sentinel", "redis ha", "standalone redis", "valkey sentinel"),
     cpu=CPU_RULE,
     exporters=(EXPORTER,),
+    connection_limit=CONNECTION_LIMIT,
+    serves_as_cache=True,
+    interchangeable_with="redis",
 )

@@ -10,7 +10,7 @@ from typing import Any
 
 from . import (
     QUEUES,
-    STORES,
+    all_stores,
     any_store,
     aurora,
     cassandra,
@@ -29,9 +29,11 @@ from . import (
     sql,
     sqs,
 )
-from .products import PRODUCTS, PRODUCTS_WITHOUT_RULES
+from .borrowed_rules import PRODUCTS_WITHOUT_RULES
+from .products import PRODUCTS
 from .quotas import QUANTITIES
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 STORE_MODULES = (
     cassandra,
@@ -293,20 +295,16 @@ def _product_page(product: Store) -> str:
 
 
 def _borrowed_rules_section() -> str:
-    bases = dict.fromkeys(base for base, _ in PRODUCTS_WITHOUT_RULES.values())
-    rows = [
-        (
-            f"`{base}`",
-            ", ".join(name for name, (product_base, _) in PRODUCTS_WITHOUT_RULES.items() if product_base == base),
-        )
-        for base in bases
-    ]
+    titles_by_store: dict[str, list[str]] = {}
+    for title, product in PRODUCTS_WITHOUT_RULES.items():
+        titles_by_store.setdefault(product.store.name, []).append(title)
+    rows = [(f"`{name}`", ", ".join(titles)) for name, titles in titles_by_store.items()]
     text = "These products have no rules of their own. The verdict names the store whose rules it uses."
     return f"### Borrowed rules\n\n{text}\n\n{_markdown_table(('rules of', 'products'), rows)}"
 
 
 def _default_limits_table() -> str:
-    owners = [(store.name, "placement", store.quotas) for store in (STORES | PRODUCTS).values()]
+    owners = [(store.name, "placement", store.quotas) for store in all_stores().values()]
     owners += [(name, "queues.NAME", queue.quotas) for name, queue in QUEUES.items()]
     rows = [
         (f"`{name}`", f"`{table}.{quota.key}`", QUANTITIES[quota.key].format(quota.default), quota.remedy, quota.source)

@@ -1,14 +1,18 @@
 """The terms of clouds and managed products: what traffic costs, and which availability they promise."""
 
 from collections.abc import Mapping
-from functools import cache
 from typing import NamedTuple
 
-from ..units import GB, GiB, MiB
-from . import store_of
-from .any_store import AWS_TRAFFIC_RULE
-from .products import PRODUCTS_WITHOUT_RULES
+from .._mapping import FrozenMapping
+from ..units import GiB
 from .rules import Rule
+
+AWS_TRAFFIC_RULE = Rule(
+    "cluster.traffic_prices",
+    {"zone": 0.02e-9, "region": 0.02e-9},
+    "USD per byte, both directions combined: $0.02 per GB between zones and between most AWS regions",
+    "https://www.duckbillgroup.com/blog/aws-cross-az-data-transfer-costs-more-than-aws-says/",
+)
 
 TRAFFIC_KEY = AWS_TRAFFIC_RULE.key
 
@@ -28,23 +32,6 @@ TRAFFIC_RULE_BY_CLOUD = {
     ),
 }
 """The default prices of traffic in each cloud."""
-
-ELASTICACHE_TRAFFIC_RULE = Rule(
-    TRAFFIC_KEY,
-    {"zone": 0.01e-9, "region": 0.02e-9},
-    "USD per byte: between zones, only the client's side pays $0.01 per GB (not verified)",
-    "https://aws.amazon.com/elasticache/pricing/",
-)
-
-MEMORYDB_VALKEY_FREE_WRITE_BYTES = 10e12
-MEMORYDB_VALKEY_WRITE_BYTE_PRICE = 0.04e-9
-"""The bytes per month that MemoryDB writes for free with Valkey, and the price of a further byte (not verified)."""
-
-PARENT_PRODUCTS = {"ElastiCache for Memcached": "elasticache"}
-"""Products without rules of their own that are sold as part of another product."""
-
-CLOUD_OF_PRODUCT = {"Memorystore": "gcp", "Cloud SQL": "gcp", "Azure": "azure"}
-"""The cloud of a product without rules of its own, by the start of its name."""
 
 
 class VolumePrices(NamedTuple):
@@ -66,22 +53,17 @@ class VolumeThroughput(NamedTuple):
     max_by_class: Mapping[str, float]
 
 
-MSK_VOLUME_THROUGHPUT = VolumeThroughput(
-    250 * MiB,
-    {
-        "m5.4xlarge": 593 * MiB,
-        "m5.8xlarge": 850 * MiB,
-        **dict.fromkeys(("m5.12xlarge", "m5.16xlarge", "m5.24xlarge"), 1000 * MiB),
-        "m7g.2xlarge": 312.5 * MiB,
-        "m7g.4xlarge": 625 * MiB,
-        **dict.fromkeys(("m7g.8xlarge", "m7g.12xlarge", "m7g.16xlarge"), 1000 * MiB),
-    },
-)
-"""Standard brokers: https://docs.aws.amazon.com/msk/latest/developerguide/msk-provision-throughput-management.html"""
+class WritePrice(NamedTuple):
+    """The price of a written byte in USD, beyond the bytes that are free in each month."""
+
+    per_byte: float
+    free_bytes_per_month: float
 
 
 class ServiceTerms(NamedTuple):
-    """What a managed product promises and includes.
+    """What a managed product promises and includes, from its provider's SLA and pricing page.
+
+    `docs/costs.md` says which figures are not verified.
 
     Attributes
     ----------
@@ -99,6 +81,8 @@ class ServiceTerms(NamedTuple):
         The prices of its volumes, if they differ from EC2's.
     volume_throughput : VolumeThroughput, optional
         The throughput of its volumes, if the product limits it.
+    write_price_by_engine : mapping of str to WritePrice
+        The list price of writes with the engines for which it is not that of `cluster.unit_prices`.
     """
 
     sla: float | None = None
@@ -109,50 +93,8 @@ class ServiceTerms(NamedTuple):
     io_optimized_price_factors: tuple[float, float] | None = None
     volume: VolumePrices | None = None
     volume_throughput: VolumeThroughput | None = None
+    write_price_by_engine: Mapping[str, WritePrice] = FrozenMapping({})
 
 
-TERMS_BY_PRODUCT: Mapping[str, ServiceTerms] = {
-    "aurora": ServiceTerms(0.9999, free_replication=True, io_optimized_price_factors=(1.3, 2.25)),
-    "documentdb": ServiceTerms(0.9999, free_replication=True, io_optimized_price_factors=(1.1, 3.0)),
-    "dynamodb": ServiceTerms(0.9999, 0.99999),
-    "elasticache": ServiceTerms(0.9999, free_replication=True, traffic=ELASTICACHE_TRAFFIC_RULE),
-    "keyspaces": ServiceTerms(0.9999, 0.99999),
-    "memorydb": ServiceTerms(0.9999, free_replication=True),
-    "msk": ServiceTerms(
-        0.999, free_replication=True, volume=VolumePrices(0.10, 0.0, 0.08), volume_throughput=MSK_VOLUME_THROUGHPUT
-    ),
-    "opensearch-service": ServiceTerms(
-        0.999,
-        free_replication=True,
-        billed_coordinators_label="dedicated masters",
-        volume=VolumePrices(0.122, 0.008, 0.064),
-    ),
-    "rds": ServiceTerms(0.9995, free_replication=True, volume=VolumePrices(0.115, 0.02, 0.08, striped_from=400 * GB)),
-    "spanner": ServiceTerms(0.9999, 0.99999),
-}
-"""The terms by product, from each provider's SLA and pricing page. `docs/costs.md` says which are not verified."""
-
-
-@cache
-def terms_of(system: str) -> ServiceTerms:
-    """Return the terms of a product. A store that the user runs has none.
-
-    Examples
-    --------
-    >>> terms_of("msk").free_replication, terms_of("kafka").free_replication
-    (True, False)
-    """
-    return TERMS_BY_PRODUCT.get(store_of(PARENT_PRODUCTS.get(system, system) or "custom").name, ServiceTerms())
-
-
-def traffic_rule(system: str, cloud: str = "") -> Rule:
-    """Return the default prices of traffic: those of a product, or else of the cloud of its machines, or of AWS.
-
-    Examples
-    --------
-    >>> traffic_rule("cassandra", "azure").value["zone"], traffic_rule("Azure Cache for Redis").value["zone"]
-    (0.0, 0.0)
-    """
-    if system in PRODUCTS_WITHOUT_RULES:
-        cloud = next((name for start, name in CLOUD_OF_PRODUCT.items() if system.startswith(start)), cloud)
-    return terms_of(system).traffic or TRAFFIC_RULE_BY_CLOUD.get(cloud, TRAFFIC_RULE_BY_CLOUD["aws"])
+NO_TERMS = ServiceTerms()
+"""The terms of a store that the user runs."""

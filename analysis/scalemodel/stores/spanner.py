@@ -11,7 +11,9 @@
 """
 
 from ..units import TiB
-from .rules import Rule, Store
+from .rules import Rule
+from .service_terms import ServiceTerms
+from .store import Store
 
 REPLICATION_DOCS = "https://docs.cloud.google.com/spanner/docs/replication"
 PERFORMANCE_DOCS = "https://docs.cloud.google.com/spanner/docs/performance"
@@ -59,6 +61,7 @@ SPANNER = Store(
         ),
     ),
     managed=True,
+    terms=ServiceTerms(sla=0.9999, multi_region_sla=0.99999),
     units_per_node=1000,
     price_caveat="Spanner prices are unverified single-region prices. Multi-region instances cost more.",
 )

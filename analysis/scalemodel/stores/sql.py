@@ -10,12 +10,16 @@
 - Growth: replicas add capacity only for stale reads. Shards add capacity for both reads and writes.
 """
 
+from .connection_limits import DefaultLimit
 from .exporter import Exporter, ServerLatency, client_histogram
 from .resources import B_TREE_RULES, cpu_rule
-from .rules import Rule, Store
+from .rules import Rule
+from .store import Store
 
 POSTGRESQL_MANUAL = "https://www.postgresql.org/docs/current/high-availability.html"
 MYSQL_MANUAL = "https://dev.mysql.com/doc/refman/8.4/en/replication.html"
+POSTGRESQL_SETTINGS_URL = "https://www.postgresql.org/docs/current/runtime-config-connection.html"
+MYSQL_SETTINGS_URL = "https://dev.mysql.com/doc/refman/8.4/en/server-system-variables.html#sysvar_max_connections"
 PATRONI_DOCS = "https://github.com/patroni/patroni/blob/master/docs/dynamic_configuration.rst"
 PGBENCH_URL = "https://github.com/ClickHouse/PostgresBench/blob/main/rds/results/rds_4cpu_16gb_6849.json"
 
@@ -127,9 +131,10 @@ POSTGRESQL = Store(
     grows_by=GROWS_BY,
     priced_by="machines",
     fresh_reads=FRESH_READS,
-    also=("postgres", "pg"),
+    also=("postgres", "pg", "psql", "pgsql", "postgre"),
     coordinator=LOCK_STORE,
     exporters=(POSTGRESQL_EXPORTER,),
+    connection_limit=DefaultLimit("PostgreSQL", 100, POSTGRESQL_SETTINGS_URL, has_poolers=True),
 )
 
 MYSQL = Store(
@@ -143,6 +148,9 @@ MYSQL = Store(
     also=("mariadb", "percona"),
     coordinator=LOCK_STORE,
     exporters=(MYSQL_EXPORTER,),
+    connection_limit=DefaultLimit("MySQL", 151, MYSQL_SETTINGS_URL, has_poolers=True),
+    keeps_rules_on_classes=True,
+    interchangeable_with="postgresql",
 )
 
 SHARDED_SQL = Store(
@@ -156,7 +164,8 @@ SHARDED_SQL = Store(
     grows_by="one shard (a primary with its replicas)",
     priced_by="machines",
     fresh_reads=FRESH_READS,
-    also=("vitess", "citus", "sharded mysql", "sharded postgresql", "planetscale"),
+    also=("vitess", "citus", "sharded mysql", "sharded postgresql", "sharded postgres", "planetscale"),
     coordinator=LOCK_STORE,
     exporters=(MYSQL_EXPORTER, POSTGRESQL_EXPORTER),
+    keeps_rules_on_classes=True,
 )

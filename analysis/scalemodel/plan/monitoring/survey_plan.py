@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 
 from ...display import format_count, format_time
 from ...measured.prometheus_server import PrometheusServer
-from ...stores.connection_limits import DEFAULT_LIMITS
 from ...units import days
 from ..file.starters.starters import Line, StoreKind, store_kind
 from ..file.starters.template import title_line
@@ -227,7 +226,7 @@ class _PlanWriter:
                 yield Line("disk", _bytes_text(peak.data), data_text)
             else:
                 yield _omitted("disk", kind.example.data, data_text)
-        if peak.connections and kind.name in DEFAULT_LIMITS:
+        if peak.connections and kind.connection_limit is not None:
             yield Line("connections", round(peak.connections), "open on the busiest node")
 
     def _workload(self) -> Iterator[Line]:
@@ -264,7 +263,7 @@ class _PlanWriter:
         yield self._machine_line()
         if self.kind.has_disks:
             yield _omitted("disk", self.kind.example.disk, "volume of one node")
-        if survey.max_connections and self.kind.name in DEFAULT_LIMITS:
+        if survey.max_connections and self.kind.connection_limit is not None:
             yield Line("max_connections", round(survey.max_connections), "limit of one node")
 
     def _placement(self) -> Iterator[Line]:

@@ -11,7 +11,8 @@ from ..._planner.moves import CONNECTION_SETTINGS, POOLER_MOVE
 from ...services.availability import reached
 from ...services.components import Part, System
 from ...services.pools import PoolLoad, PoolName
-from ...stores.connection_limits import DEFAULT_LIMITS, Pools
+from ...stores.connection_limits import Pools
+from ...stores.systems import default_connection_limit
 from ..cluster_model.design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, POOL, ConnectionUse
 from ..cluster_model.design.design import Design
 from ..cluster_model.moves.connection_remedies import (
@@ -90,7 +91,7 @@ def _larger_pools(model: MeasuredSystem, owners: list[str], min_share: float) ->
 def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[ComponentRemedy]:
     use = model.highest_connections(store.name)
     assert use is not None
-    default_limit = DEFAULT_LIMITS.get(store.server.system)
+    default_limit = default_connection_limit(store.server.system)
     yield from _smaller_pools(model, store, use)
     limits = []
     if (default_limit is None or default_limit.adjustable) and use.safe_limit <= MAX_CONNECTIONS:
@@ -117,7 +118,7 @@ def alternative_poolers(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterato
 
 
 def _poolers(model: MeasuredSystem, store: Part, use: ConnectionUse) -> list[ComponentRemedy]:
-    default_limit = DEFAULT_LIMITS.get(store.server.system)
+    default_limit = default_connection_limit(store.server.system)
     if (default_limit is not None and not default_limit.has_poolers) or use.basis not in ("pools", "observed"):
         return []
     poolers = fitting_poolers(_design_of(store), use.limit.connections, _busy_connections(model, store))

@@ -8,9 +8,9 @@ from functools import cache, cached_property, lru_cache
 from statistics import median
 
 from ... import _check
-from ...stores import STORES, Store, store_of
+from ...stores import Store, all_stores, find_store, store_of
 from ...stores.machine_classes import MAXMEMORY_GIB, MAXMEMORY_SHARE, Family, MachineClasses
-from ...stores.products import PRODUCTS, PRODUCTS_WITHOUT_RULES
+from ...stores.systems import sold_as
 from ...units import GiB
 from .catalogue import (
     USABLE_MEMORY,
@@ -22,30 +22,10 @@ from .catalogue import (
     machine_types,
     matching,
 )
-from .names import store_name
 from .price_list import file_version, machines
 from .text import listed
 
 _CLASS_NAME = re.compile(r"(?:db|cache|kafka)\.(?P<after>.+)|(?P<before>.+)\.(?:elastic)?search")
-
-MANAGED_BY = {
-    "postgresql": ("rds",),
-    "mysql": ("rds mysql",),
-    "sharded-sql": ("rds",),
-    "mongodb": ("documentdb",),
-    "redis": ("elasticache", "memorydb"),
-    "redis-sentinel": ("elasticache", "memorydb"),
-    "memcached": ("elasticache",),
-    "kafka": ("msk",),
-    "elasticsearch": ("opensearch-service",),
-    "": ("elasticache", "msk", "opensearch-service"),
-}
-"""The products that a class can belong to where the plan names only the store, or no system at all."""
-
-PRODUCTS_WITH_CLASSES = ("rds", "aurora", "documentdb", "elasticache", "memorydb", "msk", "opensearch-service")
-
-SHARED_CLASSES = {"ElastiCache for Memcached": "elasticache"}
-"""Products without rules of their own that run on the classes of another product."""
 
 
 def short_name(name: str) -> str:
@@ -141,23 +121,33 @@ def _maxmemory(hardware: MachineType) -> float:
 @cache
 def offering_of(system: str) -> Offering | None:
     """Return the classes of a system, such as "rds" or "elasticache valkey"; None if it has none."""
-    store = store_of(SHARED_CLASSES.get(system, system) or "custom")
+    store = sold_as(system)
     classes = store.machine_classes
-    if classes is None:
-        return None
-    return Offering(store, classes, next((engine for engine in classes.engines if engine in system), ""))
+    return None if classes is None else Offering(store, classes, store.engine_in(system))
+
+
+def _own_offerings() -> list[Offering]:
+    """Return the classes of each product that has some, at the prices of its usual engine."""
+    return [offering for name in all_stores() if (offering := offering_of(name))]
 
 
 def _offering_for(name: str, system: str) -> Offering | None:
     """Return the classes among which a name is looked up: the system's, or those of its managed version."""
     if offering := offering_of(system):
         return offering
-    borrowed_word = PRODUCTS_WITHOUT_RULES.get(system, ("", ""))[1]
-    for product in MANAGED_BY.get(system and store_of(system).name, ()):
-        offering = offering_of(f"{product} valkey" if borrowed_word == "valkey" else product)
-        if offering is not None and offering.owns(name):
-            return offering
-    return None
+    return next((offering for offering in _managed_versions(system) if offering.owns(name)), None)
+
+
+def _managed_versions(system: str) -> list[Offering]:
+    """Return the classes that a machine can belong to where the plan names only the store, or no system at all."""
+    if not system:
+        return [offering for offering in _own_offerings() if offering.classes.identifies_product]
+    store = store_of(system)
+    typed_name = f"{store.name} {system}"  # the engine of MariaDB is its store, and that of Valkey is its title
+    products = [
+        with_engine(name, typed_name) for name, product in all_stores().items() if store.name in product.manages
+    ]
+    return [offering for product in products if (offering := offering_of(product))]
 
 
 def with_engine(system: str, typed_name: str) -> str:
@@ -168,23 +158,23 @@ def with_engine(system: str, typed_name: str) -> str:
     >>> with_engine("elasticache", "ElastiCache for Valkey"), with_engine("rds", "RDS PostgreSQL")
     ('elasticache valkey', 'rds')
     """
-    offering = offering_of(system) if system in PRODUCTS_WITH_CLASSES else None
-    engines = () if offering is None else offering.classes.engines
-    return next((f"{system} {engine}" for engine in engines if engine in typed_name.lower()), system)
+    store = all_stores().get(system)
+    engine = "" if store is None else store.engine_in(typed_name)
+    return f"{system} {engine}" if engine else system
 
 
 def component_system(typed_name: str | None) -> str:
     """Return the system whose machines a cache or a queue can name, given its `system` as the user typed it."""
     if typed_name is None:
         return ""
-    system = store_name(typed_name)
-    return with_engine(system, typed_name) if system in STORES or system in PRODUCTS else "custom"
+    store = find_store(typed_name)
+    return "custom" if store is None else with_engine(store.name, typed_name)
 
 
 def without_engine(system: str) -> str:
     """Return the product of a name that `with_engine` returned."""
-    product = system.partition(" ")[0]
-    return product if product in PRODUCTS_WITH_CLASSES else system
+    store = all_stores().get(system.partition(" ")[0])
+    return store.name if store is not None and store.machine_classes is not None else system
 
 
 def known_machine(name: str, system: str = "") -> MachineType | None:
@@ -219,9 +209,9 @@ def system_machine(name: str, system: str = "", price_list: str = "", key: str =
         listing_hint = f"; `scalemodel machines --system {offering.product.name}` lists the classes"
         raise ValueError(f"unknown {description} for {offering.product.title}{hint or listing_hint}")
     owning_products = [
-        f'"{product}"'
-        for product in PRODUCTS_WITH_CLASSES
-        if (owner := offering_of(product)) and owner.owns(name) and owner.class_name(name) in owner.machines
+        f'"{owner.system}"'
+        for owner in _own_offerings()
+        if owner.owns(name) and owner.class_name(name) in owner.machines
     ]
     if owning_products:
         other_name = short_name(name) if offering is None else offering.class_name(name)

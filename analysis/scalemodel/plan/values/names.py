@@ -1,29 +1,12 @@
 """Aliases and spelling variants of store names, keys and keywords in a plan."""
 
 import re
-import unicodedata
 from collections.abc import Iterable, Mapping
-from functools import cache
 from typing import Any
 
-from ...stores import STORES
-from ...stores.products import PRODUCTS, PRODUCTS_WITHOUT_RULES
-
-STORE_ALIASES: Mapping[str, str] = {
-    "cassandra": "cassandradb",
-    "dynamodb": "dynamo",
-    "redis": "redisclustermode cacheredis memorystoreredis memorystorevalkey",
-    "redis-sentinel": "redisha",
-    "memcached": "elasticachememcached memorystorememcached",
-    "aurora": "auroramysql aurorapostgres aurorapostgresql rdsaurora",
-    "postgresql": "postgres pg psql pgsql postgre sqlpostgresql databasepostgresql",
-    "mysql": "mariadb percona sqlmysql databasemysql",
-    "mongodb": "mongodbatlas",
-    "sharded-sql": "shardedmysql shardedpostgres shardedpostgresql",
-}
-"""Other names of stores, after vendors, versions and spaces are removed."""
-
-_VENDORS = re.compile(r"\b(apache|amazon|aws|google|cloud|gcp|microsoft|azure|for|the|v?\d[\d.x]*)\b")
+from ...stores import find_store
+from ...stores.borrowed_rules import PRODUCTS_WITHOUT_RULES
+from ...stores.spelling import MAX_NAME_LENGTH, folded, squashed
 
 KEY_ALIASES: Mapping[str, Mapping[str, str]] = {
     "workload": {
@@ -87,11 +70,6 @@ def as_typed(message: str, tables: Mapping[str, Any]) -> str:
     return message
 
 
-def squashed(text: str) -> str:
-    """Normalise a name for comparison: lower case, without spaces and punctuation."""
-    return re.sub(r"[\s_()\-.,]+", "", unicodedata.normalize("NFKC", text).casefold())
-
-
 def word(text: str, options: Iterable[str]) -> str:
     """Return the option that a text names, however it is spelled; any other text as it is.
 
@@ -115,9 +93,8 @@ def store_name(text: str) -> str:
     >>> store_name("CouchDB")
     'couchdb'
     """
-    text = unicodedata.normalize("NFKC", text[:100]).casefold()
-    by_spelling = _stores()
-    return by_spelling.get(squashed(text)) or by_spelling.get(squashed(_VENDORS.sub(" ", text))) or text.strip()
+    store = find_store(text)
+    return folded(text[:MAX_NAME_LENGTH]).strip() if store is None else store.name
 
 
 def system_name(text: str) -> str:
@@ -131,20 +108,11 @@ def system_name(text: str) -> str:
     name = store_name(text)
     spelling = squashed(text)
     products_using_rules = [
-        title for title, (base, word) in PRODUCTS_WITHOUT_RULES.items() if base == name and word in spelling
+        title
+        for title, product in PRODUCTS_WITHOUT_RULES.items()
+        if product.store.name == name and product.word in spelling
     ]
     return products_using_rules[-1] if products_using_rules else name
-
-
-@cache
-def _stores() -> Mapping[str, str]:
-    """Return the stores by all their names."""
-    stores = STORES | PRODUCTS
-    store_by_spelling = {
-        squashed(alias): name for name, store in stores.items() for alias in (*store.also, store.title, name)
-    }
-    store_by_spelling |= {squashed(title): name for title, (name, _) in PRODUCTS_WITHOUT_RULES.items()}
-    return store_by_spelling | {alias: name for name, aliases in STORE_ALIASES.items() for alias in aliases.split()}
 
 
 def scheme_name(text: str) -> str:

@@ -4,7 +4,8 @@ import math
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from ....stores.connection_limits import DEFAULT_LIMITS, DefaultLimit, Pools
+from ....stores.connection_limits import DefaultLimit, Pools
+from ....stores.systems import default_connection_limit
 
 POOL = "pool"
 CONNECTIONS = "connections"
@@ -122,7 +123,7 @@ def connection_limit(settings: Connections, system: str, memory: float | None) -
     """
     if settings.limit is not None:
         return ConnectionLimit(settings.limit)
-    default = DEFAULT_LIMITS.get(system)
+    default = default_connection_limit(system)
     connections = None if default is None else default.on(memory)
     if default is None or connections is None:
         return None

@@ -5,7 +5,8 @@ from dataclasses import dataclass, replace
 from ....stores import Rule, store_of
 from ....stores.placing import Placing
 from ....stores.resources import WHOLE_CORE_SPEEDUP, CpuCost
-from ....stores.service_terms import VolumeThroughput, terms_of
+from ....stores.service_terms import VolumeThroughput
+from ....stores.systems import terms_of
 from ...values.catalogue import MachineType, Pricing
 from ...values.managed_machines import short_name
 from .calibration import Calibration

@@ -7,7 +7,8 @@ from functools import partial
 from typing import Any
 
 from ...._planner.moves import CONNECTION_SETTINGS, POOLER_MOVE, Move
-from ....stores.connection_limits import DEFAULT_LIMITS, Pools
+from ....stores.connection_limits import Pools
+from ....stores.systems import default_connection_limit
 from ..checks.measurements import MeasuredCluster
 from ..design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, ConnectionUse
 from ..design.design import Design
@@ -123,7 +124,7 @@ def limit_move(limit: int) -> Move:
 
 def _within_limit(design: Design, use: ConnectionUse, busy: float) -> Iterator[DesignRemedy]:
     settings = design.connections
-    default = DEFAULT_LIMITS.get(product_of(design))
+    default = default_connection_limit(product_of(design))
     limit = use.limit.connections
     if settings.pooler is not None:
         for pooler in fitting_poolers(design, limit, busy, settings.pooler.processes):

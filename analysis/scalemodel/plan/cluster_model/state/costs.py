@@ -6,12 +6,8 @@ from ....cache import CheResult
 from ....cluster.resources import total_demand
 from ....cluster.traffic import crossed
 from ....stores import STORES, store_of
-from ....stores.service_terms import (
-    MEMORYDB_VALKEY_FREE_WRITE_BYTES,
-    MEMORYDB_VALKEY_WRITE_BYTE_PRICE,
-    ServiceTerms,
-    terms_of,
-)
+from ....stores.service_terms import ServiceTerms
+from ....stores.systems import engine_write_price, terms_of
 from ....units import GB, MiB, years
 from ....workload import Workload
 from ...values.catalogue import Volume
@@ -173,11 +169,9 @@ def _write_cost(design: Design, workload: Workload) -> float:
     if workload.object_size is None:
         return 0.0
     yearly_bytes_written = workload.load.mean() * years * (1 - workload.read_fraction) * workload.mean_object_size
-    if design.machine_system == "memorydb valkey" and has_list_unit_prices(design):
-        return (
-            max(yearly_bytes_written - MONTHS_PER_YEAR * MEMORYDB_VALKEY_FREE_WRITE_BYTES, 0.0)
-            * MEMORYDB_VALKEY_WRITE_BYTE_PRICE
-        )
+    price = engine_write_price(design.machine_system)
+    if price is not None and has_list_unit_prices(design):
+        return max(yearly_bytes_written - MONTHS_PER_YEAR * price.free_bytes_per_month, 0.0) * price.per_byte
     return yearly_bytes_written * design.unit_prices.get("byte_written", 0.0)
 
 

@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from ...._arrays import Ints
 from ....cluster import Cluster, Route
 from ....failures import Failures
-from ....stores.service_terms import terms_of
+from ....stores.systems import terms_of
 from ....topology import Topology
 from ....units import years
 from .failures import Lost, after_losses, losses

@@ -14,9 +14,6 @@ from ..design.machine_choice import objection_to
 from ..design.node import Node
 from ..state.resources import DISK_BANDWIDTH, DISK_OPERATIONS
 
-ENGINES_WITHOUT_PRODUCT = ("mysql", "memcached", "sharded-sql")
-"""Stores whose plans name a managed class as they are: the product's own rules are for another engine or layout."""
-
 
 def machine_warnings(design: Design, name: str = "") -> list[str]:
     """Warn of a class that the product does not offer, or of a product's class under another store's rules."""
@@ -29,7 +26,7 @@ def machine_warnings(design: Design, name: str = "") -> list[str]:
     if not machine.offered:
         return [_not_offered_warning(machine, name)]
     store = store_of(design.placing.system or "custom")
-    if store.machine_classes is not None or store.name in ENGINES_WITHOUT_PRODUCT:
+    if store.machine_classes is not None or store.keeps_rules_on_classes:
         return []
     return [
         f"Warning: the machine{owner}, {machine.name}, is a class of {product.title}, but the plan uses the rules of "

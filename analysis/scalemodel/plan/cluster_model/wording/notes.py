@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 
 from ....display import format_bytes, format_count, format_share
 from ....stores import store_of
-from ....stores.products import PRODUCTS_WITHOUT_RULES
+from ....stores.borrowed_rules import PRODUCTS_WITHOUT_RULES
 from ....workload import Workload
 from ....workload.traced import Traced
 from ...values.text import digits_near, joined, listed, money, per_year

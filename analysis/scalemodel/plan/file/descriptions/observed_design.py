@@ -8,8 +8,9 @@ from typing import Any
 from pydantic import ValidationError, create_model
 
 from .... import _check
+from ....stores.spelling import squashed
 from ...values.as_toml import toml
-from ...values.names import canonical_key, squashed
+from ...values.names import canonical_key
 from ..inputs.differences import flattened
 from ..inputs.editing import edited, path_of
 from ..inputs.normalise import named, with_base_units

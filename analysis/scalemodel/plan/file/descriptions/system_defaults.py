@@ -5,6 +5,7 @@ from typing import Any
 
 from .... import _check
 from ...._mapping import FrozenMapping
+from ....stores import all_stores
 from ...values.names import store_name
 from ..inputs.defaults import fill_in
 from ..inputs.store_data import workload_keys
@@ -12,8 +13,6 @@ from ..tables.cluster import ClusterTable, PlacementTable, TripTable
 from ..tables.values import StrictTable, key_of
 from ..tables.workload import WorkloadTable
 from .cluster_description import ClusterDescription
-
-CACHE_SYSTEMS = ("redis", "redis-sentinel", "memcached", "elasticache", "memorydb", "keydb")
 
 DEFAULT_ZONES = 3
 """Default zones of a store in a system, unless it has fewer nodes."""
@@ -137,7 +136,8 @@ def cache_defaults(name: str, cache: Any) -> dict[str, Any]:
     if not isinstance(cache, Mapping) or not isinstance(cache.get("system"), str):
         return {}
     system = store_name(cache["system"])
-    _check.known(system, CACHE_SYSTEMS, f"cache system {_check.quoted(cache['system'])} (caches.{name})")
+    cache_systems = [store.name for store in all_stores().values() if store.serves_as_cache]
+    _check.known(system, cache_systems, f"cache system {_check.quoted(cache['system'])} (caches.{name})")
     node = {"system": system, "nodes": 1, "replicas": 1} | {key: cache[key] for key in ("machine",) if key in cache}
     tables = store_tables(node, {"rate": 1.0, "read_fraction": 1.0})
     defaults = dict[str, Any]()

@@ -8,11 +8,9 @@ from pathlib import Path
 from typing import Any
 
 from .... import _check
-from ....stores import STORES, Store, store_of
-from ....stores.products import PRODUCTS
+from ....stores import Store, find_store
 from ...infrastructure.documents import is_infrastructure_file
 from ...infrastructure.settings import CodeResource, Setting
-from ...values.names import store_name
 from ...values.quantity import Kind, quantity
 
 KeyPath = tuple[str, ...]
@@ -47,9 +45,6 @@ PRODUCT_RULES = ("standbys", "takeover", "elects", "coordinator", "min_in_sync")
 
 DATA_SIZE_KEYS = ("data", "objects", "popularity", "data_history")
 """The keys of a workload that state the size of the data, so that it does not follow from a retention."""
-
-COMPONENT_SYSTEMS = {"services": (), "caches": ("redis",), "queues": ("kafka",)}
-"""The families of stores that each kind of component can be, besides [stores]."""
 
 _MACHINE_AFFIXES = re.compile(r"^(?:db|cache|kafka)\.|\.search$")
 
@@ -218,12 +213,20 @@ def _component_keys(table_path: KeyPath, component: Mapping[str, Any], resource:
     if kind == "stores" and system is not None:
         return _cluster_keys(resource, system, component, component)
     code_system = resource.settings.get("system")
-    if code_system is not None and _family(code_system.value) not in COMPONENT_SYSTEMS[kind]:
+    if code_system is not None and not _can_be(kind, code_system.value):
         raise ValueError(f"{'.'.join(table_path)}.from names a store, {resource.name}: move the component to [stores]")
     keys: Sequence[str] = COMPONENT_KEYS[kind]
-    if kind == "queues" and _family(system) != "kafka":
+    if kind == "queues" and not _can_be(kind, system):
         keys = ["system", "cluster.nodes"]
     return [key for key in keys if key in resource.settings]
+
+
+def _can_be(kind: str, system: Any) -> bool:
+    """Return whether a store can be a kind of component outside [stores]."""
+    store = _store(system)
+    if store is None:
+        return False
+    return (kind == "caches" and store.serves_as_cache) or (kind == "queues" and store.family == "kafka")
 
 
 def _flat_path(key: str) -> KeyPath:
@@ -304,17 +307,13 @@ def _agrees(name: str, plan_value: Any, code_value: Any) -> bool:
 
 
 def _store(system: Any) -> Store | None:
-    name = store_name(system) if isinstance(system, str) else ""
-    return store_of(name) if name in STORES or name in PRODUCTS else None
+    return find_store(system) if isinstance(system, str) else None
 
 
 def _family(system: Any) -> Any:
     """Return the store that a product is built on, which a plan may name instead."""
     store = _store(system)
-    if store is None:
-        return system
-    name = (store.base or store).name
-    return {"mysql": "postgresql", "redis-sentinel": "redis"}.get(name, name)
+    return system if store is None else store.family
 
 
 def _value_at(tables: Any, path: KeyPath) -> Any:

@@ -6,7 +6,8 @@ from typing import Any, NamedTuple
 from ....display import format_bytes, format_time
 from ....stores import STORES, Rule, Store, store_of
 from ....stores.rules import ASSUMED
-from ....stores.service_terms import TRAFFIC_KEY, traffic_rule
+from ....stores.service_terms import TRAFFIC_KEY
+from ....stores.systems import traffic_rule
 from ...cluster_model.design.node import Node
 from ...values.as_toml import toml
 from ...values.managed_machines import system_machine

@@ -5,7 +5,8 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from ....stores import Store, store_of
-from ....stores.connection_limits import DEFAULT_LIMITS
+from ....stores.connection_limits import DefaultLimit
+from ....stores.systems import default_connection_limit
 from ...cluster_model.state.resources import is_kafka
 from ...values.as_toml import printable, toml
 from ...values.names import system_name
@@ -61,6 +62,11 @@ class StoreKind(NamedTuple):
     def is_log(self) -> bool:
         """Whether the store is Kafka, or a product with its rules."""
         return is_kafka(self.name)
+
+    @property
+    def connection_limit(self) -> DefaultLimit | None:
+        """The connections that a node accepts by default."""
+        return default_connection_limit(self.name)
 
     @property
     def has_nodes(self) -> bool:
@@ -157,7 +163,7 @@ def _observed(kind: StoreKind) -> Iterator[Line]:
         yield Line("iops", 3_000, "reads and writes of the busiest disk")
     if kind.has_disks or kind.in_memory:
         yield Line("disk", example.data, f"{'memory' if kind.in_memory else 'space'} in use on the fullest node")
-    if kind.name in DEFAULT_LIMITS:
+    if kind.connection_limit is not None:
         yield Line("connections", 220, "open on the busiest node")
 
 
@@ -195,7 +201,7 @@ def _cluster(kind: StoreKind) -> Iterator[Line]:
             yield Line("disk_bandwidth", "250 MB/s", "provisioned for that volume")
         else:
             yield Line("iops", 9_000, "provisioned for that volume")
-    limit = DEFAULT_LIMITS.get(kind.name)
+    limit = kind.connection_limit
     if limit is not None and limit.has_poolers:
         yield Line("max_connections", 500, "limit of one node")
 

@@ -11,26 +11,35 @@ from .... import _check
 from ....latency import Latency, Uniform, from_percentiles
 from ....services.components import Part
 from ....services.queue_rules import QueueRules
-from ....stores import QUEUES
+from ....stores import QUEUES, find_store
 from ....stores.kafka import Kafka
 from ....stores.queues import Brokers, VendorQueue
 from ....stores.resources import NETWORK_EFFICIENCY
-from ....stores.service_terms import terms_of, traffic_rule
+from ....stores.spelling import squashed
+from ....stores.systems import terms_of, traffic_rule
 from ...cluster_model.design.node import Node
 from ...system_model.bills import PricedQueue
 from ...system_model.brokers import machine_limits
 from ...values.managed_machines import component_system, system_machine
-from ...values.names import squashed, store_name, word
+from ...values.names import store_name, word
 from .amounts import YearlyPrice
 from .cluster import TrafficPrices
 from .components import CallEntry, CallersTable, Rate, call_of, distribution_of
 from .latency import DistributionTable
 from .values import Amount, Bandwidth, Bytes, CodeTable, Cores, Whole, Within
 
-QUEUE_ALIASES = {"msk": "kafka"}
-"""Products that have the limits of another queue."""
-
 _VENDOR_NAMES = {squashed(queue.title): name for name, queue in QUEUES.items()}
+
+
+def _queue_system(typed_name: str) -> str:
+    """Return the name of a queue, however it is spelled. A product such as MSK has the limits of its base."""
+    system = word(typed_name, QUEUES)
+    if system in QUEUES:
+        return system
+    store = find_store(system)
+    if store is not None and store.name not in QUEUES and store.base is not None and store.base.name in QUEUES:
+        return store.base.name
+    return _VENDOR_NAMES.get(squashed(system), store_name(system))
 
 
 class VendorQueueTable(CallersTable):
@@ -78,10 +87,7 @@ class VendorQueueTable(CallersTable):
     def build(self, name: str, kind: str, stores: Collection[str]) -> Part:
         """Return the component."""
         table_key = f"queues.{name}"
-        system = word(self.system, QUEUES)
-        if system not in QUEUES:
-            name_of_store = store_name(system)
-            system = QUEUE_ALIASES.get(name_of_store) or _VENDOR_NAMES.get(squashed(system), name_of_store)
+        system = _queue_system(self.system)
         _check.known(system, QUEUES, f"queue system {_check.quoted(self.system)} ({table_key})")
         queue = self._queue(table_key, QUEUES[system])
         latency = (

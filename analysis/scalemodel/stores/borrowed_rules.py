@@ -1,0 +1,68 @@
+"""Products that have no rules of their own, and borrow those of a store."""
+
+from typing import NamedTuple
+
+from .any_store import CUSTOM
+from .cassandra import CASSANDRA
+from .cockroachdb import COCKROACHDB
+from .connection_limits import DefaultLimit
+from .elasticsearch import ELASTICSEARCH
+from .kafka import KAFKA
+from .memcached import MEMCACHED
+from .mongodb import MONGODB
+from .products import ELASTICACHE
+from .redis import REDIS, SENTINEL
+from .sql import MYSQL, POSTGRESQL, SHARDED_SQL
+from .store import Store
+
+
+class Borrower(NamedTuple):
+    """A product without rules of its own.
+
+    Attributes
+    ----------
+    store : Store
+        The store whose rules it uses.
+    word : str
+        The part of a name that distinguishes the product from that store, in lower case and without spaces.
+    cloud : str
+        The cloud whose traffic prices apply, regardless of the machine.
+    sold_as : Store, optional
+        The managed product whose terms and machine classes it has.
+    connection_limit : DefaultLimit, optional
+        The connections that a node accepts by default. The store's limit is not inherited.
+    """
+
+    store: Store
+    word: str
+    cloud: str = ""
+    sold_as: Store | None = None
+    connection_limit: DefaultLimit | None = None
+
+
+PRODUCTS_WITHOUT_RULES = {
+    "Valkey": Borrower(REDIS, "valkey", connection_limit=REDIS.connection_limit),
+    "Valkey Sentinel": Borrower(SENTINEL, "valkey", connection_limit=SENTINEL.connection_limit),
+    "Memorystore for Redis": Borrower(REDIS, "memorystore", cloud="gcp"),
+    "Azure Cache for Redis": Borrower(REDIS, "cache", cloud="azure"),
+    "ElastiCache for Memcached": Borrower(MEMCACHED, "elasticache", sold_as=ELASTICACHE),
+    "Memorystore for Memcached": Borrower(MEMCACHED, "memorystore", cloud="gcp"),
+    "Cloud SQL for PostgreSQL": Borrower(POSTGRESQL, "cloudsql", cloud="gcp"),
+    "Cloud SQL for MySQL": Borrower(MYSQL, "cloudsql", cloud="gcp"),
+    "Azure Database for PostgreSQL": Borrower(POSTGRESQL, "database", cloud="azure"),
+    "Azure Database for MySQL": Borrower(MYSQL, "database", cloud="azure"),
+    "MariaDB": Borrower(MYSQL, "mariadb", connection_limit=MYSQL.connection_limit),
+    "Percona": Borrower(MYSQL, "percona", connection_limit=MYSQL.connection_limit),
+    "Vitess": Borrower(SHARDED_SQL, "vitess"),
+    "Citus": Borrower(SHARDED_SQL, "citus"),
+    "PlanetScale": Borrower(SHARDED_SQL, "planetscale"),
+    "MongoDB Atlas": Borrower(MONGODB, "atlas"),
+    "YugabyteDB": Borrower(COCKROACHDB, "yugabyte"),
+    "OpenSearch": Borrower(ELASTICSEARCH, "opensearch"),
+    "Confluent": Borrower(KAFKA, "confluent"),
+    "DataStax": Borrower(CASSANDRA, "datastax"),
+    "DSE": Borrower(CASSANDRA, "dse"),
+    "Riak": Borrower(CUSTOM, "riak"),
+    "Voldemort": Borrower(CUSTOM, "voldemort"),
+}
+"""The products by their titles."""

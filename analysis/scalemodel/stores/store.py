@@ -1,0 +1,149 @@
+"""A store: its names, its rules, and everything else that a plan needs to know about it."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Any
+
+from .._mapping import FrozenMapping
+from .connection_limits import DefaultLimit
+from .exporter import Exporter
+from .machine_classes import MachineClasses, MinMachine
+from .quotas import Quota
+from .rules import Rule
+from .service_terms import NO_TERMS, ServiceTerms
+from .spelling import squashed
+
+
+@dataclass(frozen=True)
+class Store:
+    """A store, with its names and its rules.
+
+    Attributes
+    ----------
+    name : str
+        The value of `system` in a plan file.
+    title : str
+    rules : tuple of Rule
+    grows_by : str
+        How the store scales out.
+    priced_by : str
+    fresh_reads : str
+        The extra cost of a read that must see the latest write.
+    also : tuple of str
+        Aliases of the name. Case, spaces and punctuation do not matter.
+    in_each_region : bool
+        Whether the replica count applies per region, as in Cassandra's datacenters, or to all regions together.
+    cpu : Rule, optional
+        CPU time of an operation on one hardware thread. It applies where a plan names a machine and no speed.
+    cpu_on_volumes : Rule, optional
+        The CPU time on machines without a local disk, if it differs.
+    quotas : tuple of Quota
+        Default limits that can be raised. Fixed limits are rules.
+    across_regions : tuple of Rule
+        Rules that take precedence in a multi-region plan. Their values are multiplied by the number of regions.
+    coordinator : str
+        The separate service that decides a failover, if the user runs one.
+    managed : bool
+        Whether a provider runs the servers.
+    units_per_node : int
+        Processing units of a node, where less than a node can be bought.
+    ignored : tuple of str
+        Keys that are accepted and have no meaning for this product. `caveat` says so.
+    caveat, price_caveat : str
+        A note shown with every answer, and a note shown with answers that use the default prices.
+    base : Store, optional
+        The store that a product is derived from.
+    machine_classes : MachineClasses, optional
+        The only machines that a managed product runs on.
+    min_machine : MinMachine, optional
+        No smaller machine is recommended.
+    exporters : tuple of Exporter
+        The programs that publish its metrics to Prometheus. The first is the default.
+    terms : ServiceTerms
+        What the provider of a managed product promises, includes and charges.
+    connection_limit : DefaultLimit, optional
+        The connections that a node accepts by default.
+    connection_limit_by_engine : mapping of str to DefaultLimit
+        The limit with each of the other engines in `machine_classes`. An engine that is not listed has no default.
+    manages : tuple of str
+        The stores that a managed product runs. Their plans can name its machine classes.
+    keeps_rules_on_classes : bool
+        Whether a plan on the classes of a managed product should still name this store, because the product's own
+        rules are for another engine or layout.
+    serves_as_cache : bool
+        Whether it can be the `system` of a cache.
+    interchangeable_with : str
+        Another store whose infrastructure code can also describe this store.
+    """
+
+    name: str
+    title: str
+    rules: tuple[Rule, ...]
+    grows_by: str
+    priced_by: str
+    fresh_reads: str
+    also: tuple[str, ...] = ()
+    in_each_region: bool = True
+    cpu: Rule | None = None
+    cpu_on_volumes: Rule | None = None
+    quotas: tuple[Quota, ...] = ()
+    across_regions: tuple[Rule, ...] = ()
+    coordinator: str = ""
+    managed: bool = False
+    units_per_node: int = 0
+    ignored: tuple[str, ...] = ()
+    caveat: str = ""
+    price_caveat: str = ""
+    base: "Store | None" = None
+    machine_classes: MachineClasses | None = None
+    min_machine: MinMachine | None = None
+    exporters: tuple[Exporter, ...] = ()
+    # Stored sweeps recognise a store by its repr, which therefore leaves out the following fields.
+    terms: ServiceTerms = field(default=NO_TERMS, repr=False)
+    connection_limit: DefaultLimit | None = field(default=None, repr=False)
+    connection_limit_by_engine: Mapping[str, DefaultLimit] = field(default=FrozenMapping({}), repr=False)
+    manages: tuple[str, ...] = field(default=(), repr=False)
+    keeps_rules_on_classes: bool = field(default=False, repr=False)
+    serves_as_cache: bool = field(default=False, repr=False)
+    interchangeable_with: str = field(default="", repr=False)
+
+    @property
+    def family(self) -> str:
+        """The name that the store shares with its products, and with the stores that are interchangeable with it."""
+        base = self.base or self
+        return base.interchangeable_with or base.name
+
+    @property
+    def engines(self) -> tuple[str, ...]:
+        """The engines of a managed product that have their own prices."""
+        return () if self.machine_classes is None else tuple(self.machine_classes.engines)
+
+    @cached_property
+    def _spellings(self) -> frozenset[str]:
+        names_with_engine = (f"{self.name} {engine}" for engine in self.engines)
+        return frozenset(map(squashed, (self.name, self.title, *self.also, *names_with_engine)))
+
+    def is_spelled(self, spelling: str) -> bool:
+        """Return whether a text in lower case, without spaces and punctuation, is one of the store's names."""
+        return spelling in self._spellings
+
+    def engine_in(self, text: str) -> str:
+        """Return the engine that a text such as "ElastiCache for Valkey" names; empty for the usual engine."""
+        return next((engine for engine in self.engines if engine in text.lower()), "")
+
+    def product(self, name: str, title: str, *rules: Rule, **fields: Any) -> "Store":
+        """Return a product that differs from this store in some rules and fields.
+
+        The product does not inherit the aliases, the terms, the connection limits or the list in `manages`.
+        """
+        overridden_keys = {rule.key for rule in rules}
+        inherited_rules = (rule._replace(measured="") for rule in self.rules if rule.key not in overridden_keys)
+        own_fields: dict[str, Any] = {
+            "also": (),
+            "terms": NO_TERMS,
+            "connection_limit": None,
+            "connection_limit_by_engine": FrozenMapping({}),
+            "manages": (),
+        }
+        return replace(self, name=name, title=title, rules=(*inherited_rules, *rules), base=self, **own_fields | fields)

@@ -1,0 +1,70 @@
+"""The terms and the connection limit that follow from the `system` of a plan.
+
+A system is the name of a store, that name with an engine ("rds mysql"), or the title of a product without rules of
+its own ("MariaDB"). An empty name means the custom store.
+"""
+
+from . import store_of
+from .borrowed_rules import PRODUCTS_WITHOUT_RULES
+from .connection_limits import DefaultLimit
+from .rules import Rule
+from .service_terms import AWS_TRAFFIC_RULE, TRAFFIC_RULE_BY_CLOUD, ServiceTerms, WritePrice
+from .store import Store
+
+
+def sold_as(system: str) -> Store:
+    """Return the store whose terms and machine classes a system has.
+
+    Examples
+    --------
+    >>> sold_as("ElastiCache for Memcached").name, store_of("ElastiCache for Memcached").name
+    ('elasticache', 'memcached')
+    """
+    if borrower := PRODUCTS_WITHOUT_RULES.get(system):
+        return borrower.sold_as or borrower.store
+    return store_of(system or "custom")
+
+
+def terms_of(system: str) -> ServiceTerms:
+    """Return the terms of a product. A store that the user runs has none.
+
+    Examples
+    --------
+    >>> terms_of("msk").free_replication, terms_of("kafka").free_replication
+    (True, False)
+    """
+    return sold_as(system).terms
+
+
+def engine_write_price(system: str) -> WritePrice | None:
+    """Return the list price of writes, if a system names an engine that has its own."""
+    product = sold_as(system)
+    return product.terms.write_price_by_engine.get(product.engine_in(system))
+
+
+def traffic_rule(system: str, cloud: str = "") -> Rule:
+    """Return the default prices of traffic: those of a product, or else of the cloud of its machines, or of AWS.
+
+    Examples
+    --------
+    >>> traffic_rule("cassandra", "azure").value["zone"], traffic_rule("Azure Cache for Redis").value["zone"]
+    (0.0, 0.0)
+    """
+    if borrower := PRODUCTS_WITHOUT_RULES.get(system):
+        cloud = borrower.cloud or cloud
+    return terms_of(system).traffic or TRAFFIC_RULE_BY_CLOUD.get(cloud, AWS_TRAFFIC_RULE)
+
+
+def default_connection_limit(system: str) -> DefaultLimit | None:
+    """Return the connections that a node accepts by default; None if that is unknown.
+
+    Examples
+    --------
+    >>> default_connection_limit("rds mysql").title, default_connection_limit("memorydb")
+    ('RDS for MySQL', None)
+    """
+    if borrower := PRODUCTS_WITHOUT_RULES.get(system):
+        return borrower.connection_limit
+    store = store_of(system or "custom")
+    engine = store.engine_in(system)
+    return store.connection_limit_by_engine.get(engine) if engine else store.connection_limit
