@@ -34,6 +34,10 @@ MAX_QUOTED_LENGTH = 80
 """Maximum length of a value quoted in a message."""
 
 
+class NeedsOption(ValueError):
+    """A file can be read only with an option. The message names that option as the command line spells it."""
+
+
 def quoted(value: Any) -> str:
     """Quote a value for a message: on one line, in at most 80 characters, and without its memory address.
 

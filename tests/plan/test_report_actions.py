@@ -13,6 +13,7 @@ from scalemodel.plan.report.first_page import MAX_ACTIONS, fit_to_sheet, summary
 from scalemodel.plan.report.page import page
 from scalemodel.plan.report.plan_keys import names_key
 from scalemodel.plan.report.sections import Status, question_section, with_keys_moved
+from scalemodel.plan.values.note import Note
 
 SYSTEMS = ROOT / "data" / "systems"
 
@@ -55,7 +56,7 @@ def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding(
 def test_page_1_of_a_growing_plan_says_how_its_history_was_read_and_when_it_exceeded_the_limit(growing):
     verdict = growing.evaluate()
     first_page = summary(verdict, growing.description)
-    assert verdict.files_read[0] in first_page.assumptions
+    assert Note(verdict.files_read[0], "file") in first_page.assumptions
     assert "November 2026" in first_page.finding
     assert "cost/year" not in first_page.steps, "the options have the cost of the same nodes"
     first_order = next(verdict_actions(verdict, verdict))
@@ -86,6 +87,19 @@ def test_a_plan_that_needs_no_change_has_no_action_for_its_targets():
     assert summary(verdict, "").costs == {"part": ["nodes", "total"], "now": ["12,000", "12,000"]}
 
 
+@pytest.mark.parametrize("service", ["cache.front", "front"])
+def test_the_recommendation_is_the_first_order_even_if_a_name_looks_like_a_key(service):
+    verdict = Plan.of(
+        workload={"growth": 0.5, "as_of": "2026-12-01"},
+        requests={"GET /": {"rate": 1_200, "service": service}},
+        services={service: {"nodes": 2, "capacity": 1_000, "latency": 0.005}},
+        targets={"utilisation": "70%"},
+    ).evaluate()
+    first_page = summary(verdict, "")
+    assert first_page.recommendation.startswith(f"Order 1 node for {service} by ")
+    assert first_page.finding
+
+
 def test_a_fix_beyond_the_budget_is_the_first_action_without_being_called_enough():
     verdict = small_plan(cost=6_000).evaluate()
     action = next(verdict_actions(verdict, verdict))
@@ -105,7 +119,7 @@ def test_notes_that_name_keys_move_to_the_appendix_whole():
 def test_page_1_takes_only_the_actions_that_fit():
     short_action = Action(Urgency.DATA, "Take backups.")
     long_action = short_action._replace(reason=500 * "x")
-    first_page = summary(small_plan().evaluate(), "")._replace(assumptions=10 * ["An assumption."])
+    first_page = summary(small_plan().evaluate(), "")._replace(assumptions=10 * [Note("An assumption.")])
     roomy_page, short_count = fit_to_sheet(first_page, 10 * [short_action])
     full_page, long_count = fit_to_sheet(first_page, 10 * [long_action])
     assert (short_count, len(roomy_page.assumptions)) == (MAX_ACTIONS, 10)

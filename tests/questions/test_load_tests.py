@@ -60,6 +60,25 @@ def test_the_next_test_reproduces_the_load_of_the_busiest_node():
     assert max(moment.rate for moment in LoadTest(cluster(), share).moments) == pytest.approx(12_500, rel=0.02)
 
 
+@pytest.mark.parametrize(
+    ("content", "needs_fit"),
+    [
+        ("time,wait\n1,0.5\n2,0.7\n", True),
+        ("1,0.5\n2,0.7\n", True),
+        ("time,latency\n1,5\n2,7\n", True),
+        ("latency_ms\n" + 200 * "5\n", True),
+        ("1700000000 10 5000 2600000 400 600\n", False),
+    ],
+    ids=["no latency", "no header", "no unit", "no time", "an option of pgbench"],
+)
+def test_an_error_points_to_fit_only_if_an_option_of_fit_resolves_it(tmp_path, content, needs_fit):
+    log = tmp_path / "run.log"
+    log.write_text(content)
+    with pytest.raises(ValueError, match=r"[ (]-[-o]") as error:
+        cluster().load_tests(str(log))
+    assert ("run `scalemodel fit` instead" in str(error.value)) == needs_fit
+
+
 @pytest.mark.slow
 def test_the_command_reads_a_log():
     path = ROOT / "notebooks" / "orders.toml"

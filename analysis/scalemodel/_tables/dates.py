@@ -8,7 +8,7 @@ from typing import Any, Literal
 import numpy as np
 
 from .._arrays import Floats
-from .._check import quoted
+from .._check import NeedsOption, quoted
 from .._lazy import pa, pc
 
 Order = Literal["day first", "month first"]
@@ -74,7 +74,7 @@ def form_of(examples: Iterable[str], order: str | None = None) -> str:
     if pairs[0][0] == pairs[0][1] and len(set(pairs)) == 1:
         return "day first"  # both readings are the same
     first_number, second_number = pairs[0]
-    raise ValueError(
+    raise NeedsOption(
         f"{quoted(first)} is ambiguous (day {first_number} of month {second_number}, or day {second_number} of month "
         f"{first_number}): "
         'set dates="day first" or "month first" (--dates), or write 2026-12-22'

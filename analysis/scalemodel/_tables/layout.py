@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from .._check import quoted
+from .._check import NeedsOption, quoted
 from .dates import is_date
 
 SEPARATORS = ("\t", ";", "|", ",")
@@ -37,7 +37,7 @@ _AMBIGUOUS_NUMBER = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
 """A number whose separator could mark decimals or thousands."""
 
 
-class AmbiguousHeader(ValueError):
+class AmbiguousHeader(NeedsOption):
     """The first line of a single column may be its name or a value."""
 
 

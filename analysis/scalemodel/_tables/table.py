@@ -24,7 +24,7 @@ from typing import Any
 import numpy as np
 
 from .._arrays import Floats
-from .._check import nearest, quoted
+from .._check import NeedsOption, nearest, quoted
 from .._lazy import pa, pc
 from . import dates as date_formats
 from .layout import MISSING_VALUES, Layout, decimal_separators, detect_layout, is_empty, plain
@@ -164,7 +164,7 @@ class Table:
             self._decimal_separators = signs
             return self.sign
         digits = re.sub("[.,]", "", ambiguous_number)
-        raise ValueError(
+        raise NeedsOption(
             f"{quoted(ambiguous_number)} in column {quoted(name)} is ambiguous ({digits} or "
             f"{ambiguous_number.replace(',', '.')}): "
             'set decimal="." or "," (--decimal)'

@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from .._check import nearest
+from .._check import NeedsOption, nearest
 from .._tables.column_units import LATENCY_UNITS
 from ..display import format_time
 from .files import File
@@ -104,7 +104,7 @@ def choose_histogram(histograms_by_name: dict[str, Any], metric: str | None) -> 
         return metric, histograms_by_name[metric]
     duration_names = [name for name in histograms_by_name if split_unit(name)[1]] or list(histograms_by_name)
     if len(duration_names) > 1:
-        raise ValueError(
+        raise NeedsOption(
             f"there are several histograms ({', '.join(duration_names)}): "
             "choose one with -o metric=NAME (metric= in Python)"
         )

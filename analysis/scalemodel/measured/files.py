@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from .._check import NeedsOption
 from .._files import check_file_name
 from .._tables import Table, Text
 from .._tables.text import open_decompressed
@@ -28,6 +29,10 @@ MAX_TEXT_BYTES = 2**28
 
 class UnknownFormat(ValueError):
     """The content is not in a known format. The message is optional advice."""
+
+
+class UnnamedColumns(UnknownFormat, NeedsOption):
+    """A table has no header, so options must say what its columns are."""
 
 
 class File:

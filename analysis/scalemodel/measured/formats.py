@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from .._check import nearest, quoted
+from .._check import NeedsOption, nearest, quoted
 from .._tables import plain
 from ..display import format_time
 from ..workload import logs
@@ -199,14 +199,19 @@ def read_file(file: File, format: str = "auto", **options: Any) -> Measurement:
         return measured
     except UnknownFormat as error:
         advice = f"; {error}" if str(error) else ""
-        raise ValueError(f"{path} is not in a known format ({_FORMAT_LIST}){advice}") from None
+        raise _reworded(error, f"{path} is not in a known format ({_FORMAT_LIST}){advice}") from None
     except ModuleNotFoundError as error:
         raise ModuleNotFoundError(f"{path} needs {error.name}: pip install 'scalemodel[measured]'") from None
     except UnicodeDecodeError:
         raise ValueError(f"{path} is not UTF-8: convert the file first") from None
     except (ValueError, OSError, EOFError, OverflowError, zlib.error) as error:
         reason = (str(error).splitlines() or [type(error).__name__])[0]
-        raise ValueError(f"cannot read {path}: {reason}") from None
+        raise _reworded(error, f"cannot read {path}: {reason}") from None
+
+
+def _reworded(error: Exception, message: str) -> ValueError:
+    """Return an error with another message. It still shows whether an option resolves it."""
+    return NeedsOption(message) if isinstance(error, NeedsOption) else ValueError(message)
 
 
 def _read_runs(file: File, kind: str, options: Mapping[str, Any]) -> list[Measurement]:
@@ -223,7 +228,7 @@ def _read_runs(file: File, kind: str, options: Mapping[str, Any]) -> list[Measur
         except ValueError as error:
             if len(parts) == 1:
                 raise
-            raise ValueError(f"run {run_number} of {len(parts)}: {error}") from None
+            raise _reworded(error, f"run {run_number} of {len(parts)}: {error}") from None
     return runs
 
 

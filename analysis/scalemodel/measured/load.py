@@ -97,7 +97,7 @@ class MeasuredLoad:
         requests = self.measured.requests
         if not has_time.any():
             examples = "a JTL file or Locust's NAME_stats_history.csv, or name a table's column with -o time=COLUMN"
-            raise ValueError(f"the requests have no timestamps: give a log that has them, such as {examples}")
+            raise _check.NeedsOption(f"the requests have no timestamps: give a log that has them, such as {examples}")
         if not self.measured.step and has_time.sum() > 1 and np.ptp(self.measured.time[has_time]) == 0:
             problem = f"all {requests:,} requests have the same timestamp, possibly rounded by a spreadsheet"
             raise ValueError(f"{problem}: {_EXPORT_ADVICE}")

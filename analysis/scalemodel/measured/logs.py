@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 
 from .._arrays import Floats
-from .._check import quoted
+from .._check import NeedsOption, quoted
 from .._lazy import pa, pc
 from ..workload import logs
 from .files import File
@@ -72,7 +72,7 @@ def _detect_latency_format(file: File, unit: float | str | None) -> tuple[str, f
             return pattern, 1.0  # nginx writes seconds, to the millisecond
         example = max(match["value"] for match in matches)
         advice = 'set --unit (unit= in Python) to "us" for %D in Apache, or to "ms" or "s"'
-        raise ValueError(f"its lines end in whole numbers without a unit, such as {quoted(example)}: {advice}")
+        raise NeedsOption(f"its lines end in whole numbers without a unit, such as {quoted(example)}: {advice}")
     file.note("the log has no latencies, so requests are only counted; log $request_time in nginx or %D in Apache")
     return "", 1.0
 

@@ -15,7 +15,7 @@ from .._lazy import pa, pd
 from .._tables import Table
 from .._tables.column_units import LATENCY_UNITS, ColumnUnit, has_decimals, subject_of, unit_in_name, unit_text
 from .._tables.layout import AmbiguousHeader, is_value
-from .files import File, UnknownFormat
+from .files import File, UnknownFormat, UnnamedColumns
 from .rows import Rows
 
 COLUMN_NAMES_BY_ROLE = {
@@ -53,13 +53,13 @@ def read_csv(file: File, unit: float | str | None = None, **named: str | None) -
     )
     columns = find(table, named)
     if "latency" not in columns and not table.layout.named:
-        raise UnknownFormat("for a table without a header, number its columns: -o latency=2 -o time=1")
+        raise UnnamedColumns("for a table without a header, number its columns: -o latency=2 -o time=1")
     has_counts = {"time", "count"} <= set(columns)
     if "latency" not in columns and not has_counts:
         if not any(is_value(field) for row in table.layout.sample for field in row):
             raise UnknownFormat("a table needs a latency column")
         advice = "choose one with -o latency=COLUMN (latency= in Python)"
-        raise ValueError(f"no latency column found among {_check.quoted(list(table.names))}: {advice}")
+        raise _check.NeedsOption(f"no latency column found among {_check.quoted(list(table.names))}: {advice}")
     if "latency" in columns:
         latency_unit = unit_of(unit) if unit is not None else _latency_unit(table, columns["latency"], file)
     time_unit = LATENCY_UNITS.get(split_unit(columns["time"])[1]) if "time" in columns else None
@@ -151,7 +151,7 @@ def _latency_unit(table: Table, name: str, file: File) -> float:
     if median > MAX_SECONDS_LATENCY:
         file.note(f"latencies are assumed to be in ms: {median:g} s would be too long for a request")
         return units.ms
-    raise ValueError(
+    raise _check.NeedsOption(
         f"the column {_check.quoted(name)} has no unit, so {median:g} could be {median:g} ms or {median:g} s: set "
         f"--unit (unit= in Python) to ms or s, or rename the column to {base_name}_ms or {base_name}_s"
     )

@@ -13,6 +13,7 @@ from ..._planner.fix import Fix, Rebuild, Search, confirmed, search_of
 from ..._terminal import wrap
 from ...display import format_count, format_share
 from ...stores import store_of
+from ...workload.traced import Traced
 from ..cluster_model.checks.explanation import Explanation, explain
 from ..cluster_model.checks.measurements import SURVIVAL_TARGET
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
@@ -24,29 +25,23 @@ from ..cluster_model.moves.sizes import size_text
 from ..cluster_model.state.state import Model, State
 from ..cluster_model.state.uncertain_defaults import Stated
 from ..cluster_model.wording.availability_wording import availability_notes
-from ..cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster, observed_design_note
+from ..cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster
 from ..cluster_model.wording.figures import ReportedValue, numbers, numbers_text
-from ..cluster_model.wording.notes import (
-    ESTIMATED_HITS_NOTE,
-    hit_ratio_note,
-    price_note,
-    trace_note,
-    unchecked_names,
-    unchecked_note,
-)
+from ..cluster_model.wording.notes import hit_ratio_note, price_note, trace_note, unchecked_names, unchecked_note
 from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..cluster_model.wording.wording import ClusterWording
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
-from ..file.inputs.defaults import Assumption, assumed_price_note, general_default_notes
+from ..file.inputs.defaults import Assumption, assumed_price_note
 from ..file.tables.timeline import Timeline
 from ..forecasting.wording import summary
+from ..values.note import LEFT_OUT, Note, as_notes, notes_behind, texts_of
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
 from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
-from .display.summary_wording import RETRY_RISK, ShortNotes
-from .display.wording import NO_CHANGE, change_text, fix_paragraphs, horizon_text
+from .display.summary_wording import RETRY_RISK
+from .display.wording import change_text, fix_paragraphs, horizon_text
 from .estimates.cluster_variations import cluster_variations, smaller_cluster
 from .estimates.confidence import DEFAULT_CONFIDENCE, nodes_between, placement_note
 from .estimates.estimate_wording import action_text, default_note, node_range, store_value
@@ -236,12 +231,12 @@ class Evaluation(Verdict[ClusterModel]):
         return super().fix
 
     @property
-    def _advice_if_met(self) -> str:
+    def _advice_if_met(self) -> list[str]:
         if self.fix is None:
-            return NO_CHANGE
+            return []
         period = self._period(self._horizon)
         head = f"Enough for {period} of growth" if period else "Enough for this load"
-        return change_text(self.words, head, self.fix, self.cost)
+        return [change_text(self.words, head, self.fix, self.cost)]
 
     @property
     def _counts_nodes(self) -> bool:
@@ -269,7 +264,7 @@ class Evaluation(Verdict[ClusterModel]):
             return super()._advice
         confidence = format_share(self._confidence)
         if self.fix is None and self.search.over_budget is None:
-            return [NO_CHANGE if self.holds else f"No number of nodes is enough in {confidence} of the scenarios."]
+            return [] if self.holds else [f"No number of nodes is enough in {confidence} of the scenarios."]
         head = f"Enough in {confidence} of the scenarios" if self.holds else ""
         paragraphs = fix_paragraphs(self.words, self.planned, self.search, head)
         return [joined(*paragraphs, horizon_text(self.search, self._period(self._horizon)))]
@@ -376,34 +371,27 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def to_know(self) -> list[str]:
         """Notes on the confidence of the verdict and on the defaults that decide it."""
-        caveats = (
-            *self._calibration_notes,
-            self.chance,
-            self._leader_note,
-            self._rebuild_note,
-            self._retry_note,
-            *availability_notes(self.model, self.asked.availability),
-            self._assumed_price_note,
-            *self._notes_of_plan,
-        )
-        notes = (*caveats, *self.resource_notes, trace_note(self.model.workload), self._hit_ratio_note)
-        return [note for note in notes if note]
+        return texts_of(self._notes_to_know)
 
     @property
-    def _short_notes(self) -> ShortNotes:
-        replaced = dict.fromkeys(map(observed_design_note, self._calibrated), "") | {self._retry_note: RETRY_RISK}
-        if self._has_option_table:  # which shows the chance and the assumed price
-            replaced |= {self.chance: "", self._assumed_price_note: ""}
-        labels = {"popularity": "uniform keys", "latency": "node latency"}
-        assumed = {note: labels[name] for name, note in general_default_notes(self.assumed).items()}
-        fix = self._recommended_fix
-        if self.model.design.cache is not None or (fix is not None and fix.model.design.cache is not None):
-            assumed[ESTIMATED_HITS_NOTE] = "hit ratio"
-        else:  # only another option has a cache
-            replaced[ESTIMATED_HITS_NOTE] = ""
-        models = {"": self.model}
-        unchecked = {unchecked_note(models): unchecked_names(models)}
-        return ShortNotes(replaced, unchecked, assumed)
+    def _notes_to_know(self) -> list[Note]:
+        return [
+            *self._calibration_notes,
+            *self._unless_in_option_table(self.chance),
+            Note(self._leader_note, "assumed"),
+            Note(self._rebuild_note),
+            Note(self._retry_note, "risk", short=RETRY_RISK),
+            *as_notes(availability_notes(self.model, self.asked.availability)),
+            *self._unless_in_option_table(self._assumed_price_note),
+            *self._notes_of_plan,
+            *self._resource_notes,
+            Note(trace_note(self.model.workload)),
+            self._hit_ratio_note,
+        ]
+
+    def _unless_in_option_table(self, text: str) -> list[Note]:
+        """Return the note on an assumption that a table of options also shows. A summary with that table omits it."""
+        return [Note(text, "assumed", short=LEFT_OUT if self._has_option_table else None)] if text else []
 
     @property
     def _design_text(self) -> str:
@@ -429,12 +417,11 @@ class Evaluation(Verdict[ClusterModel]):
         return assumed_price_note(self.assumed) if self.asked.cost is not None and self.bill.has_assumed_price else ""
 
     @property
-    def _notes_of_plan(self) -> list[str]:
+    def _notes_of_plan(self) -> list[Note]:
         """The plan's notes, without those on defaults that have a note of their own."""
         names = {default.default for default in self._decisive_defaults}
-        general_notes = general_default_notes(self.assumed)
-        superseded_notes = [general_notes.get("popularity" if name == "page_cache" else name) for name in names]
-        return [note for note in self.notes if note not in superseded_notes]
+        superseded_defaults = {"popularity" if name == "page_cache" else name for name in names}
+        return [note for note in notes_behind(self.notes) if note.default not in superseded_defaults]
 
     def _variations(self, stated: Stated) -> list[Variation[ClusterModel]]:
         return cluster_variations(self.planned, stated)
@@ -466,16 +453,31 @@ class Evaluation(Verdict[ClusterModel]):
         return cluster_load_warning(self.planned)
 
     @property
-    def _hit_ratio_note(self) -> str:
+    def _hit_ratio_note(self) -> Note:
         """How far the hit ratio of the plan's cache, or of a recommended one, can be trusted."""
         fixes = filter(None, (self.fix, self.search.over_budget, *self.search.alternatives))
-        return hit_ratio_note(self.model.workload, self.model.design.cache, *(fix.model.design.cache for fix in fixes))
+        workload = self.model.workload
+        cache = self.model.design.cache
+        text = hit_ratio_note(workload, cache, *(fix.model.design.cache for fix in fixes))
+        if isinstance(workload.popularity, Traced):  # the trace is too short, which a summary says in full
+            return Note(text)
+        fix = self._recommended_fix
+        uses_cache = cache is not None or (fix is not None and fix.model.design.cache is not None)
+        return Note(text, "assumed", short="hit ratio" if uses_cache else LEFT_OUT)
 
     @cached_property
     def resource_notes(self) -> tuple[str, ...]:
         """Notes on unchecked resources, and on the defaults and prices that affect the verdict."""
-        design = self.model.design
-        return unchecked_note({"": self.model}), *self._estimate_notes, price_note(design)
+        return tuple(note.text for note in self._resource_notes)
+
+    @cached_property
+    def _resource_notes(self) -> list[Note]:
+        models = {"": self.model}
+        return [
+            Note(unchecked_note(models), "unchecked", short=unchecked_names(models)),
+            *as_notes(self._estimate_notes, "assumed"),
+            Note(price_note(self.model.design)),
+        ]
 
     @cached_property
     def resources(self) -> ResourceUse:

@@ -18,22 +18,24 @@ from ...services.state import FULL, SystemState
 from ...services.users import users_at
 from ..cluster_model.checks.targets import availability_text
 from ..cluster_model.state.uncertain_defaults import Stated
-from ..cluster_model.wording.calibration_notes import CalibratedComponent, observed_design_note
+from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..cluster_model.wording.notes import unchecked_names, unchecked_note
 from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
+from ..system_model.connection_wording import unknown_limits_note
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
 from ..system_model.model import SystemModel
-from ..system_model.notes import resource_notes, resources_of, storage_checks
+from ..system_model.notes import price_notes_of, resources_of, storage_checks
+from ..system_model.polling import polling_notes
 from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
+from ..values.note import Note, as_notes, notes_behind, texts_of
 from ..values.text import counted, joined, listed, sentence
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
-from .display.summary_wording import ShortNotes
 from .display.table import TableEntry, text_of
 from .estimates.estimates import DecisiveDefault, Variation
 from .estimates.system_variations import smaller_systems, system_default_note, system_variations
@@ -322,26 +324,37 @@ class SystemEvaluation(Verdict[SystemModel]):
     @property
     def to_know(self) -> tuple[str, ...]:
         """Notes on the assumptions and limits of the results."""
-        rebuild_notes = filter(None, (rebuild_note(store, name) for name, store in self.planned.stores.items()))
-        notes = (
+        return tuple(texts_of(self._notes_to_know))
+
+    @property
+    def _notes_to_know(self) -> list[Note]:
+        stores = self.planned.stores
+        models = {name: store.model for name, store in stores.items()}
+        return [
             *self._calibration_notes,
-            *rebuild_notes,
-            *resource_notes(self.planned),
-            *self._estimate_notes,
-            *self.notes,
-        )
+            *as_notes(rebuild_note(store, name) for name, store in stores.items()),
+            Note(unchecked_note(models), "unchecked", short=unchecked_names(models)),
+            Note(unknown_limits_note(self.planned), "unchecked"),
+            *as_notes(price_notes_of(self.planned)),
+            *as_notes(polling_notes(self.planned)),
+            *as_notes(self._estimate_notes, "assumed"),
+            *self._notes_of_plan,
+            Note(self._accuracy_note),
+        ]
+
+    @property
+    def _notes_of_plan(self) -> list[Note]:
+        return notes_behind(self.notes)
+
+    @property
+    def _accuracy_note(self) -> str:
+        """The first `warnings` about latencies, and the number of the others."""
         if not self.warnings:
-            return notes
+            return ""
         hidden_count = len(self.warnings) - MAX_WARNINGS_SHOWN
         remainder_note = f"The same may apply to {hidden_count:,} more request types." if hidden_count > 1 else ""
         shown_warnings = self.warnings[:MAX_WARNINGS_SHOWN] if remainder_note else self.warnings
-        return (*notes, joined(*map(sentence, shown_warnings), remainder_note, "See `scalemodel simulate`."))
-
-    @property
-    def _short_notes(self) -> ShortNotes:
-        models = {name: store.model for name, store in self.planned.stores.items()}
-        replaced = dict.fromkeys(map(observed_design_note, self._calibrated), "")
-        return ShortNotes(replaced, {unchecked_note(models): unchecked_names(models)}, {})
+        return joined(*map(sentence, shown_warnings), remainder_note, "See `scalemodel simulate`.")
 
     @property
     def _design_text(self) -> str:

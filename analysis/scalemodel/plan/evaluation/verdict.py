@@ -13,17 +13,17 @@ from ..._planner.interface import M, needs_quota
 from ..._planner.situations import Situation
 from ..._terminal import WIDTH, bullet, table_text, wrap
 from ...display import html_text
-from ..cluster_model.wording.calibration_notes import calibration_notes, calibration_warnings
+from ..cluster_model.wording.calibration_notes import calibration_warnings, coverage_notes, observed_design_note
 from ..file.inputs.code_wording import edits_text, origins
 from ..forecasting import wording as forecast
 from ..forecasting.step_wording import key_steps, left_out, step_columns
+from ..values.note import LEFT_OUT, Note, as_notes, texts_of
 from ..values.text import joined, listed
 from .decision import Decision
 from .display import summary_wording, wording
 from .display.check_table import CheckTable
 from .display.file_warnings import file_warnings
 from .display.option_table import options_html, options_text
-from .display.summary_wording import ShortNotes
 from .display.table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, entry_of, html_of, text_of
 from .display.wording import NO_CHANGE
 from .estimates.estimate_wording import estimate_sentence, title_suffix
@@ -118,8 +118,8 @@ class Verdict(Decision[M]):
 
     @property
     @abstractmethod
-    def _short_notes(self) -> ShortNotes:
-        """The notes that the terminal shortens or leaves to `--all`."""
+    def _notes_to_know(self) -> Sequence[Note]:
+        """The notes of `to_know`. One without a text does not apply."""
 
     @property
     @abstractmethod
@@ -186,11 +186,11 @@ class Verdict(Decision[M]):
     @cached_property
     def advice(self) -> str:
         """The recommended change, as text. Several dated events get a step each."""
-        return joined(*self._advice)
+        return joined(*self._advice) if self._advice or self.missed else NO_CHANGE
 
     @cached_property
     def _advice(self) -> list[str]:
-        """The paragraphs of the advice."""
+        """The paragraphs of the advice. There are none if the plan needs no change, or if a check lacks inputs."""
         if self._schedule is not None and self._advice_has_dates:
             return [forecast.orders(self._schedule)]
         if any(check.met is None for check in self.missed):
@@ -204,7 +204,7 @@ class Verdict(Decision[M]):
         if (later_fix := self._first_year_search.fix) is not None:
             return [wording.change_text(self.words, "Needed within a year", later_fix, self.cost)]
         if self._lasts_horizon or (search.options and search.lasts_horizon and not search.fix):
-            return [self._advice_if_met]
+            return self._advice_if_met
         if search.fix is not None:
             head = "Needed now" if needs_quota(self.planned) else f"Needed within {period}"
             paragraphs = wording.fix_paragraphs(self.words, self.planned, search, head)
@@ -229,9 +229,9 @@ class Verdict(Decision[M]):
         return [] if fix is None else [edits_text(self._links, fix.change)]
 
     @property
-    def _advice_if_met(self) -> str:
-        """The advice for a plan that needs no change."""
-        return NO_CHANGE
+    def _advice_if_met(self) -> list[str]:
+        """The paragraphs of advice for a plan that needs no change."""
+        return []
 
     @cached_property
     def warning(self) -> str:
@@ -251,8 +251,7 @@ class Verdict(Decision[M]):
     @property
     def paragraphs(self) -> list[str]:
         """The parts of the verdict that are not empty."""
-        advice = [paragraph for paragraph in self._advice if paragraph != NO_CHANGE]
-        return list(filter(None, [*self._findings, *advice, *self._after_options]))
+        return list(filter(None, [*self._findings, *self._advice, *self._after_options]))
 
     @property
     def _findings(self) -> list[str]:
@@ -308,10 +307,13 @@ class Verdict(Decision[M]):
         return warnings
 
     @property
-    def _calibration_notes(self) -> list[str]:
+    def _calibration_notes(self) -> list[Note]:
         """The observed designs, what their corrections do not cover, and the warnings about them."""
-        notes = [note for component in self._calibrated for note in calibration_notes(component)]
-        return notes + self._calibration_warnings
+        notes = []
+        for component in self._calibrated:
+            notes.append(Note(observed_design_note(component), "calibration", short=LEFT_OUT))
+            notes += as_notes(coverage_notes(component), "calibration")
+        return notes + as_notes(self._calibration_warnings, "calibration")
 
     # ---- JSON
 
@@ -405,9 +407,11 @@ class Verdict(Decision[M]):
         return f"No targets apply to the {noun} {listed(names)}." if names else ""
 
     @property
-    def _notes(self) -> list[str]:
-        notes = dict.fromkeys([*self.files_read, self.unchecked, *self.to_know])
-        return [note for note in notes if note and note not in self.file_warnings]
+    def _notes(self) -> list[Note]:
+        """The notes below the table. Those on files come first, and the warnings about files are among the findings."""
+        notes = [*as_notes(self.files_read, "file"), Note(self.unchecked, "situation")]
+        notes += [note for note in self._notes_to_know if note.kind != "file"]
+        return [note for note in dict.fromkeys(notes) if note.text]
 
     @property
     def _steps(self) -> list[str]:
@@ -429,7 +433,8 @@ class Verdict(Decision[M]):
         if everything:
             head = [wrap(self.title), "", text_of(self.rows)]
             warnings = [self.warning, *self.words.risks]
-            notes = ["", "Notes:", *map(bullet, self._notes)] if self._notes else []
+            bullets = [bullet(note.text) for note in self._notes]
+            notes = ["", "Notes:", *bullets] if bullets else []
             closing_lines = [*_wrapped(filter(None, warnings)), *notes, "", self.details(), ""]
         else:
             head = [wrap(self._headline), self._check_table]
@@ -438,7 +443,7 @@ class Verdict(Decision[M]):
         largest_miss = summary_wording.largest_miss_text(self.words, self.missed, self.failure)
         findings = [joined(self.finding, largest_miss, estimate), *filter(None, [odds]), *self.file_warnings]
         if self._advice_has_dates or not self._has_option_table:
-            findings += [paragraph for paragraph in self._advice if paragraph != NO_CHANGE]
+            findings += self._advice
         options = [options_text(self.options)] if self._has_option_table else []
         summary = self._summary(uses_medians=bool(odds))
         if not everything and len(hinted_summary := f"{summary} {ALL_HINT}") <= WIDTH:
@@ -472,8 +477,8 @@ class Verdict(Decision[M]):
         While targets are missed, the table and the summary are enough for failures that no target covers.
         """
         warning = "" if self.missed and not self.situations_across else self.warning
-        notes = self._short_notes.of([note for note in self._notes if note != self.unchecked])
-        return list(dict.fromkeys(filter(None, [warning, *self.words.risks, *notes])))
+        notes = summary_wording.shortened([note for note in self._notes if note.kind != "situation"])
+        return list(dict.fromkeys(filter(None, [warning, *self.words.risks, *texts_of(notes)])))
 
     def _summary(self, *, uses_medians: bool) -> str:
         """Write the last line: the outcome, with the number of situations that decide it."""
@@ -498,7 +503,8 @@ class Verdict(Decision[M]):
     @property
     def html(self) -> str:
         """The table of targets and situations as HTML, with the notes."""
-        return html_of(self.rows) + "".join(f"\n<p><small>{html_text(note)}</small></p>" for note in self._notes)
+        notes = "".join(f"\n<p><small>{html_text(note.text)}</small></p>" for note in self._notes)
+        return html_of(self.rows) + notes
 
     def _repr_html_(self) -> str:
         paragraphs = [*self._before_options, *self._after_options] if self._has_option_table else self.paragraphs

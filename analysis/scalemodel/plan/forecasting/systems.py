@@ -14,7 +14,7 @@ from ..system_model.measurements import UTILISATION
 from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes, with_sizes
 from ..system_model.store_component import StoreRules
-from ..system_model.wording import SystemWording, name_of
+from ..system_model.wording import SystemWording
 from .models import Prices, can_reserve, prices_of, scaled_workload
 
 
@@ -119,9 +119,9 @@ class GrowingSystem(SystemModel):
 
     def limiting(self, limit: LoadLimit) -> str:
         """Name the resource or the metric that reaches a limit."""
-        name = SystemWording(self).limiting(limit)
-        is_plain_load = limit.target.metric == UTILISATION and name == name_of(limit.target)
-        return f"load of {limit.target.subject}" if is_plain_load else name
+        words = SystemWording(self)
+        is_plain_load = limit.target.metric == UTILISATION and not words.limiting_resource(limit)
+        return f"load of {limit.target.subject}" if is_plain_load else words.limiting(limit)
 
     def counts_nodes(self, names: Iterable[str]) -> bool:
         """Return whether the sizes of some components are nodes."""

@@ -294,13 +294,13 @@ def _data_basis(outlook: Outlook) -> str:
     )
 
 
-def notes(outlook: Outlook, backtest: Backtest | None) -> list[str]:
-    """Say how far the histories can be trusted, and which inputs may be misread."""
+def history_notes(outlook: Outlook, backtest: Backtest | None) -> list[str]:
+    """Say how far the histories can be trusted."""
     load = outlook.timeline.load
     data = outlook.timeline.data
     load_notes = [history.backtest_note(backtest), *history.cautions(load)] if load is not None else []
     data_notes = [f"Data history: {note}" for note in (history.irregularities(data) if data else ())]
-    return [*outlook.timeline.warnings, *load_notes, *data_notes]
+    return [*load_notes, *data_notes]
 
 
 def to_dict(outlook: Outlook) -> dict[str, Any]:

@@ -87,8 +87,17 @@ class Forecast(Result):
     @property
     def notes(self) -> tuple[str, ...]:
         """How the histories were read, their backtest and limits, and doubts about defaults and observations."""
+        return *self.file_notes, *self._accuracy_notes
+
+    @property
+    def _accuracy_notes(self) -> tuple[str, ...]:
+        """The notes other than those on how the files were read."""
         doubts = (*self.evaluation._estimate_notes, *self.evaluation._calibration_warnings)
-        return *self.file_notes, *wording.notes(self._outlook, self._backtest), *doubts
+        return *self._outlook.timeline.warnings, *self._history_notes, *doubts
+
+    @cached_property
+    def _history_notes(self) -> list[str]:
+        return wording.history_notes(self._outlook, self._backtest)
 
     @property
     def paths(self) -> Floats:
@@ -179,11 +188,8 @@ class Forecast(Result):
 
     def __str__(self) -> str:
         """Return a summary for one screen. Where it is too long, notes on the history go first, and then steps."""
-        outlook = self._outlook
         notes = list(self.notes)
-        warnings = {*self.file_notes, *outlook.timeline.warnings, *self.evaluation._calibration_warnings}
-        doubts = self.evaluation._estimate_notes
-        minor_notes = sorted((note for note in notes if note not in warnings), key=lambda note: note not in doubts)
+        minor_notes = [*self.evaluation._estimate_notes, *self._history_notes]
         max_steps = MAX_STEPS_SHOWN
         while (text := self._text(max_steps, notes)).count("\n") >= MAX_LINES:
             if minor_notes:

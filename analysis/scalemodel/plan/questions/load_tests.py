@@ -1,7 +1,6 @@
 """Do the load test results support the plan, and which test should run next?"""
 
 import math
-import re
 from collections.abc import Mapping
 from copy import copy
 from dataclasses import dataclass, field, replace
@@ -250,7 +249,5 @@ def load_tests(plan: "ClusterDescription", log: str, tested: int) -> Result:
 def _fit_node(log: str, tested_nodes: int) -> FittedNode:
     try:
         return FittedNode(MeasuredLoad(read(log)), tested_nodes)
-    except ValueError as error:
-        if re.search(r"[ (](--\w|-o )", str(error)):
-            raise ValueError(f"{error} (to use these options, run `scalemodel fit` instead)") from None
-        raise
+    except _check.NeedsOption as error:
+        raise ValueError(f"{error} (to use these options, run `scalemodel fit` instead)") from None

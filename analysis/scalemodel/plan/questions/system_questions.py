@@ -222,6 +222,7 @@ def _saturation(system: System) -> tuple[str, dict[str, Any], "pd.DataFrame"]:
         (retention_headroom(part, mean_state.rate(name)), name) for name, part in system.parts.items()
     )
     rows: list[tuple[str, str, float]] = []
+    disk_fills_first = False
     for lost, situation in _failures_to_compare(system).items():
         failure = " and ".join(lost) or "nothing"
         if lost_components := [
@@ -232,6 +233,7 @@ def _saturation(system: System) -> tuple[str, dict[str, Any], "pd.DataFrame"]:
         limit = full_at(system, lost)
         if disk_factor * system.peak < limit.load:
             rows.append((failure, f"{queue} (disk)", disk_factor * system.peak * total_rate))
+            disk_fills_first |= not lost
         else:
             rows.append(
                 (failure, f"{limit.component} (threads)" if limit.threads else limit.component, limit.load * total_rate)
@@ -250,7 +252,7 @@ def _saturation(system: System) -> tuple[str, dict[str, Any], "pd.DataFrame"]:
         if peak_multiple < 10
         else f" That is {peak_multiple:,.0f} times the peak load."
     )
-    if component == f"{queue} (disk)":
+    if disk_fills_first:
         finding = (
             f"The disk of {queue} fills first, at a mean load of {format_count(disk_factor * total_rate)} requests/s."
         )

@@ -5,6 +5,7 @@ from enum import IntEnum
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ...display import format_count, format_frequency, format_time
+from ..evaluation.display.option_table import NO_OPTIONS
 from ..evaluation.display.wording import NO_CHANGE
 from ..evaluation.estimates.estimate_wording import TEXTS, estimate_sentence
 from ..evaluation.verdict import Verdict
@@ -13,6 +14,7 @@ from ..questions import Result
 from ..questions.result import AnswerWithFix
 from ..questions.subject_search import holds_with
 from ..system_model.notes import cold_risk, retry_risk
+from ..system_model.wording import SystemWording
 from ..values.text import joined, listed
 from .plan_keys import names_key
 
@@ -54,16 +56,19 @@ class Action(NamedTuple):
 
 def recommendation(verdict: Verdict[Any]) -> str:
     """Write the one recommendation of a report. Its costs are in the table of options, and its keys in the appendix."""
-    option = verdict.recommended
-    if not verdict._advice_has_dates and option is not None:
-        if option.disruption == "none":
-            return NO_CHANGE
-        return f"{joined('Use', option.label, _deadline(verdict))}."
-    if verdict.advice and not names_key(verdict.advice):
+    if verdict._advice_has_dates:
         return verdict.advice
+    if (option := verdict.recommended) is not None:
+        return NO_CHANGE if _needs_no_change(verdict) else f"{joined('Use', option.label, _deadline(verdict))}."
     if any(check.met is None for check in verdict.missed):
         return f"Add the inputs without which a target cannot be checked. {SEE_APPENDIX}"
-    return f"No change was found that meets all targets. {SEE_APPENDIX}"
+    # There is neither a step nor an option. The advice says why, here or in the appendix.
+    is_on_first_page = verdict.advice and not names_key(verdict.advice)
+    return verdict.advice if is_on_first_page else f"{NO_OPTIONS} {SEE_APPENDIX}"
+
+
+def _needs_no_change(verdict: Verdict[Any]) -> bool:
+    return verdict.recommended is not None and verdict.recommended.disruption == "none"
 
 
 def _deadline(verdict: Verdict[Any]) -> str:
@@ -80,18 +85,17 @@ def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[
         step = verdict.outlook.steps[0]
         cause = step_wording.reason(verdict.outlook, step)
         yield Action(Urgency.TARGETS, f"{step_wording.order(step)}.", cause and f"Reason: {cause}.", "forecast")
-    elif (text := recommendation(verdict)) != NO_CHANGE:
+    elif not _needs_no_change(verdict):
         is_enough = verdict.recommended is not None and bool(verdict.missed)
-        yield Action(Urgency.TARGETS, text, "The plan then meets its targets." if is_enough else "")
+        yield Action(Urgency.TARGETS, recommendation(verdict), "The plan then meets its targets." if is_enough else "")
     if uncovered := remaining.uncovered:
         situations = listed(situation.when for situation in uncovered)
         reason = f"No target applies there, and {remaining.words.dropped(uncovered[0])}."
         yield Action(Urgency.UPTIME, f"Decide whether requests may fail {situations}.", reason)
-    system = getattr(remaining, "system", None)
-    risks_of_questions = () if system is None else (retry_risk(system), cold_risk(system))
-    for risk in remaining.words.risks:
-        if risk not in risks_of_questions:
-            yield _warning(Urgency.UPTIME, "Review a warning about the design.", risk)
+    words = remaining.words
+    # A system's retries and cold caches get their actions from its questions.
+    for risk in words.component_risks if isinstance(words, SystemWording) else words.risks:
+        yield _warning(Urgency.UPTIME, "Review a warning about the design.", risk)
     if defaults := verdict._decisive_defaults:
         labels = listed(dict.fromkeys(TEXTS[default.default].label for default in defaults))
         subject = "The verdict" if verdict._verdict_defaults else ""

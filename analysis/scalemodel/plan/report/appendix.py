@@ -13,6 +13,7 @@ from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
 from ..search.designs.exploration import explore
 from ..search.sweeps.sensitivity import sensitivity
+from ..values.note import texts_of
 from ..values.text import joined, money
 from .plan_keys import with_keys
 
@@ -52,7 +53,7 @@ def appendix(plan: BaseDescription, verdict: Verdict[Any], remaining: Verdict[An
         *verdict.file_warnings,
         remaining.warning,
         *remaining.words.risks,
-        *verdict._notes,
+        *texts_of(verdict._notes),
     ]
     notes = [*verdict._code_edits, *with_keys(texts)]
     return parts._replace(changes=_changes(verdict), notes=list(dict.fromkeys(notes)))

@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 from ..cluster_model.state.bill import PART_LABELS
 from ..cluster_model.wording.bill_wording import basis_and_exclusions_text
 from ..evaluation.display.option_table import figure_columns, tradeoff_text
+from ..evaluation.display.summary_wording import shortened
 from ..evaluation.display.wording import horizon_text
 from ..evaluation.verdict import Verdict
 from ..forecasting import step_wording, wording
@@ -16,6 +17,7 @@ from ..forecasting.chart import draw
 from ..forecasting.outlook import DEFAULT_MONTHS, Outlook
 from ..history import notes as history
 from ..history.trend import backtest
+from ..values.note import Note, as_notes, texts_of
 from ..values.text import joined, money, per_year, sentence
 from .actions import Action, recommendation
 from .plan_keys import names_key, without_keys
@@ -55,7 +57,7 @@ class Summary(NamedTuple):
     cost_note: str
     chart: Any
     chart_caption: str
-    assumptions: list[str]
+    assumptions: list[Note]
 
 
 def summary(answer: Verdict[Any], description: str) -> Summary:
@@ -63,7 +65,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
     outlook = answer.outlook
     figures = _cost_figures(answer)
     steps: dict[str, list[str]] = {}
-    assumptions = [description, *answer.files_read]
+    assumptions = [*as_notes([description]), *as_notes(answer.files_read, "file")]
     if outlook is None:
         chart = answer.plot().set(title="")[0].axes  # type: ignore[attr-defined]
         caption = answer._chart_caption
@@ -72,10 +74,11 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         steps = step_wording.step_columns(outlook, step_wording.key_steps(outlook)) if outlook.steps else {}
         if answer._has_option_table:  # which has the same sizes at today's load
             steps.pop("cost/year", None)
-        assumptions += _forecast_assumptions(outlook)
+        assumptions += as_notes(_forecast_assumptions(outlook), "assumed")
         chart = draw(outlook, "", height=3.3)
         caption = "Monthly peak load and planned capacity"
-    notes = [note for note in answer._notes if note not in answer.files_read and note != answer.unchecked]
+    # Situations are in the table of targets, and risks are among the actions.
+    assumptions += shortened([note for note in answer._notes if note.kind not in ("file", "situation", "risk")])
     return Summary(
         finding=_finding(answer),
         recommendation=recommendation(answer),
@@ -88,20 +91,15 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         cost_note=_cost_note(answer),
         chart=chart,
         chart_caption=caption,
-        assumptions=without_keys([*assumptions, *_short_notes(answer, notes)]),
+        assumptions=[note for note in assumptions if not names_key(note.text)],
     )
 
 
-def _short_notes(answer: Verdict[Any], notes: list[str]) -> list[str]:
-    """Return what is assumed or not checked. Risks are among the actions."""
-    short_notes = answer._short_notes
-    return short_notes.of([note for note in notes if not short_notes.replaced.get(note)])
-
-
 def _finding(answer: Verdict[Any]) -> str:
+    """Return the finding. One that names a key is in the appendix, and page 1 has the parts of it that name none."""
     if not names_key(answer.finding):
         return answer.finding
-    return joined(*without_keys([*map(sentence, answer.breaches), answer.lasts]))
+    return joined(*without_keys([*map(sentence, answer.breaches), answer.lasts])) or "The finding is in the appendix."
 
 
 def _option_rows(answer: Verdict[Any]) -> list[OptionRow]:
@@ -215,14 +213,15 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
 
 def fit_to_sheet(page: Summary, actions: Sequence[Action], other_texts: Iterable[str] = ()) -> tuple[Summary, int]:
     """Return page 1 with the assumptions that fit one sheet, and the number of actions that fit."""
-    texts = [page.finding, page.recommendation, *other_texts, *page.assumptions[:MIN_ASSUMPTIONS]]
+    texts = [page.finding, page.recommendation, *other_texts, *texts_of(page.assumptions[:MIN_ASSUMPTIONS])]
     texts += [text for option in page.options for text in (option.label, option.tradeoff)]
     step_rows = len(page.steps["needed by"]) + 2 if page.steps else 0
     free_lines = SHEET_LINES - sum(map(_lines, texts)) - step_rows
     action_lines = [_lines(joined(action.text, action.reason)) for action in actions[:MAX_ACTIONS]]
     action_count = max(_count_within(action_lines, free_lines), min(len(actions), 1))
     free_lines -= sum(action_lines[:action_count])
-    assumption_count = MIN_ASSUMPTIONS + _count_within(map(_lines, page.assumptions[MIN_ASSUMPTIONS:]), free_lines)
+    assumption_lines = [_lines(note.text) for note in page.assumptions[MIN_ASSUMPTIONS:]]
+    assumption_count = MIN_ASSUMPTIONS + _count_within(assumption_lines, free_lines)
     return page._replace(assumptions=page.assumptions[:assumption_count]), action_count
 
 

@@ -103,7 +103,7 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
         "target_answer": _target_answer(verdict),
         "heads": ["target" if verdict.situations_across else "situation", *(entry.text for entry in header_row[1:])],
         "rows": target_rows(rows),
-        "notes": [note for note in without_keys(verdict._notes) if note not in first_page.assumptions],
+        "notes": without_keys(note.text for note in verdict._notes if note not in first_page.assumptions),
         "plan_sections": [section for section in sections if section.name in plan_names],
         "question_sections": sorted(
             (section for section in sections if section.name not in plan_names),

@@ -80,7 +80,7 @@ def _forecast_section(question: Question, answer: Forecast) -> ReportSection:
                 "All steps. Each cost is at the load of its month, and so can exceed that of the same option today.",
             ),
         ),
-        notes=tuple(note for note in answer.notes if note not in answer.file_notes),
+        notes=answer._accuracy_notes,  # page 1 says how the files were read
         name=question.name,
     )
 

@@ -15,13 +15,11 @@ from ...services.situations import SystemSituation, loss, situations
 from ...services.state import FULL, SystemState
 from ..cluster_model.design.connections import CONNECTIONS, POOL
 from ..cluster_model.state.resources import DATABASE_SIZE, DISK_SPACE, MEMORY, NETWORK_IN, NETWORK_OUT
-from ..cluster_model.wording.notes import price_note, unchecked_note, vendor_notes
+from ..cluster_model.wording.notes import price_note, vendor_notes
 from ..values.text import joined
-from .connection_wording import unknown_limits_note
 from .connections import connection_use, is_described
 from .figures import overuse_text
 from .measurements import DISK, MeasuredSystem
-from .polling import polling_notes
 from .store_component import StoreRules, store_cluster
 
 RESOURCE_NAMES = {"inbound bandwidth": NETWORK_IN, "outbound bandwidth": NETWORK_OUT}
@@ -60,13 +58,6 @@ def storage_checks(model: MeasuredSystem, name: str) -> dict[str, Check]:
     targets = [target for target in model.targets if target.subject == name and target.metric.name in resources]
     checks = {resources[target.metric.name]: Check(model, target, model.demand.at_peak) for target in targets}
     return {resource: check for resource, check in checks.items() if check.value is not None}
-
-
-def resource_notes(model: MeasuredSystem) -> list[str]:
-    """Return notes on unchecked resources, prices and vendors."""
-    notes = [unchecked_note({name: store.model for name, store in model.stores.items()})]
-    notes += [unknown_limits_note(model), *price_notes_of(model), *polling_notes(model)]
-    return list(filter(None, notes))
 
 
 def price_notes_of(model: MeasuredSystem) -> list[str]:

@@ -157,8 +157,13 @@ class SystemWording:
 
     def limiting(self, limit: LoadLimit) -> str:
         """Name the metric that reaches its limit first."""
+        resource = self.limiting_resource(limit)
+        return f"{resource} of {limit.target.subject}" if resource else name_of(limit.target)
+
+    def limiting_resource(self, limit: LoadLimit) -> str:
+        """Name the resource whose utilisation reaches a limit. Empty for another metric, or for a plain capacity."""
         resource = self._resource(limit) if limit.target.metric == UTILISATION else ""
-        return f"{resource} of {limit.target.subject}" if resource not in ("", "capacity") else name_of(limit.target)
+        return "" if resource == "capacity" else resource
 
     def _resource(self, limit: LoadLimit) -> str:
         """Return the resource that reaches a utilisation limit, or an empty string if no node is left."""
@@ -241,7 +246,13 @@ class SystemWording:
     @cached_property
     def risks(self) -> list[str]:
         """Sentences about retries, cold caches and stores that are fuller than advised."""
-        risks = [risk for risk in (retry_risk(self.model.system), cold_risk(self.model.system)) if risk]
+        outage_risks = filter(None, (retry_risk(self.model.system), cold_risk(self.model.system)))
+        return [*outage_risks, *self.component_risks]
+
+    @cached_property
+    def component_risks(self) -> list[str]:
+        """The risks of single stores, queues and pools, such as a disk that is fuller than advised."""
+        risks = []
         for name, store in self.model.stores.items():
             risks += fill_warnings(store, name) + quota_warnings(store, name) + machine_warnings(store.design, name)
             risks += rebuild_warnings(store, name)

@@ -86,11 +86,6 @@ def calibrated_cluster(model: Model, name: str = "", table: str = "") -> tuple[C
     return (CalibratedComponent(name, node.calibration, node.machine, model, table),)
 
 
-def calibration_notes(component: CalibratedComponent) -> list[str]:
-    """Return the observed design in one sentence, and what the corrections do not cover."""
-    return [observed_design_note(component), *coverage_notes(component)]
-
-
 def coverage_notes(component: CalibratedComponent) -> list[str]:
     """Return a note for each way in which the plan has left what the observation measured."""
     note_writers = (_dropped_note, _other_family_note, _page_cache_note)

@@ -1,11 +1,11 @@
 """The sentences that only the terminal has: the largest miss, the caveats in one line, and the closing summary."""
 
 import math
-from collections.abc import Mapping, Sequence
-from typing import NamedTuple
+from collections.abc import Sequence
 
 from ...._planner.checks import Check
 from ...._planner.situations import Situation
+from ...values.note import Note, as_notes
 from ...values.text import counted, joined
 from .check_table import is_plan_wide
 from .wording import Wording
@@ -16,30 +16,34 @@ MIN_LARGER_MISS = 1.01
 RETRY_RISK = "Risk: retries can prolong an outage (see `scalemodel ask recovery`)."
 
 
-class ShortNotes(NamedTuple):
-    """The notes that take less room without `--all`. Any other note is printed in full.
+def shortened(notes: Sequence[Note]) -> list[Note]:
+    """Return notes as a summary shows them. The names of what is unchecked or assumed share the last one.
 
-    Attributes
-    ----------
-    replaced : mapping of str to str
-        A shorter text for each note. An empty text leaves the note out.
-    unchecked : mapping of str to str
-        For a note on resources that were not checked, their names.
-    assumed : mapping of str to str
-        For a note on an assumption, its name.
+    Examples
+    --------
+    >>> notes = [Note("Keys are uniform by default.", "assumed", "uniform keys"), Note("Prices are not verified.")]
+    >>> [note.text for note in shortened(notes)]
+    ['Prices are not verified.', 'Assumed: uniform keys.']
     """
-
-    replaced: Mapping[str, str]
-    unchecked: Mapping[str, str]
-    assumed: Mapping[str, str]
-
-    def of(self, notes: Sequence[str]) -> list[str]:
-        """Return some notes in their short form. What is unchecked or assumed shares the last one."""
-        other_notes = [note for note in notes if note not in self.unchecked and note not in self.assumed]
-        unchecked = "; ".join(self.unchecked[note] for note in notes if note in self.unchecked)
-        assumed = ", ".join(self.assumed[note] for note in notes if note in self.assumed)
-        names = joined(unchecked and f"Not checked: {unchecked}.", assumed and f"Assumed: {assumed}.")
-        return list(filter(None, [*(self.replaced.get(note, note) for note in other_notes), names]))
+    short_notes = []
+    unchecked_names = []
+    assumed_names = []
+    for note in notes:
+        if note.short is None:
+            short_notes.append(note)
+        elif not note.short:
+            continue
+        elif note.kind == "unchecked":
+            unchecked_names.append(note.short)
+        elif note.kind == "assumed":
+            assumed_names.append(note.short)
+        else:
+            short_notes.append(Note(note.short, note.kind))
+    last_line = joined(
+        f"Not checked: {'; '.join(unchecked_names)}." if unchecked_names else "",
+        f"Assumed: {', '.join(assumed_names)}." if assumed_names else "",
+    )
+    return [*short_notes, *as_notes([last_line])]
 
 
 def largest_miss(missed: Sequence[Check]) -> Check:

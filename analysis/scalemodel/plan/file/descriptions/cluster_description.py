@@ -25,13 +25,21 @@ from ...cluster_model.wording.calibration_notes import CalibratedComponent, cali
 from ...cluster_model.wording.machine_wording import excluded_machine_notes
 from ...cluster_model.wording.notes import split_note, vendor_notes
 from ...values.names import as_typed, canonical_key
+from ...values.note import Note, NoteTexts, as_notes
 from ...values.quantity import Quantiles
 from ...values.round_trips import default_note
 from ..inputs.code_links import CodeLink, link_cluster
 from ..inputs.code_wording import code_notes, drift_notes, zone_notes
 from ..inputs.data_size import counted_bytes, history_size_warning
-from ..inputs.defaults import SINGLE_COPY_REASON, Assumption, assumed_price_note, fill_in, general_default_notes
-from ..inputs.editing import BaseDescription, edited
+from ..inputs.defaults import (
+    SINGLE_COPY,
+    UNIFORM_KEYS_NOTE,
+    Assumption,
+    assumed_latency_note,
+    assumed_price_note,
+    fill_in,
+)
+from ..inputs.editing import AmbiguousKey, BaseDescription, edited
 from ..inputs.misread_values import misreading_notes
 from ..inputs.normalise import named
 from ..inputs.stated_load import StatedLoad, load_notes, stated_load
@@ -125,7 +133,7 @@ class ClusterDescription(BaseDescription):
             design = replace(design, node=replace(design.node, has_default_price=True))
         if calibration is not None:
             design = calibrated(design, calibration)
-        if design.nodes == 1 and any(default.source.startswith(SINGLE_COPY_REASON) for default in assumptions):
+        if design.nodes == 1 and any(default is SINGLE_COPY for default in assumptions):
             design = replace(design, has_default_single_copy=True)
         workload = validated.workload.build(validated.events, partial(counted_bytes, design, timeline))
         timeline = with_events(timeline, validated.events, load.table.peak)
@@ -231,26 +239,28 @@ class ClusterDescription(BaseDescription):
     @property
     def notes(self) -> tuple[str, ...]:
         """Defaults and medians that the figures depend on."""
-        notes = [*self.doubts, *inverted_target_warnings(self.targets.availability, self.targets.stale_reads)]
-        notes += self._timeline.file_notes
-        notes += [*self._timeline.warnings, *misreading_notes(self.design, self.value("placement.replicas"))]
-        notes += load_notes(self._load, self.design) if self._load else ()
-        notes += [*drift_notes(self._links), *code_notes(self._links)]
-        notes += zone_notes(self._links, self._tables.get("cluster", {}))
-        notes += self.design.listing.notes if self.design.listing else ()
-        notes += [self.medians] if self.medians else []
-        general_notes = general_default_notes(self.assumed)
-        is_uniform = isinstance(self.workload.popularity, Uniform) and not self.design.placing.sequential
+        design = self.design
+        cluster = self._tables.get("cluster", {})
+        notes = as_notes([*self.doubts, *inverted_target_warnings(self.targets.availability, self.targets.stale_reads)])
+        notes += as_notes(self._timeline.file_notes, "file")
+        notes += as_notes([*self._timeline.warnings, *misreading_notes(design, self.value("placement.replicas"))])
+        notes += as_notes(load_notes(self._load, design) if self._load else ())
+        notes += as_notes([*drift_notes(self._links), *code_notes(self._links), *zone_notes(self._links, cluster)])
+        notes += as_notes(design.listing.notes if design.listing else ())
+        notes.append(Note(self.medians, "assumed"))
+        is_uniform = isinstance(self.workload.popularity, Uniform) and not design.placing.sequential
         if is_uniform and self.value("workload.alpha") is None:
-            notes.append(general_notes["popularity"])
+            notes.append(Note(UNIFORM_KEYS_NOTE, "assumed", short="uniform keys", default="popularity"))
         if any(MEASURES[name].percentile for name in self.targets.given):
-            notes.append(general_notes.get("latency", ""))
-        notes.append(overridden_cpu_note(self._tables.get("cluster", {}), "cluster"))
-        if self.design.clients is not None and self.value("clients.attempts") is None:
-            notes.append(NO_RETRIES_NOTE)
-        notes += excluded_machine_notes(self.design, self.value("explore.machine") or ())
-        notes += [default_note(trips.value, trips.key) for trips in self.assumed if trips.key == "cluster.round_trips"]
-        return tuple(filter(None, [*notes, split_note(self.design, self.workload), *vendor_notes(self._model)]))
+            notes.append(Note(assumed_latency_note(self.assumed), "assumed", short="node latency", default="latency"))
+        notes.append(Note(overridden_cpu_note(cluster, "cluster")))
+        if design.clients is not None and self.value("clients.attempts") is None:
+            notes.append(Note(NO_RETRIES_NOTE, "assumed"))
+        notes += as_notes(excluded_machine_notes(design, self.value("explore.machine") or ()))
+        round_trips = [default for default in self.assumed if default.key == "cluster.round_trips"]
+        notes += [Note(default_note(trips.value, trips.key), "assumed") for trips in round_trips]
+        notes += as_notes([split_note(design, self.workload), *vendor_notes(self._model)])
+        return NoteTexts.of(notes)
 
 
 def calibration_of(tables: Mapping[str, Any]) -> Calibration:
@@ -306,7 +316,7 @@ def full_key(name: str) -> str:
     all_keys = set(_keys())
     matches = [key for table in PlanTables.model_fields if (key := canonical_key(f"{table}.{name}")) in all_keys]
     if len(matches) > 1:
-        raise ValueError(f"{name} is ambiguous: write {' or '.join(matches)}")
+        raise AmbiguousKey(f"{name} is ambiguous: write {' or '.join(matches)}")
     if not matches:
         _check.known(name, sorted({key.partition(".")[2] for key in all_keys}), f"plan key {_check.quoted(name)}")
     return matches[0]

@@ -12,7 +12,7 @@ from ....stores.spelling import squashed
 from ...values.as_toml import toml
 from ...values.names import canonical_key
 from ..inputs.differences import flattened
-from ..inputs.editing import edited, path_of
+from ..inputs.editing import AmbiguousKey, edited, path_of
 from ..inputs.normalise import named, with_base_units
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import sentence
@@ -112,9 +112,9 @@ def _context_key(name: str, value: Any, full_key: Callable[[str], str]) -> str:
         raise ValueError(f"observed.{name} is not a known key: {MISTAKEN_KEYS[name]}")
     try:
         key = full_key(name)
-    except ValueError as error:
-        if "is ambiguous" in str(error):
-            raise ValueError(f"observed.{error}") from None
+    except AmbiguousKey as error:
+        raise ValueError(f"observed.{error}") from None
+    except ValueError:
         key = ""
     if key.partition(".")[0] not in PlanTables.model_fields:
         fields = list(ObservedTable.model_fields)

@@ -37,12 +37,13 @@ from ...system_model.store_component import (
 )
 from ...values.managed_machines import component_system, system_machine
 from ...values.names import as_typed, canonical_key
+from ...values.note import NoteTexts, as_notes
 from ...values.round_trips import default_note, default_round_trips
 from ...values.text import listed
 from ..inputs.code_links import CodeLink, link_cluster, link_components
 from ..inputs.code_wording import code_notes, drift_notes, zone_notes
 from ..inputs.component_speeds import component_speeds
-from ..inputs.editing import BaseDescription, edited, path_of
+from ..inputs.editing import AmbiguousKey, BaseDescription, edited, path_of
 from ..inputs.normalise import named
 from ..inputs.reading import read_tables
 from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note
@@ -261,7 +262,7 @@ class SystemDescription(BaseDescription):
             example = file_key(next(iter(self.system.parts.values())), "nodes")
             raise ValueError(f"this plan has no key {_check.quoted(name)}: use a full name, such as {example}")
         if len(keys) > 1:
-            raise ValueError(f"{name} is ambiguous: write {' or '.join(keys[:3])}")
+            raise AmbiguousKey(f"{name} is ambiguous: write {' or '.join(keys[:3])}")
         return keys[0]
 
     def model_with(self, change: Change) -> SystemModel:
@@ -292,18 +293,15 @@ class SystemDescription(BaseDescription):
     @property
     def notes(self) -> tuple[str, ...]:
         """Defaults that the figures depend on, and targets that may be misread."""
-        return (
-            *inverted_target_warnings(self.system.availability),
-            *drift_notes(self._code_links),
-            *code_notes(self._code_links),
-            *zone_notes(self._code_links, {}),
-            *self._timeline.file_notes,
-            *self._timeline.warnings,
-            *self._defaults(),
-            *dict.fromkeys(self._machine_type_notes()),
-            *store_data_notes(self.system, self._tables.get("stores", {})),
-            *filter(None, self._multi_region_notes()),
-        )
+        links = self._code_links
+        notes = as_notes(inverted_target_warnings(self.system.availability))
+        notes += as_notes([*drift_notes(links), *code_notes(links), *zone_notes(links, {})])
+        notes += as_notes(self._timeline.file_notes, "file")
+        notes += as_notes([*self._timeline.warnings, *self._defaults()])
+        notes += as_notes(dict.fromkeys(self._machine_type_notes()))
+        notes += as_notes(store_data_notes(self.system, self._tables.get("stores", {})))
+        notes += as_notes(self._multi_region_notes())
+        return NoteTexts.of(notes)
 
     def _machine_type_notes(self) -> Iterator[str]:
         """Say which classes of caches and queues are not offered, and which of their prices are not verified."""

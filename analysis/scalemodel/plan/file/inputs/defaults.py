@@ -1,6 +1,6 @@
 """The defaults of a store for keys that a plan omits, and default prices."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from ....display import format_bytes, format_time
@@ -18,7 +18,7 @@ from ...values.text import per_year
 
 __all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price", "systems"]
 
-SINGLE_COPY_REASON = "a single node holds the only copy"
+UNIFORM_KEYS_NOTE = "Key popularity is uniform by default, which is rare. Set workload.alpha, typically 0.7 to 1."
 
 
 class Assumption(NamedTuple):
@@ -34,6 +34,10 @@ class Assumption(NamedTuple):
         return f"{self.key} = {toml(self.value)}"
 
 
+SINGLE_COPY = Assumption("placement.replicas", 1, "a single node holds the only copy (an assumption)")
+"""The default that replaces a store's number of replicas in a plan with one node."""
+
+
 def assumed_price_note(assumed: Iterable[Assumption]) -> str:
     """Name the default price of a node. Empty if there is none."""
     price = next((default for default in assumed if default.key == "cluster.price"), None)
@@ -43,14 +47,12 @@ def assumed_price_note(assumed: Iterable[Assumption]) -> str:
     return f"Node price is not set, so {value} is assumed ({price.source}). Set cluster.price to change it."
 
 
-def general_default_notes(assumed: Sequence[Assumption]) -> dict[str, str]:
-    """Return the notes on the default key popularity and node latency, for a plan that uses them."""
-    uniform_note = "Key popularity is uniform by default, which is rare. Set workload.alpha, typically 0.7 to 1."
-    notes = {"popularity": uniform_note}
-    if latency := next((default.value for default in assumed if default.key == "latency.read"), None):
-        p99_text = format_time(latency["p99"])
-        notes["latency"] = f"Node latency is not set, so a p99 of {p99_text} is assumed. Set it in [latency]."
-    return notes
+def assumed_latency_note(assumed: Iterable[Assumption]) -> str:
+    """Name the default latency of a node. Empty if there is none."""
+    latency = next((default.value for default in assumed if default.key == "latency.read"), None)
+    if not latency:
+        return ""
+    return f"Node latency is not set, so a p99 of {format_time(latency['p99'])} is assumed. Set it in [latency]."
 
 
 def systems() -> list[str]:
@@ -89,22 +91,22 @@ def fill_in(tables: dict[str, Any]) -> tuple[dict[str, Any], list[Assumption]]:
         regions = filled_tables["cluster"].get("regions") if isinstance(filled_tables.get("cluster"), dict) else None
         if rule.key == "placement.replicas" and isinstance(value, int) and isinstance(regions, list | tuple | dict):
             value = _replicas_in_regions(store, value, max(len(regions), 1))
+        assumption = Assumption(rule.key, value, _reason_with_source(rule))
         if (
             rule.key == "placement.replicas"
             and isinstance(value, int)
             and value > 1
             and _is_single_server(tables, store)
         ):
-            value = 1
-            rule = rule._replace(why=SINGLE_COPY_REASON, source=ASSUMED)
+            assumption = SINGLE_COPY
         if key:
             filled_tables.setdefault(table, {})
             if not isinstance(filled_tables[table], dict):
                 continue  # validation reports the mistake later
-            filled_tables[table][key] = value
+            filled_tables[table][key] = assumption.value
         else:
-            filled_tables[table] = value
-        assumptions.append(Assumption(rule.key, value, _reason_with_source(rule)))
+            filled_tables[table] = assumption.value
+        assumptions.append(assumption)
     if by_cpu_time:
         assumptions += _default_cpu(filled_tables, store)
     return filled_tables, assumptions + _price(filled_tables) + _round_trips(filled_tables)

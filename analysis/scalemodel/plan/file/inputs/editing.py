@@ -14,6 +14,10 @@ from .code_links import CodeLink, unlinked
 from .stated_speeds import MachineChange, StatedSpeed, machine_changes, scaled_keys
 
 
+class AmbiguousKey(ValueError):
+    """Several tables have a key of a short name. The message begins with that name."""
+
+
 class BaseDescription(ABC):
     """Base class of cluster and system descriptions, with the tables that they were built from."""
 

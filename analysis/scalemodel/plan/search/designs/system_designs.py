@@ -16,6 +16,7 @@ from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.measurements import of_request
 from ...system_model.model import SystemModel
 from ...system_model.sizes import changed_sizes, size_text, sizes_of
+from ...values.note import Note
 from ...values.text import joined, money, per_year
 from .cluster_figures import AT_PEAK_NOTE, NOW_LABEL, design_table, json_row
 from .proposal import PricedSearchResult, Proposal, SearchResult, SearchSummary, keys_text
@@ -249,9 +250,8 @@ class SystemOptimum(SearchResult, SystemEvaluation):
         return {}
 
     @property
-    def to_know(self) -> tuple[str, ...]:
-        """Notes on the assumptions and limits of the results."""
-        return tuple(note for note in super().to_know if note not in self.notes)
+    def _notes_of_plan(self) -> list[Note]:
+        return []  # `notes` describes the best design, and heads the answer
 
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation and the recommended change as JSON-compatible values."""

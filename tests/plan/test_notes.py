@@ -1,0 +1,65 @@
+"""Notes are selected and shortened by their fields, and reach users as strings."""
+
+import pickle
+from dataclasses import replace
+
+import pytest
+
+from scalemodel.plan import Plan
+from scalemodel.plan.evaluation.display.summary_wording import shortened
+from scalemodel.plan.report.first_page import summary
+from scalemodel.plan.values.note import LEFT_OUT, Note, notes_behind, texts_of
+
+
+def small_plan(**tables):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": 7_000},
+        cluster={"nodes": 6, "zones": 3, "capacity": 5_000, "price": 1_000},
+        targets={"read_p99": 1.0},
+        **tables,
+    )
+
+
+def test_a_summary_shortens_notes_by_their_fields_whatever_they_say():
+    notes = [
+        Note("Text.", "assumed", short="uniform keys"),
+        Note("Text.", "unchecked", short="network"),
+        Note("Text.", "risk", short="A risk."),
+        Note("Text.", "calibration", short=LEFT_OUT),
+        Note("Text.", "assumed", short=LEFT_OUT),
+        Note("Text.", "assumed"),
+        Note("Text.", "assumed", short="hit ratio"),
+    ]
+    assert texts_of(shortened(notes)) == ["A risk.", "Text.", "Not checked: network. Assumed: uniform keys, hit ratio."]
+
+
+def test_public_notes_are_strings():
+    plan = small_plan()
+    evaluation = plan.evaluate()
+    assert evaluation.notes == tuple(plan.notes)
+    assert {type(note) for note in (*plan.notes, *evaluation.to_know, *evaluation.resource_notes)} == {str}
+    assert notes_behind(pickle.loads(pickle.dumps(plan.notes))) == notes_behind(plan.notes)
+
+
+def test_a_note_of_the_caller_is_shown_in_full():
+    evaluation = replace(small_plan().evaluate(), notes=("Ask the vendor.",))
+    assert "Ask the vendor." in evaluation.to_know
+    assert "Ask the vendor." in str(evaluation).splitlines()
+
+
+def test_page_1_leaves_situations_and_risks_to_other_parts_of_the_report():
+    evaluation = small_plan().evaluate()
+    assert {"situation", "risk"} <= {note.kind for note in evaluation._notes}
+    assumptions = summary(evaluation, "").assumptions
+    assert {"situation", "risk"}.isdisjoint(note.kind for note in assumptions)
+    assert assumptions[-1].text.endswith("Assumed: node latency.")
+
+
+@pytest.mark.parametrize(
+    ("key", "message"),
+    [("objects", r"observed\.objects is ambiguous: write"), ("x is ambiguous", "is not a known key")],
+)
+def test_an_ambiguous_key_of_an_observation_differs_from_an_unknown_one(key, message):
+    with pytest.raises(ValueError, match=message):
+        small_plan(observed={"rate": 5_000, "cpu": 0.5, key: 10})
