@@ -6,7 +6,7 @@ import pytest
 
 from scalemodel._planner.checks import without_cost
 from scalemodel._planner.interface import Knob
-from scalemodel._planner.moves import HOT_KEY_CACHE, NODES_ONLY, RESIZES, KeyChange, MoveChoice
+from scalemodel._planner.moves import HOT_KEY_CACHE, RESIZES, KeyChange, MoveChoice
 from scalemodel._planner.sizing import least_value
 from scalemodel.plan import Plan
 from scalemodel.plan.evaluation.evaluate import find_options
@@ -407,7 +407,7 @@ def test_the_verdict_and_the_headroom_start_no_search():
 
 
 def test_a_command_chooses_its_moves():
-    assert find_options(slow_volumes(), NODES_ONLY) == []
+    assert find_options(slow_volumes(), MoveChoice(frozenset())) == []
     assert {option.disruption for option in find_options(slow_volumes(), RESIZES)} == {"resize"}
     cache = KeyChange(HOT_KEY_CACHE, "100 keys", {"cache.objects": 100, "cache.policy": "lfu"}, "reads may be stale")
     options = find_options(orders(), MoveChoice(frozenset(), suggestions=(cache,)))

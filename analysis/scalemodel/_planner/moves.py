@@ -115,4 +115,3 @@ class MoveChoice:
 
 ALL_MOVES = MoveChoice()
 RESIZES = MoveChoice(max_disruption="resize", shrink=True)
-NODES_ONLY = MoveChoice(frozenset())

@@ -24,8 +24,6 @@ CLASS_HARDWARE = Path(__file__).parent / "class_hardware.csv"
 BURSTABLE = Path(__file__).parent / "burstable.csv"
 """The burstable machines of the catalogue. They have one more column, their baseline from the EC2 User Guide."""
 
-CLOUDS = ("aws", "gcp", "azure")
-
 Pricing = Literal["reserved", "on-demand"]
 
 USABLE_MEMORY = 1024 * MB / GiB

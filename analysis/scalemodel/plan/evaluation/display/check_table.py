@@ -9,9 +9,9 @@ from typing import TypeVar
 
 from ...._planner.checks import Check
 from ...._planner.situations import Situation
-from ...._terminal import COLUMN_GAP, WIDTH, wrap
+from ...._terminal import WIDTH, wrap
 from ...values.text import counted, joined
-from .table import MET_MARK, MISSED_MARK, WARNING_MARK, TableEntry, entry_of, text_of
+from .table import MET_MARK, MISSED_MARK, WARNING_MARK, TableEntry, entry_of, padded_lines, text_of
 from .wording import Wording
 
 Row = TypeVar("Row")
@@ -104,10 +104,10 @@ class CheckTable:
                 cells = [f"{cell} {mark or ' '}" for cell, mark in zip(cells, marks, strict=True)]
             columns.append(cells)
         has_limits = any(column[1] for column in columns)
-        columns = [_padded(["", "  target" if has_limits else "", *labels], left=True), *map(_padded, columns)]
-        if has_remarks:
-            columns.append(["", "", *("" if situation.binding else NO_TARGET for situation in situations)])
-        return list(filter(None, (COLUMN_GAP.join(row).rstrip() for row in zip(*columns, strict=True))))
+        label_column = ["", "  target" if has_limits else "", *labels]
+        remarks = ["", "", *(NO_TARGET if has_remarks and not situation.binding else "" for situation in situations)]
+        lines = padded_lines([label_column, *columns, remarks], left_aligned=(0, len(columns) + 1))
+        return list(filter(None, lines))
 
     # ---- a row for each target
 
@@ -186,8 +186,3 @@ def _name_and_limit(target: str) -> tuple[str, str]:
     words = target.split()
     middle = (len(words) + 1) // 2
     return " ".join(words[:middle]), " ".join(words[middle:])
-
-
-def _padded(cells: Sequence[str], *, left: bool = False) -> list[str]:
-    width = max(map(len, cells))
-    return [cell.ljust(width) if left else cell.rjust(width) for cell in cells]

@@ -9,7 +9,7 @@ from ...._terminal import COLUMN_GAP, WIDTH, wrap
 from ....display import html_text
 from ...values.text import money
 from ..option import Option
-from .table import PADDING
+from .table import PADDING, padded_lines
 
 NO_OPTIONS = "No change was found that meets all targets."
 
@@ -36,11 +36,7 @@ def options_text(options: OptionRows) -> str:
     """Format options for a terminal. A long label takes several lines, with its figures on the last."""
     if not options:
         return NO_OPTIONS
-    columns = figure_columns(options)
-    widths = [max(map(len, [heading, *cells])) for heading, cells in columns.items()]
-    head, *rows = (
-        COLUMN_GAP.join(map(str.rjust, cells, widths)) for cells in (columns, *zip(*columns.values(), strict=True))
-    )
+    head, *rows = padded_lines([heading, *cells] for heading, cells in figure_columns(options).items())
     max_label_width = WIDTH - len(INDENT) - len(COLUMN_GAP) - len(head)
     labels = [_label_lines(option.label, max_label_width) for option in options]
     label_width = max(len("option"), *(len(line) for label in labels for line in label if len(line) <= max_label_width))

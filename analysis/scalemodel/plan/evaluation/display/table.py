@@ -2,13 +2,13 @@
 
 import re
 import sys
-from collections.abc import Sequence
+from collections.abc import Container, Iterable, Sequence
 from itertools import zip_longest
 from shutil import get_terminal_size
 from typing import NamedTuple
 
 from ...._planner.checks import Check
-from ...._terminal import WIDTH, wrap_cell
+from ...._terminal import COLUMN_GAP, WIDTH, wrap_cell
 from ....display import html_text
 
 MISSED_MARK = "✗"
@@ -93,12 +93,22 @@ def _aligned_lines(
             *upper_lines, last_line = _wrapped_lines(text, cell_width, break_words=False)
             cells.append([*(f"{piece}  " for piece in upper_lines), f"{last_line} {mark or ' '}"])
         lines += zip_longest(*cells, fillvalue="")
-    widths = [max(map(len, column)) for column in zip(*lines, strict=True)]
-    padded_lines = (
-        [*map(str.ljust, line[:label_columns], widths), *map(str.rjust, line[label_columns:], widths[label_columns:])]
-        for line in lines
-    )
-    return ["  ".join(line).rstrip() for line in padded_lines]
+    return padded_lines(zip(*lines, strict=True), left_aligned=range(label_columns))
+
+
+def padded_lines(columns: Iterable[Sequence[str]], *, left_aligned: Container[int] = ()) -> list[str]:
+    """Join columns into lines. Each is as wide as its longest cell, and is right-aligned unless its index is named.
+
+    Examples
+    --------
+    >>> padded_lines([["mean", "at peak"], ["9%", "70%"]], left_aligned=[0])
+    ['mean      9%', 'at peak  70%']
+    """
+    padded_columns = []
+    for index, cells in enumerate(columns):
+        width = max(map(len, cells))
+        padded_columns.append([cell.ljust(width) if index in left_aligned else cell.rjust(width) for cell in cells])
+    return [COLUMN_GAP.join(row).rstrip() for row in zip(*padded_columns, strict=True)]
 
 
 def _wrapped_lines(text: str, width: int, *, break_words: bool) -> list[str]:

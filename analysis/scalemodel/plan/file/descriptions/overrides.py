@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
-from ..inputs.differences import P, current_name, parsed_for_tables, parsed_values, value_text
+from ..inputs.differences import current_name, parsed_for_tables, parsed_values, value_text
 from ..inputs.editing import BaseDescription, edited
 from ..inputs.stated_speeds import scaled_keys
 from .cluster_description import full_key
+
+P = TypeVar("P", bound=BaseDescription)
 
 
 def overridden(plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import reduce
 from operator import getitem
 from pathlib import Path
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from ...._files import read_toml
 from ...values.as_toml import printable, toml
@@ -12,8 +12,6 @@ from ...values.names import canonical_key
 from .editing import BaseDescription, path_of
 from .normalise import QUANTILES, with_base_units
 from .reading import find_files, model_of
-
-P = TypeVar("P", bound=BaseDescription)
 
 PER_PLACE_KEYS = ("regions", "zones", "replicas")
 """Keys whose table of places is one value."""
@@ -101,11 +99,6 @@ def differences(old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]) -> dic
 def alternatives_of(plan: BaseDescription) -> dict[str, dict[str, Any]]:
     """Return the keys of each [alternatives.NAME], as typed."""
     return {name: dict(flattened(table)) for name, table in plan._tables.get("alternatives", {}).items()}
-
-
-def with_typed_values(plan: P, values: Mapping[str, Any]) -> P:
-    """Return a plan with some values changed. They are read as if they were in its file."""
-    return plan.with_values(parsed_values(plan, values))
 
 
 def parsed_values(plan: BaseDescription, values: Mapping[str, Any]) -> dict[str, Any]:
