@@ -49,10 +49,9 @@ def test_the_change_is_the_best_design(tables, choices):
 
 def test_the_tradeoffs_of_a_cheaper_design_are_listed():
     best = cassandra().optimize(replicas=[2], consistency=["ONE"])
-    assert best.tradeoffs[:3] == [
+    assert best.tradeoffs[:2] == [
         "the data has fewer replicas",
-        "reads may be stale",
-        "a node failure can lose acknowledged writes",
+        "reads may be stale, and a node failure can lose acknowledged writes",
     ]
     assert "cold cache" in cassandra().optimize(cache=[10**7]).tradeoffs[-1]
 

@@ -146,6 +146,7 @@ def test_groups_that_share_nothing_are_not_computed_together(monkeypatch):
     work = []
     for number in (1, 4):
         computed.clear()
+        measurements._measurements_of.cache_clear()  # an earlier test has measured some of these groups
         assert groups(number).evaluate().fix
         work.append(sum(computed))
     assert work[1] <= 4 * work[0]

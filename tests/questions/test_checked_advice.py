@@ -8,10 +8,10 @@ from paths import ROOT
 
 from scalemodel._planner.moves import ZONES, KeyChange
 from scalemodel.plan import Plan, read_plan
+from scalemodel.plan.cluster_model.moves.plan_keys import design_keys
 from scalemodel.plan.cluster_model.state.consistency import consistencies, waits_of
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.questions.subject_search import suggested_fix
-from scalemodel.plan.search.designs.proposal import design_keys
 
 TWO_REGIONS = """
 system = "cassandra"

@@ -31,32 +31,44 @@ MAX_OPTIONS = 5
 
 @dataclass(frozen=True)
 class Fix(Generic[M]):
-    """A change of a plan.
+    """A change of a plan. What follows from the two models is computed on first use.
 
     Attributes
     ----------
-    model : CapacityModel
-        The plan with the change, under today's demand.
+    original, model : CapacityModel
+        The plan without and with the change, under today's demand.
     change : Change
     remedies : tuple of Remedy
         What changes besides the sizes.
-    no_longer_served : tuple of Situation
-        Situations outside the targets in which the plan serves all requests, and the changed plan does not.
     context : mapping
         The part of `change` that only records how a measured system was set up, by the table that it belongs to.
-    sizes : tuple of SizeMove
-        The sizes that change.
     grown_model : CapacityModel, optional
         The plan with the change under a later demand, if it was sized for one.
     """
 
+    original: M = field(repr=False)
     model: M
     change: Change
     remedies: tuple[Remedy[M], ...] = ()
-    no_longer_served: tuple[Situation, ...] = ()
     context: Mapping[str, Change] = field(default_factory=dict)
-    sizes: tuple[SizeMove, ...] = ()
     grown_model: M | None = field(default=None, repr=False)
+
+    @cached_property
+    def sizes(self) -> tuple[SizeMove, ...]:
+        """The sizes that change."""
+        return tuple(self.model.size_moves(self.original))
+
+    @cached_property
+    def no_longer_served(self) -> tuple[Situation, ...]:
+        """The situations in which only the changed plan drops requests, including a new cache when it is cold."""
+        if self.model is self.original:
+            return ()
+        situations = self.original.demand.situations
+        names = {situation.name for situation in situations}
+        total_losses = [situation for situation in situations if self.model.demand.exhausted(situation.lost)]
+        failures = [situation for situation in uncovered(self.model) if situation.cold or situation.name in names]
+        dropped_before = {situation.name for situation in uncovered(self.original)}
+        return tuple(situation for situation in (*total_losses, *failures) if situation.name not in dropped_before)
 
     @property
     def sized_for(self) -> M:
@@ -104,7 +116,7 @@ class Fix(Generic[M]):
         """The share of the hot-key placements in which the targets are met; None where placement plays no part."""
         return self.sized_for.chance
 
-    @property
+    @cached_property
     def is_within_budget(self) -> bool:
         """Whether the cost target is met as well, today and under the demand that the change was sized for."""
         models = {self.model, self.sized_for}
@@ -220,6 +232,16 @@ def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Sear
     return Search(fix=fix, alternatives=alternatives, options=tuple(options), cheapest=cheapest or fix)
 
 
+def ranked_search(roles: Mapping[str, Fix[M]]) -> Search[M]:
+    """Return the result of a search from the roles of its fixes: the recommended one, then by class and by cost."""
+    ranked_fixes = sorted(
+        (fix for role, fix in roles.items() if role != CHEAPEST),
+        key=lambda fix: (fix is not roles[RECOMMENDED], rank_of(fix.disruption), fix.model.cost or 0.0),
+    )
+    options = list({id(fix): fix for fix in ranked_fixes}.values())
+    return search_of(options[:MAX_OPTIONS], roles[CHEAPEST])
+
+
 def confirmed(
     original: M,
     changed: M,
@@ -233,7 +255,6 @@ def confirmed(
     """
     remedy_keys = {key: value for remedy in remedies for key, value in remedy.change.items()}
     change = remedy_keys | dict(changed.resized(original))
-    sizes = tuple(changed.size_moves(original))
     if rebuild is not None and change:
         try:
             changed = rebuild(change)
@@ -244,16 +265,7 @@ def confirmed(
     grown_model = None if ahead is None else ahead(changed)
     if not all(holds(model, without_cost(model)) for model in filter(None, (grown_model, changed))):
         return None
-    served_situations = {situation.name for situation in original.demand.situations}
-    served_situations -= {situation.name for situation in uncovered(original)}
-    return Fix(
-        model=changed,
-        change=change,
-        remedies=tuple(remedies),
-        no_longer_served=tuple(situation for situation in uncovered(changed) if situation.name in served_situations),
-        sizes=sizes,
-        grown_model=grown_model,
-    )
+    return Fix(original=original, model=changed, change=change, remedies=tuple(remedies), grown_model=grown_model)
 
 
 def _search(search: "FixSearch[M]") -> Search[M]:
@@ -263,12 +275,7 @@ def _search(search: "FixSearch[M]") -> Search[M]:
         search = replace(search, choice=replace(search.choice, shrink=True))
         fixes = [*search.fixes, *fixes]
     if roles := search.roles:
-        ranked_fixes = sorted(
-            (fix for role, fix in roles.items() if role != CHEAPEST),
-            key=lambda fix: (fix is not roles[RECOMMENDED], rank_of(fix.disruption), fix.model.cost or 0.0),
-        )
-        options = list({id(fix): fix for fix in ranked_fixes}.values())
-        return search_of(options[:MAX_OPTIONS], roles[CHEAPEST])
+        return ranked_search(roles)
     if fixes:
         same_design_fixes = [fix for fix in fixes if fix.disruption != "redesign"]
         return Search(over_budget=min(same_design_fixes or fixes, key=lambda fix: fix.sized_for.cost or 0.0))

@@ -9,6 +9,8 @@ from .moves import QUOTA, SETTINGS, Move, MoveChoice
 from .moves import Change as Change
 
 M = TypeVar("M", bound="CapacityModel")
+T = TypeVar("T")
+U = TypeVar("U")
 
 
 @dataclass(frozen=True)
@@ -41,8 +43,8 @@ class Knob(Generic[M]):
 
 
 @dataclass(frozen=True)
-class Remedy(Generic[M]):
-    """A change other than a size, such as more replicas or a cache.
+class Remedy(Generic[T]):
+    """A change other than a size, such as more replicas or a cache. It applies to a model, or to a part of one.
 
     Attributes
     ----------
@@ -50,7 +52,7 @@ class Remedy(Generic[M]):
         What is new: "3 zones".
     change : Change
     apply : callable
-        Returns a model with the change. It raises ValueError if no such design can exist.
+        Returns its argument with the change. It raises ValueError if no such design can exist.
     tradeoff : str
         What is given up besides money: "reads may be stale". Every move that is more than a resize has one.
     move : Move
@@ -61,10 +63,21 @@ class Remedy(Generic[M]):
 
     label: str
     change: Change
-    apply: Callable[[M], M]
+    apply: Callable[[T], T]
     tradeoff: str = ""
     move: Move = SETTINGS
     summary: str = ""
+
+    def applied_by(self, apply: Callable[[U], U]) -> "Remedy[U]":
+        """Return the same remedy for something else, such as the model of a design."""
+        return Remedy(
+            label=self.label,
+            change=self.change,
+            apply=apply,
+            tradeoff=self.tradeoff,
+            move=self.move,
+            summary=self.summary,
+        )
 
 
 class CapacityModel(Measurable, Protocol):
@@ -143,6 +156,9 @@ class CapacityModel(Measurable, Protocol):
     def size_moves(self, original: Self) -> Sequence["SizeMove"]:
         """Describe the sizes that differ from those of the original."""
 
+    def lost_guarantees(self, original: Self) -> Iterable["LostGuarantee"]:
+        """Describe the guarantees of the original that are lost with other numbers of nodes and replicas."""
+
 
 def needs_quota(model: CapacityModel) -> bool:
     """Return whether a model exceeds a default quota that can be raised. That misses no target, but needs a change."""
@@ -155,3 +171,10 @@ class SizeMove(NamedTuple):
     summary: str
     move: Move
     tradeoff: str = ""
+
+
+class LostGuarantee(NamedTuple):
+    """A guarantee that a changed model lacks: as the trade-off of a move would state it, and with its component."""
+
+    tradeoff: str
+    text: str

@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.fix import alternative_remedies
-from ..._planner.interface import CapacityModel, Change, Knob, Remedy, SizeMove
+from ..._planner.interface import CapacityModel, Change, Knob, LostGuarantee, Remedy, SizeMove
 from ..._planner.moves import CONNECTION_SETTINGS, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
 from ...workload import Workload
@@ -19,9 +19,10 @@ from .checks.targets import Targets
 from .design.connections import CONNECTIONS, POOL
 from .design.design import Design, evenly
 from .moves.connection_remedies import connection_remedies, new_poolers
-from .moves.moves import DesignRemedy, relayouts, remedies, savings, size_moves, zones_for_standbys
+from .moves.moves import relayouts, remedies, savings, size_moves, zones_for_standbys
 from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
 from .moves.sizes import candidate_sizes, likely_size, min_valid_size, resized
+from .moves.tradeoffs import lost_guarantees
 from .moves.upgrades import hardware_moves, upgrades
 from .state.bill import Bill, bill_of
 from .state.split_partitions import split_further
@@ -199,16 +200,9 @@ class ClusterModel(MeasuredCluster):
         design_remedies = remedies(self.design, self.workload, self.stated_targets)
         return map(self.remedy_of, chain(raised_throughput(self), connection_remedies(self), design_remedies))
 
-    def remedy_of(self, edit: DesignRemedy) -> Remedy[Self]:
+    def remedy_of(self, edit: Remedy[Design]) -> Remedy[Self]:
         """Return a remedy for a design as one for the model."""
-        return Remedy(
-            label=edit.label,
-            change=edit.change,
-            apply=lambda model: model.having(edit.apply(model.design)),
-            tradeoff=edit.tradeoff,
-            move=edit.move,
-            summary=edit.summary,
-        )
+        return edit.applied_by(lambda model: model.having(edit.apply(model.design)))
 
     def implied_remedies(self, original: Self) -> list[Remedy[Self]]:
         """Propose other zones for the copies that a single node gains, and to raise the default quotas."""
@@ -237,6 +231,10 @@ class ClusterModel(MeasuredCluster):
     def size_moves(self, original: Self) -> list[SizeMove]:
         """Describe the nodes, if they differ from those of the original."""
         return size_moves(original.design, self.design)
+
+    def lost_guarantees(self, original: Self) -> list[LostGuarantee]:
+        """Describe what the cluster loses with another number of replicas than the original's."""
+        return [LostGuarantee(clause, clause) for clause in lost_guarantees(original.design, self.design)]
 
     def sized(self, design: Design, promises: Targets, allowed: Sequence[int] | None = None) -> Design | None:
         """Return another design with its fewest nodes under this workload, or None if no number is enough."""

@@ -157,7 +157,7 @@ class Decision(Shown, Generic[M]):
         """The changes that are worth a look, the recommended one first. For a plan that lasts, that is no change."""
         search = self.search
         if self.holds and not search.options:
-            unchanged = Fix(self.planned, {}, grown_model=self._at_horizon)
+            unchanged = Fix(self.planned, self.planned, {}, grown_model=self._at_horizon)
             search = search._replace(options=(unchanged, *filter(None, [self.fix])))
         return self._options_of(search, ALL_MOVES, self._horizon)
 

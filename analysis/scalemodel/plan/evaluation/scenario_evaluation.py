@@ -10,9 +10,9 @@ from functools import cached_property
 
 import numpy as np
 
-from ..._planner.fix import Fix, Search, confirmed, search_of
-from ..._planner.moves import Change, rank_of
-from ..._planner.rule import CHEAPEST, RECOMMENDED, roles_of
+from ..._planner.fix import Fix, Search, confirmed, ranked_search
+from ..._planner.moves import Change
+from ..._planner.rule import roles_of
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.machines import can_change_machine
 from ..file.descriptions.cluster_description import ClusterDescription
@@ -47,10 +47,7 @@ class ScenarioEvaluation(Evaluation):
         if not fixes:
             return node_search
         fixes += [replace(fix, grown_model=self._grown(fix.model)) for fix in node_fixes]
-        roles = roles_of(fixes)
-        options = {id(fix): fix for role, fix in roles.items() if role != CHEAPEST}.values()
-        ranked_options = sorted(options, key=lambda fix: (fix is not roles[RECOMMENDED], rank_of(fix.disruption)))
-        return search_with_context(search_of(ranked_options, roles[CHEAPEST]), self._calibrated)
+        return search_with_context(ranked_search(roles_of(fixes)), self._calibrated)
 
     def _adverse_plans(self) -> Iterator[ClusterDescription]:
         """Yield the plan in ever more adverse scenarios. With several inputs, other hardware ranks them otherwise."""

@@ -299,7 +299,7 @@ class Outlook:
         except ValueError:  # these sizes exist only with the remedy
             return previous_size
         change = {**previous_fix.change, **model.resized(previous_size.model)}
-        return self.schedule.size_of(Fix(model, change, previous_fix.remedies))
+        return self.schedule.size_of(replace(previous_fix, model=model, change=change))
 
     def fix_of(self, step: Step) -> Fix[Any]:
         """Return the design after a step as a change of today's plan."""

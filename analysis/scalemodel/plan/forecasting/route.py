@@ -2,7 +2,7 @@
 
 from bisect import bisect_left
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..._planner.checks import holds, without_cost
@@ -49,11 +49,13 @@ class UpgradePath:
         """Return the design that is recommended for the period of a month. It builds on that of the period before."""
         period = bisect_left(self.last_months, month)
         while len(self._goals) <= period:
-            start = self._goals[-1] if self._goals else Fix(self.today, {})
+            start = self._goals[-1] if self._goals else Fix(self.today, self.today, {})
             fix = None if self.recommend is None else self.recommend(start, len(self._goals))
             if fix is not None:
                 remedies = _latest([*start.remedies, *fix.remedies])
-                start = Fix(growing(fix.model), {**start.change, **fix.change}, remedies)
+                start = replace(
+                    start, model=growing(fix.model), change={**start.change, **fix.change}, remedies=remedies
+                )
             self._goals.append(start)
         return self._goals[period]
 
@@ -106,7 +108,7 @@ class UpgradePath:
                     model = remedy.apply(model)
         except ValueError:
             return None
-        return Fix(growing(model), change, _latest([*current.remedies, *remedies]))
+        return replace(current, model=growing(model), change=change, remedies=_latest([*current.remedies, *remedies]))
 
     def _sized(self, design: Fix[Any] | None, grow: Grow) -> Fix[Any] | None:
         """Return a design with the sizes that a demand needs, as its plan will be read. None if no size is enough."""
@@ -121,9 +123,10 @@ class UpgradePath:
                 return None
             model = design.model.sized_like(sizing.model)
             change = {**design.change, **model.resized(design.model)}
+            resized_design = replace(design, model=model, change=change)
             if self.rebuild is None or change == design.change:
-                return Fix(model, change, design.remedies)
-            design = self._with_remedies(Fix(model, change, design.remedies), ())
+                return resized_design
+            design = self._with_remedies(resized_design, ())
         return None
 
 

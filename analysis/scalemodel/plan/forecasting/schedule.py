@@ -81,7 +81,7 @@ class Schedule:
     @cached_property
     def today(self) -> Size:
         """The current plan. Its limits are exact in the months in which the demand passes them."""
-        size = self.size_of(Fix(self.model, {}))
+        size = self.size_of(Fix(self.model, self.model, {}))
         for month in range(0 if self.is_certain else self.paths.peak.shape[1]):
             self._refine(size, month, 0.95 if month < self.months else 0.5)
             if self.exceeded(size)[:, :, month].any(axis=0).mean() > 0.5:

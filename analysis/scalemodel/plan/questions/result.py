@@ -16,6 +16,7 @@ from ...display import Answer, Shown
 from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
+from ..cluster_model.moves.plan_keys import design_keys
 from ..cluster_model.moves.sizes import by_region, count, size_text
 from ..cluster_model.state.state import Model, State
 from ..cluster_model.wording.notes import hit_ratio_note
@@ -23,7 +24,7 @@ from ..cluster_model.wording.wording import first_broken
 from ..evaluation.cluster_evaluation import Evaluation
 from ..evaluation.display.wording import change_text, cost_text, tradeoffs
 from ..evaluation.options import Option, Options
-from ..search.designs.proposal import design_keys, keys_text
+from ..search.designs.search_result import keys_text
 from ..values.text import joined, listed, sentence
 from .subject_search import holds_with, horizon_clause, options_of, ranked_fixes, shared_evaluation, suggested_fix
 from .tables import ExtraTable, NotApplicable, PlottedTable, TitledTable, in_words, plain

@@ -64,7 +64,7 @@ def ranked_fixes(evaluation: Verdict[Any], own_fix: Fix[Any] | None, *, is_optio
     """
     if evaluation.search.options or not evaluation.holds:
         return _distinct([evaluation.search.recommended, own_fix, nodes_alone(evaluation)])
-    unchanged = Fix(evaluation.planned, {}, grown_model=evaluation._at_horizon)
+    unchanged = Fix(evaluation.planned, evaluation.planned, {}, grown_model=evaluation._at_horizon)
     return _distinct([unchanged, own_fix] if is_optional else [own_fix, unchanged])
 
 

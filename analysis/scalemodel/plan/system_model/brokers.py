@@ -28,8 +28,8 @@ from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.upgrades import hardware_moves
 from ..cluster_model.state.state import Model
 from .bills import PricedQueue
-from .remedies import ComponentRemedy
-from .sizes import file_key, store_key
+from .remedies import component_remedy
+from .sizes import store_key
 from .store_component import IDLE_LOAD, NEGLIGIBLE_LOAD, load_shape, loads_of
 
 NO_LIMIT = 1e18
@@ -118,7 +118,7 @@ class BrokerCluster(ClusterModel):
         """Propose nothing: a queue has no cache, and its zones grow alike."""
         return iter(())
 
-    def queue_remedy(self, part: Part, remedy: Remedy[Any]) -> ComponentRemedy:
+    def queue_remedy(self, part: Part, remedy: Remedy[Any]) -> Remedy[System]:
         """Return a remedy of the cluster as one of the queue."""
 
         def apply(queue_part: Part) -> Part:
@@ -135,15 +135,7 @@ class BrokerCluster(ClusterModel):
             change["bandwidth"] = math.floor(NETWORK_EFFICIENCY * change.pop("network"))
         if "capacity" in change:
             change["capacity"] = float(f"{change['capacity'] / _operations_per_message(self.rules):.6g}")
-        return ComponentRemedy(
-            names=(part.name,),
-            label=f"{remedy.label} for {part.name}",
-            change={file_key(part, key): value for key, value in change.items()},
-            apply=apply,
-            move=remedy.move,
-            tradeoff=remedy.tradeoff,
-            summary=f"{remedy.summary or remedy.label} for {part.name}",
-        )
+        return component_remedy(part, replace(remedy.applied_by(apply), change=change))
 
 
 def broker_cluster(system: System, name: str) -> BrokerCluster:

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from ..._planner.checks import Check
+from ..._planner.interface import Remedy
 from ..._planner.moves import CONNECTION_SETTINGS, POOLER_MOVE
 from ...services.availability import reached
 from ...services.components import Part, System
@@ -34,7 +35,7 @@ from ..values.text import listed
 from .connections import limit_key, pools_to, unpooled_connections
 from .failures import request_of
 from .measurements import CONNECTIONS, TIMES, UTILISATION, MeasuredSystem
-from .remedies import ComponentRemedy
+from .remedies import on_components
 from .sizes import file_key
 from .store_component import StoreRules, with_design
 
@@ -54,7 +55,7 @@ def lacks_connections(missed: Check) -> bool:
     return model.state_of(name, missed.situation).lacks_threads(name)
 
 
-def connection_remedies(missed: Check) -> Iterator[ComponentRemedy]:
+def connection_remedies(missed: Check) -> Iterator[Remedy[System]]:
     """Yield the changes for a missed check, sized for the nodes that the search has added so far."""
     model = missed.model
     target = missed.target
@@ -77,7 +78,7 @@ def _highest_loads(model: MeasuredSystem, name: str) -> dict[PoolName, PoolLoad]
     return {(load.owner, load.store): load for load in loads}
 
 
-def _larger_pools(model: MeasuredSystem, owners: list[str], min_share: float) -> Iterator[ComponentRemedy]:
+def _larger_pools(model: MeasuredSystem, owners: list[str], min_share: float) -> Iterator[Remedy[System]]:
     """Yield larger sizes for those pools of some components that are fuller than a share."""
     loads = _highest_loads(model, owners[0])
     full_pools = {name: load for name, load in loads.items() if load.owner in owners and load.share >= min_share}
@@ -88,7 +89,7 @@ def _larger_pools(model: MeasuredSystem, owners: list[str], min_share: float) ->
             yield _resized_pools(model.system, sizes)
 
 
-def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[ComponentRemedy]:
+def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[Remedy[System]]:
     use = model.highest_connections(store.name)
     assert use is not None
     default_limit = default_connection_limit(store.server.system)
@@ -100,7 +101,7 @@ def _within_limit(model: MeasuredSystem, store: Part) -> Iterator[ComponentRemed
     yield from poolers + limits if prefers_pooler(use) else limits + poolers
 
 
-def alternative_poolers(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterator[ComponentRemedy]:
+def alternative_poolers(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterator[Remedy[System]]:
     """Yield a pooler for each store that has smaller pools or a higher stated limit in a fixed system."""
     for name in (target.subject for target in model.targets if target.metric == CONNECTIONS):
         old_use = model.highest_connections(name)
@@ -117,7 +118,7 @@ def alternative_poolers(model: MeasuredSystem, fixed: MeasuredSystem) -> Iterato
             yield from _poolers(fixed, fixed.system.parts[name], use._replace(limit=limit))[:1]
 
 
-def _poolers(model: MeasuredSystem, store: Part, use: ConnectionUse) -> list[ComponentRemedy]:
+def _poolers(model: MeasuredSystem, store: Part, use: ConnectionUse) -> list[Remedy[System]]:
     default_limit = default_connection_limit(store.server.system)
     if (default_limit is not None and not default_limit.has_poolers) or use.basis not in ("pools", "observed"):
         return []
@@ -139,21 +140,20 @@ def _busy_connections(model: MeasuredSystem, store: Part) -> float:
     )
 
 
-def _pooler_remedy(store: Part, pooler: Pools) -> ComponentRemedy:
+def _pooler_remedy(store: Part, pooler: Pools) -> Remedy[System]:
     key = file_key(store, "pooler")
     summary = f"a pooler for {store.name}"
-    return ComponentRemedy(
-        names=(store.name,),
+    return Remedy(
         label=f"{summary} ({key} = {pooler_text(pooler)})",
         change={key: pooler_table(pooler)},
-        apply=partial(_with_server, pooler=pooler),
+        apply=on_components([store.name], partial(_with_server, pooler=pooler)),
         move=POOLER_MOVE,
         tradeoff=POOLER_TRADEOFF,
         summary=summary,
     )
 
 
-def _smaller_pools(model: MeasuredSystem, store: Part, use: ConnectionUse) -> Iterator[ComponentRemedy]:
+def _smaller_pools(model: MeasuredSystem, store: Part, use: ConnectionUse) -> Iterator[Remedy[System]]:
     """Yield pools that fit the limit: the callers share it as they do today, and then in proportion to their load."""
     system = model.system
     design = _design_of(store)
@@ -186,7 +186,7 @@ def _smaller_pools(model: MeasuredSystem, store: Part, use: ConnectionUse) -> It
                 yield _resized_pools(system, {(name, store.name): size for name, size in smaller_sizes.items()})
 
 
-def _resized_pools(system: System, sizes: Mapping[PoolName, int]) -> ComponentRemedy:
+def _resized_pools(system: System, sizes: Mapping[PoolName, int]) -> Remedy[System]:
     owners = tuple(dict.fromkeys(owner for owner, _ in sizes))
     apply = partial(_with_pool_sizes, sizes)
     change: dict[str, Any] = {}
@@ -201,11 +201,10 @@ def _resized_pools(system: System, sizes: Mapping[PoolName, int]) -> ComponentRe
             is_only_store = [store] == [*part.pools] == system.stores_called_by(part)
             change[file_key(part, "pool")] = size if is_only_store else dict(changed_part.pools)
             old_size_by_summary[f"pools of {size:,} from {owner} to {store}"] = part.pools[store]
-    return ComponentRemedy(
-        names=owners,
+    return Remedy(
         label=listed(f"{summary} (now {old_size:,})" for summary, old_size in old_size_by_summary.items()),
         change=change,
-        apply=apply,
+        apply=on_components(owners, apply),
         move=CONNECTION_SETTINGS,
         summary=", ".join(old_size_by_summary),
     )
@@ -223,21 +222,20 @@ def _with_server(part: Part, **fields: Any) -> Part:
     return replace(part, server=part.server._replace(**fields))
 
 
-def _more_threads(model: MeasuredSystem, store: Part) -> ComponentRemedy:
+def _more_threads(model: MeasuredSystem, store: Part) -> Remedy[System]:
     situations = [situation for situation in model.demand.situations if situation.binding]
     share = max(model.state_of(store.name, situation).threads(store.name) or 0.0 for situation in situations)
     pools = Pools(1, store.threads or 1)
     return _limit_remedy(store, larger_pool_size(share * pools.size, pools, model.system.utilisation or 1.0))
 
 
-def _limit_remedy(store: Part, limit: int) -> ComponentRemedy:
+def _limit_remedy(store: Part, limit: int) -> Remedy[System]:
     key = file_key(store, limit_key(store))
     summary = f"a limit of {limit:,} connections for {store.name}"
-    return ComponentRemedy(
-        names=(store.name,),
+    return Remedy(
         label=f"{summary} ({key} = {limit})",
         change={key: limit},
-        apply=partial(_with_limit, limit),
+        apply=on_components([store.name], partial(_with_limit, limit)),
         move=limit_move(limit),
         tradeoff=LIMIT_TRADEOFF,
         summary=summary,

@@ -9,7 +9,7 @@ from typing import Any, Self
 
 from ..._planner.checks import Check, Target, missed_checks
 from ..._planner.fix import alternative_remedies
-from ..._planner.interface import Change, Knob, Remedy, SizeMove
+from ..._planner.interface import Change, Knob, LostGuarantee, Remedy, SizeMove
 from ..._planner.moves import (
     CLIENT_SETTINGS,
     CONNECTION_SETTINGS,
@@ -31,15 +31,16 @@ from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
 from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
-from ..cluster_model.moves.moves import DesignRemedy, size_moves, zones_for_standbys
+from ..cluster_model.moves.moves import size_moves, zones_for_standbys
 from ..cluster_model.moves.quota_remedies import has_raisable_quotas, raised_defaults
 from ..cluster_model.moves.sizes import MAX_NODES, candidate_sizes, likely_size, resized
+from ..cluster_model.moves.tradeoffs import FEWER_REPLICAS_TRADEOFF, lost_guarantees
 from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, TIMES, MeasuredSystem, of_request
 from .partition_counts import PARTITIONS_TRADEOFF
-from .remedies import ComponentRemedy, remedies, store_remedy
+from .remedies import remedies, store_remedy
 from .sizes import (
     NODES_TO_SURVIVE_FAILURE,
     changed_sizes,
@@ -166,15 +167,7 @@ class SystemModel(MeasuredSystem):
             changed_cluster: ClusterModel = remedy.apply(self.members[member].having(design))
             return changed_cluster.design
 
-        edit = DesignRemedy(
-            label=remedy.label,
-            change=remedy.change,
-            apply=apply,
-            tradeoff=remedy.tradeoff,
-            move=remedy.move,
-            summary=remedy.summary or remedy.label,
-        )
-        return self._remedy(store_remedy(self.system.parts[member], edit))
+        return self._remedy(store_remedy(self.system.parts[member], remedy.applied_by(apply)))
 
     def designed_like(self, other: Self) -> Self:
         """Return the components of another system under the requests and with the data of this one."""
@@ -332,18 +325,8 @@ class SystemModel(MeasuredSystem):
         """Propose changes of the components that cause a check to be missed."""
         return map(self._remedy, chain(connection_remedies(missed), remedies(self, missed)))
 
-    def _remedy(self, edit: ComponentRemedy) -> Remedy[Self]:
-        def apply(model: Self) -> Self:
-            return model.with_parts({name: edit.apply(model.system.parts[name]) for name in edit.names})
-
-        return Remedy(
-            label=edit.label,
-            change=edit.change,
-            apply=apply,
-            tradeoff=edit.tradeoff,
-            move=edit.move,
-            summary=edit.summary,
-        )
+    def _remedy(self, edit: Remedy[System]) -> Remedy[Self]:
+        return edit.applied_by(lambda model: model.having(edit.apply(model.system)))
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Sequence[Sequence[Remedy[Self]]]:
         """Propose nothing: the stores and the brokers choose their hardware as `members`."""
@@ -384,6 +367,21 @@ class SystemModel(MeasuredSystem):
                 sizes.append(SizeMove(summary, NODES, PARTITIONS_TRADEOFF if adds_partitions else ""))
         return sizes
 
+    def lost_guarantees(self, original: Self) -> Iterator[LostGuarantee]:
+        """Describe what the stores and the queues lose with other numbers of replicas than the original's."""
+        for name, part in self.system.parts.items():
+            old_rules = original.system.parts[name].rules
+            new_rules = part.rules
+            if isinstance(old_rules, StoreRules) and isinstance(new_rules, StoreRules):
+                for clause in lost_guarantees(old_rules.design, new_rules.design):
+                    yield LostGuarantee(clause, f"{clause} in {name}")
+            elif (
+                isinstance(old_rules, QueueRules)
+                and isinstance(new_rules, QueueRules)
+                and _queue_replicas(new_rules) < _queue_replicas(old_rules)
+            ):
+                yield LostGuarantee(FEWER_REPLICAS_TRADEOFF, f"the messages in {name} have fewer replicas")
+
     def resized(self, original: Self) -> Change:
         """Return the keys of the plan's file for the sizes that differ from those of the original."""
         change: dict[str, Any] = {}
@@ -398,6 +396,11 @@ class SystemModel(MeasuredSystem):
                 changed_keys = resized(current_rules.design, part.rules.design)
                 change |= {file_key(part, store_key(key)): value for key, value in changed_keys.items()}
         return change
+
+
+def _queue_replicas(rules: QueueRules) -> float:
+    """Return the replicas of a vendor's queue. A managed queue has no such setting, and counts as unlimited."""
+    return getattr(rules.queue, "replicas", math.inf)
 
 
 def _with_utilisation(cluster: ClusterModel, limit: float) -> ClusterModel:

@@ -1,16 +1,17 @@
 """Changes of a component other than its size. They are proposals; the planner checks them."""
 
 import math
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any
 
 from ..._planner.checks import Check
+from ..._planner.interface import Remedy
 from ..._planner.moves import CLIENT_SETTINGS, REGIONS, REPLICAS, SETTINGS, ZONES, Move
 from ...display import format_time
 from ...services.availability import reached
-from ...services.components import Part
+from ...services.components import Part, System
 from ...services.queue_rules import QueueRules
 from ...stores.queues import Brokers
 from ..cluster_model.design.design import Design
@@ -30,19 +31,7 @@ MAX_EXTRA_REPLICAS = 4
 TIMEOUT_FACTORS = (2, 3, 4)
 
 
-class ComponentRemedy(NamedTuple):
-    """A remedy for some components, with the fields of the planner's `Remedy`."""
-
-    names: tuple[str, ...]
-    label: str
-    change: Mapping[str, Any]
-    apply: Callable[[Part], Part]
-    move: Move
-    tradeoff: str = ""
-    summary: str = ""
-
-
-def remedies(model: MeasuredSystem, missed: Check) -> Iterator[ComponentRemedy]:
+def remedies(model: MeasuredSystem, missed: Check) -> Iterator[Remedy[System]]:
     """Yield the changes that may help a check that no size meets."""
     system = model.system
     target = missed.target
@@ -69,18 +58,29 @@ def _is_searched(part: Part) -> bool:
     return isinstance(part.rules, StoreRules) and part.rules.design.placing.searched_shards is not None
 
 
-def store_remedy(part: Part, edit: cluster_moves.DesignRemedy) -> ComponentRemedy:
-    """Return a remedy of a cluster as one of a store within a system."""
-    change = {file_key(part, store_key(key)): value for key, value in edit.change.items()}
-    return ComponentRemedy(
-        names=(part.name,),
-        label=f"{edit.label} for {part.name}",
-        change=change,
-        apply=partial(_apply_to_design, edit.apply),
-        move=edit.move,
-        tradeoff=edit.tradeoff,
-        summary=f"{edit.summary} for {part.name}",
+def on_components(names: Sequence[str], edit: Callable[[Part], Part]) -> Callable[[System], System]:
+    """Return the function that edits some components of a system."""
+
+    def apply(system: System) -> System:
+        return replace(system, parts={**system.parts, **{name: edit(system.parts[name]) for name in names}})
+
+    return apply
+
+
+def component_remedy(part: Part, remedy: Remedy[Part]) -> Remedy[System]:
+    """Return the remedy of a component as one of its system, which names the component in its labels and keys."""
+    return replace(
+        remedy.applied_by(on_components([part.name], remedy.apply)),
+        label=f"{remedy.label} for {part.name}",
+        change={file_key(part, key): value for key, value in remedy.change.items()},
+        summary=f"{remedy.summary or remedy.label} for {part.name}",
     )
+
+
+def store_remedy(part: Part, edit: Remedy[Design]) -> Remedy[System]:
+    """Return a remedy of a cluster as one of a store within a system."""
+    change = {store_key(key): value for key, value in edit.change.items()}
+    return component_remedy(part, replace(edit.applied_by(partial(_apply_to_design, edit.apply)), change=change))
 
 
 def _apply_to_design(change: Callable[[Design], Design], part: Part) -> Part:
@@ -90,20 +90,17 @@ def _apply_to_design(change: Callable[[Design], Design], part: Part) -> Part:
 
 def _setting_remedy(
     part: Part, move: Move, label: str, apply: Callable[[Part], Part], tradeoff: str = "", **keys: Any
-) -> ComponentRemedy:
-    change = {file_key(part, key): value for key, value in keys.items()}
-    return ComponentRemedy(
-        names=(part.name,), label=f"{label} for {part.name}", change=change, apply=apply, move=move, tradeoff=tradeoff
-    )
+) -> Remedy[System]:
+    return component_remedy(part, Remedy(label=label, change=keys, apply=apply, tradeoff=tradeoff, move=move))
 
 
-def _zones_remedy(part: Part, apply: Callable[..., Part]) -> ComponentRemedy:
+def _zones_remedy(part: Part, apply: Callable[..., Part]) -> Remedy[System]:
     zones = RECOMMENDED_ZONES
     tradeoff = cluster_moves.ZONES_TRADEOFF
     return _setting_remedy(part, ZONES, f"{zones} zones", partial(apply, zones=zones), tradeoff, zones=zones)
 
 
-def _redundancy_remedies(model: MeasuredSystem, part: Part) -> Iterator[ComponentRemedy]:
+def _redundancy_remedies(model: MeasuredSystem, part: Part) -> Iterator[Remedy[System]]:
     """Yield more zones and replicas, and for a store all that it would propose as a cluster."""
     if isinstance(part.rules, StoreRules):
         cluster = store_cluster(model.system, part.name)
@@ -115,7 +112,7 @@ def _redundancy_remedies(model: MeasuredSystem, part: Part) -> Iterator[Componen
         yield _zones_remedy(part, replace)
 
 
-def _broker_remedies(part: Part, rules: QueueRules) -> Iterator[ComponentRemedy]:
+def _broker_remedies(part: Part, rules: QueueRules) -> Iterator[Remedy[System]]:
     queue = rules.queue
     if not isinstance(queue, Brokers):
         return
@@ -139,23 +136,22 @@ def _with_queue(part: Part, **fields: int) -> Part:
     return replace(part, nodes=nodes, zones=fields.get("zones", part.zones), rules=rules)
 
 
-def _second_region_remedies(parts: list[Part]) -> Iterator[ComponentRemedy]:
+def _second_region_remedies(parts: list[Part]) -> Iterator[Remedy[System]]:
     """Yield a second region for all components that lack one. A store's regions need names and round trips."""
     single_region_parts = [part for part in parts if part.regions == 1 and part.rules is None and not part.hosted]
     if single_region_parts:
         names = tuple(part.name for part in single_region_parts)
         change = {file_key(part, "regions"): 2 for part in single_region_parts}
-        yield ComponentRemedy(
-            names=names,
+        yield Remedy(
             label=f"2 regions for {listed(names)}",
             change=change,
-            apply=lambda part: replace(part, regions=2, nodes=max(part.nodes, 2)),
+            apply=on_components(names, lambda part: replace(part, regions=2, nodes=max(part.nodes, 2))),
             move=REGIONS,
             tradeoff="traffic must be able to fail over between the regions",
         )
 
 
-def _retries_and_timeouts(part: Part) -> Iterator[ComponentRemedy]:
+def _retries_and_timeouts(part: Part) -> Iterator[Remedy[System]]:
     """Yield more attempts, then longer timeouts."""
     for attempts in range(part.attempts + 1, MAX_ATTEMPTS + 1):
         tradeoff = f"calls to {part.name} are retried, so they must be idempotent" if part.attempts == 1 else ""

@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ...._planner.interface import Remedy
 from ...._planner.moves import CONNECTION_SETTINGS, POOLER_MOVE, Move
 from ....stores.connection_limits import Pools
 from ....stores.systems import default_connection_limit
@@ -13,7 +14,7 @@ from ..checks.measurements import MeasuredCluster
 from ..design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, ConnectionUse
 from ..design.design import Design
 from ..state.connection_load import product_of
-from .moves import DesignRemedy, design_remedy
+from .moves import design_remedy
 
 MAX_POOL_SHARE = 0.8
 """The busy share for which a pool is sized, unless the utilisation target is lower. An assumption."""
@@ -48,7 +49,7 @@ LIMIT_TRADEOFF = "each connection uses memory on the server"
 POOLER_TRADEOFF = "a pooler in transaction mode keeps no session state, and its nodes are not priced"
 
 
-def connection_remedies(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
+def connection_remedies(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield the changes for a pool that is too small, or else for connections above the limit."""
     if not (cluster.design.connections.limits_calls or cluster.design.connections.is_described):
         return
@@ -64,7 +65,7 @@ def connection_remedies(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
                 yield _pool_remedy(pool.key, pool.pools._replace(size=size))
 
 
-def new_poolers(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
+def new_poolers(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield a pooler for a cluster that has none, and has more connections than its limit."""
     for remedy in connection_remedies(cluster):
         if remedy.move == POOLER_MOVE and "cluster.pooler" in remedy.change:
@@ -122,7 +123,7 @@ def limit_move(limit: int) -> Move:
     return POOLER_MOVE if limit > MAX_LIMIT_WITHOUT_POOLER else CONNECTION_SETTINGS
 
 
-def _within_limit(design: Design, use: ConnectionUse, busy: float) -> Iterator[DesignRemedy]:
+def _within_limit(design: Design, use: ConnectionUse, busy: float) -> Iterator[Remedy[Design]]:
     settings = design.connections
     default = default_connection_limit(product_of(design))
     limit = use.limit.connections
@@ -134,7 +135,7 @@ def _within_limit(design: Design, use: ConnectionUse, busy: float) -> Iterator[D
         for size in fitting_pool_sizes(limit, pools.processes, busy, min_size):
             # the plan's growth adds requests, but no processes
             tradeoff = f"more than {math.floor(limit / size):,} client processes exceed the limit again"
-            yield _pool_remedy("clients.pool", pools._replace(size=size))._replace(tradeoff=tradeoff)
+            yield replace(_pool_remedy("clients.pool", pools._replace(size=size)), tradeoff=tradeoff)
     limits = []
     if (default is None or default.adjustable) and use.safe_limit <= MAX_CONNECTIONS:
         limits = [_limit_remedy(use.safe_limit)]
@@ -157,7 +158,7 @@ def pooler_text(pooler: Pools) -> str:
     return f"{{ nodes = {pooler.processes}, pool = {pooler.size} }}"
 
 
-def _limit_remedy(limit: int) -> DesignRemedy:
+def _limit_remedy(limit: int) -> Remedy[Design]:
     return design_remedy(
         limit_move(limit),
         f"a limit of {limit:,} connections",
@@ -168,13 +169,13 @@ def _limit_remedy(limit: int) -> DesignRemedy:
     )
 
 
-def _pooler_remedy(move: Move, summary: str, pooler: Pools, tradeoff: str = "") -> DesignRemedy:
+def _pooler_remedy(move: Move, summary: str, pooler: Pools, tradeoff: str = "") -> Remedy[Design]:
     change = {"cluster.pooler": pooler_table(pooler)}
     apply = partial(_with_settings, pooler=pooler)
     return design_remedy(move, summary, change, apply, tradeoff, detail=f"cluster.pooler = {pooler_text(pooler)}")
 
 
-def _pool_remedy(key: str, pools: Pools) -> DesignRemedy:
+def _pool_remedy(key: str, pools: Pools) -> Remedy[Design]:
     size = pools.size
     if key == "cluster.pooler":
         return _pooler_remedy(CONNECTION_SETTINGS, f"pools of {size:,} connections in the pooler", pools)

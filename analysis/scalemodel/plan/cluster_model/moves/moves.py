@@ -4,10 +4,10 @@ import math
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any
 
 from ...._planner import moves
-from ...._planner.interface import SizeMove
+from ...._planner.interface import Remedy, SizeMove
 from ...._planner.moves import Move, rank_of
 from ....stores.placing import Consistency
 from ....units import GB, MB, TB
@@ -22,7 +22,13 @@ from ..state.costs import billed_on_demand, has_request_prices
 from ..state.index_shards import max_useful_nodes, min_reindexed_shards, more_shards
 from ..state.state import Model
 from .sizes import by_region, min_valid_size, size_text
-from .tradeoffs import machine_tradeoff
+from .tradeoffs import (
+    FEWER_REPLICAS_TRADEOFF,
+    LOST_WRITES_TRADEOFF,
+    OTHER_WAITS_TRADEOFF,
+    STALE_READS,
+    machine_tradeoff,
+)
 
 HOT_KEY_CACHE_SIZES = (10, 100, 1000)
 
@@ -50,23 +56,10 @@ MIN_ZONES = 3
 PARTITION_FACTORS = (2, 4, 16, 64)
 """Multiples of a stated number of partitions that are tried."""
 
-STALE_READS = "reads may be stale"
 CACHE_TRADEOFF = f"{STALE_READS}, and the cache is another service to run"
 ZONES_TRADEOFF = "nodes move to other zones, and traffic between zones can add latency and cost"
 MORE_REPLICAS_TRADEOFF = "every write goes to more replicas"
-OTHER_WAITS_TRADEOFF = "requests wait for another number of replicas"
 SHARDING_TRADEOFF = "the data must be sharded, so the application needs a shard key"
-
-
-class DesignRemedy(NamedTuple):
-    """A remedy for a design, with the fields of the planner's `Remedy`."""
-
-    label: str
-    change: Mapping[str, Any]
-    apply: Callable[[Design], Design]
-    tradeoff: str
-    move: Move
-    summary: str
 
 
 def design_remedy(
@@ -77,13 +70,13 @@ def design_remedy(
     tradeoff: str = "",
     *,
     detail: str = "",
-) -> DesignRemedy:
+) -> Remedy[Design]:
     """Return a remedy whose label is its summary, followed by some detail such as the keys to set."""
     label = f"{summary} ({detail})" if detail else summary
-    return DesignRemedy(label=label, change=change, apply=apply, tradeoff=tradeoff, move=move, summary=summary)
+    return Remedy(label=label, change=change, apply=apply, tradeoff=tradeoff, move=move, summary=summary)
 
 
-def remedies(design: Design, workload: Workload, targets: Targets) -> list[DesignRemedy]:
+def remedies(design: Design, workload: Workload, targets: Targets) -> list[Remedy[Design]]:
     """Return the changes to try on today's hardware where no number of nodes is enough, the least disruptive first."""
     can_cache = _can_cache(design, workload)
     replica_remedies = () if _shard_overfills_disk(design, workload, targets) else _replicas(design)
@@ -104,7 +97,7 @@ def remedies(design: Design, workload: Workload, targets: Targets) -> list[Desig
     return sorted(candidates, key=lambda remedy: rank_of(remedy.move.disruption))
 
 
-def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[DesignRemedy]:
+def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield the changes that may spare nodes or cost."""
     if _can_cache(design, workload) and _has_hot_keys(design, workload):
         yield hot_key_cache(HOT_KEY_CACHE_SIZES[0])
@@ -178,11 +171,11 @@ def machine_move(current: Design, proposed: Design) -> Move:
     return move.classed("redesign" if current.node.on_volume and current.placing.everywhere else "migrate")
 
 
-def machine_remedy(current: Design, name: str) -> DesignRemedy:
+def machine_remedy(current: Design, name: str) -> Remedy[Design]:
     """Return the change to another machine."""
     proposed = on_machine(current, name)
     move = machine_move(current, proposed)
-    return DesignRemedy(
+    return Remedy(
         label=f"machine {name} (now {current.machine})",
         change=machine_change(current, proposed),
         apply=partial(on_machine, name=name),
@@ -217,10 +210,10 @@ def _migration_tradeoff(current: Design, proposed: Design) -> str:
     return "; ".join(clauses) or "another machine family needs a load test"
 
 
-def volume_remedy(specifications: Mapping[str, Any]) -> DesignRemedy:
+def volume_remedy(specifications: Mapping[str, Any]) -> Remedy[Design]:
     """Return the change to volumes with another `disk`, `iops` or `disk_bandwidth`."""
     texts = [volume_text(key, value) for key, value in specifications.items()]
-    return DesignRemedy(
+    return Remedy(
         label=f"volumes with {listed(texts)}",
         change={f"cluster.{key}": value for key, value in specifications.items()},
         apply=partial(with_node, **specifications),
@@ -248,7 +241,7 @@ def volume_text(key: str, value: float) -> str:
 # ---- layout, clients and guarantees
 
 
-def other_billing(design: Design) -> Iterator[DesignRemedy]:
+def other_billing(design: Design) -> Iterator[Remedy[Design]]:
     """Yield the other capacity mode of a provider's table."""
     if not has_request_prices(design):
         return
@@ -259,7 +252,7 @@ def other_billing(design: Design) -> Iterator[DesignRemedy]:
     yield design_remedy(moves.BILLING, summary, change, apply, detail=f'cluster.pricing = "{pricing}"')
 
 
-def relayouts(design: Design) -> Iterator[DesignRemedy]:
+def relayouts(design: Design) -> Iterator[Remedy[Design]]:
     """Yield the nodes of an imported cluster in an even layout, where its own layout is a likely cause."""
     listing = design.listed
     if listing is None or (design.in_groups and design.nodes % design.replicas):
@@ -275,7 +268,7 @@ def relayouts(design: Design) -> Iterator[DesignRemedy]:
         summary = "rebalanced slots"
     else:
         return
-    yield design_remedy(moves.REBALANCING, summary, {}, _without_listing)._replace(label=label)
+    yield Remedy(label=label, change={}, apply=_without_listing, move=moves.REBALANCING, summary=summary)
 
 
 def _without_listing(design: Design) -> Design:
@@ -299,7 +292,7 @@ def _has_hot_keys(design: Design, workload: Workload) -> bool:
     return bool(design.hot_keys) or hottest_share * design.nodes >= MIN_HOT_KEY_LOAD
 
 
-def hot_key_cache(key_count: int) -> DesignRemedy:
+def hot_key_cache(key_count: int) -> Remedy[Design]:
     """Return the change to a small cache that keeps the most popular keys."""
     return design_remedy(
         moves.HOT_KEY_CACHE,
@@ -311,7 +304,7 @@ def hot_key_cache(key_count: int) -> DesignRemedy:
     )
 
 
-def _large_cache(objects: int) -> DesignRemedy:
+def _large_cache(objects: int) -> Remedy[Design]:
     return design_remedy(
         moves.CACHE,
         f"a cache of {objects:,} objects",
@@ -326,7 +319,7 @@ def _is_single_node(design: Design) -> bool:
     return design.nodes == design.zones == 1 and not (design.placing.hosted or design.placing.partition)
 
 
-def first_replicas(design: Design) -> Iterator[DesignRemedy]:
+def first_replicas(design: Design) -> Iterator[Remedy[Design]]:
     """Yield the replicas that a single node lacks, in other zones. Where the nodes vote, they need three zones."""
     placing = design.placing
     if not _is_single_node(design):
@@ -352,20 +345,20 @@ def _replicated(replicas: int, zones: int, design: Design) -> Design:
     return replace(replicated_design, nodes=max(replicated_design.nodes, min_valid_size(replicated_design)))
 
 
-def zones_for_standbys(current: Design, proposed: Design) -> Iterator[DesignRemedy]:
+def zones_for_standbys(current: Design, proposed: Design) -> Iterator[Remedy[Design]]:
     """Yield other zones for the copies that a single node gains, if they would all be in its zone."""
     if _is_single_node(current) and current.placing.everywhere and proposed.nodes > proposed.zones == 1:
         yield _standbys(min(proposed.nodes, MIN_ZONES))
 
 
-def _standbys(zones: int) -> DesignRemedy:
+def _standbys(zones: int) -> Remedy[Design]:
     """Return a copy of a single node in each further zone. No node moves, so it is as routine as a new one."""
     summary = "a standby in a second zone" if zones == 2 else f"replicas in {zones - 1} more zones"
     change = {"cluster.zones": zones, "cluster.nodes": zones}
     return design_remedy(moves.NODES, summary, change, partial(choose, zones=zones))
 
 
-def _zones(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
+def _zones(design: Design, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield zone counts with which a majority survives the tolerated failures. A pair first gets a zone for each."""
     failures = [lost for lost in (targets.lost, *targets.survive_during.values()) if "zone" in lost]
     is_pair = design.nodes == design.replicas == 2 and len(design.regions) <= 1
@@ -376,14 +369,14 @@ def _zones(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
             yield design_remedy(moves.ZONES, f"{zones} zones", {"cluster.zones": zones}, apply, ZONES_TRADEOFF)
 
 
-def _partitions(design: Design, workload: Workload) -> Iterator[DesignRemedy]:
+def _partitions(design: Design, workload: Workload) -> Iterator[Remedy[Design]]:
     """Yield more partitions, where their number is fixed."""
     min_count = min_reindexed_shards(design, workload)
     counts = sorted({max(count, min_count) for count in more_shards(design, PARTITION_FACTORS)})
     return (_shard_count(design, count) for count in counts)
 
 
-def _shard_count(design: Design, count: int) -> DesignRemedy:
+def _shard_count(design: Design, count: int) -> Remedy[Design]:
     """Return another number of partitions. A log can add some in place; other data must be rewritten."""
     placing = design.placing
     move = moves.PARTITIONS
@@ -400,7 +393,7 @@ def _shard_count(design: Design, count: int) -> DesignRemedy:
     return design_remedy(move, summary, change, apply, tradeoff, detail=f"placement.partitions = {count}")
 
 
-def _coordinator(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
+def _coordinator(design: Design, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield a coordinator in enough sites to keep its majority."""
     coordinator = design.placing.coordinator
     lost = targets.lost
@@ -419,7 +412,7 @@ def _coordinator(design: Design, targets: Targets) -> Iterator[DesignRemedy]:
     )
 
 
-def _client_settings(design: Design) -> Iterator[DesignRemedy]:
+def _client_settings(design: Design) -> Iterator[Remedy[Design]]:
     clients = design.clients
     if clients is not None and clients.policy.budget is None and clients.policy.retries is not None:
         yield design_remedy(
@@ -439,7 +432,7 @@ def _client_settings(design: Design) -> Iterator[DesignRemedy]:
         )
 
 
-def _settings(design: Design) -> Iterator[DesignRemedy]:
+def _settings(design: Design) -> Iterator[Remedy[Design]]:
     if design.placing.min_in_sync > 2:  # with only one, a failure can lose acknowledged writes
         yield design_remedy(
             moves.SETTINGS,
@@ -460,7 +453,7 @@ def _settings(design: Design) -> Iterator[DesignRemedy]:
         )
 
 
-def _replicas(design: Design) -> Iterator[DesignRemedy]:
+def _replicas(design: Design) -> Iterator[Remedy[Design]]:
     """Yield more replicas, then fewer, which need a smaller majority. More replicas of an index are routine."""
     placing = design.placing
     regions = max(len(design.regions), 1)
@@ -472,7 +465,7 @@ def _replicas(design: Design) -> Iterator[DesignRemedy]:
     for extra in (*range(1, max_extra + 1), *range(-1, MIN_REPLICAS_PER_REGION - min(regional_replicas) - 1, -1)):
         total = design.replicas + extra * regions
         move = moves.REPLICAS
-        tradeoff = "the data has fewer replicas" if extra < 0 else MORE_REPLICAS_TRADEOFF
+        tradeoff = FEWER_REPLICAS_TRADEOFF if extra < 0 else MORE_REPLICAS_TRADEOFF
         if serves_searches and extra > 0:
             move = move.classed("resize")
             tradeoff = ""
@@ -500,7 +493,7 @@ def _shard_overfills_disk(design: Design, workload: Workload, targets: Targets) 
     return (Model(spread_design, workload).fullest_disk or 0.0) > (targets.disk or design.placing.max_fill or 1.0)
 
 
-def _survives_growth(design: Design, remedy: DesignRemedy, workload: Workload, targets: Targets) -> bool:
+def _survives_growth(design: Design, remedy: Remedy[Design], workload: Workload, targets: Targets) -> bool:
     """Return False for replicas that meet the availability target only while a zone has too few nodes for its share."""
     if targets.availability is None or design.placing.shards:
         return True
@@ -517,7 +510,7 @@ def _survives_growth(design: Design, remedy: DesignRemedy, workload: Workload, t
     return meets_when_grown or not meets_now
 
 
-def _leader_reads(design: Design) -> Iterator[DesignRemedy]:
+def _leader_reads(design: Design) -> Iterator[Remedy[Design]]:
     placing = design.placing
     if placing.reads_from == "first" and (design.replicas > 1 or placing.everywhere) and not placing.fresh:
         yield design_remedy(
@@ -539,7 +532,7 @@ def _leader_reads(design: Design) -> Iterator[DesignRemedy]:
         )
 
 
-def _levels(design: Design) -> Iterator[DesignRemedy]:
+def _levels(design: Design) -> Iterator[Remedy[Design]]:
     pairs = [("LOCAL_QUORUM", "LOCAL_QUORUM"), ("QUORUM", "QUORUM")]
     if len(design.regions) > 1:
         pairs.append(("LOCAL_QUORUM", "EACH_QUORUM"))
@@ -552,7 +545,7 @@ def _levels(design: Design) -> Iterator[DesignRemedy]:
         tradeoff = OTHER_WAITS_TRADEOFF
         if reads == "ONE":
             move = moves.WEAK_CONSISTENCY
-            tradeoff = f"{STALE_READS}, and a node failure can lose acknowledged writes"
+            tradeoff = f"{STALE_READS}, and {LOST_WRITES_TRADEOFF}"
         elif len(design.regions) > 1:
             is_local = writes == "LOCAL_QUORUM"
             tradeoff = (

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
 
+from ...._planner.interface import Remedy
 from ...._planner.moves import QUOTA
 from ....display import format_bytes
 from ....stores import store_of
@@ -12,7 +13,7 @@ from ....stores.quotas import QUANTITIES
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.resources import RATE_QUOTAS
-from .moves import DesignRemedy, design_remedy
+from .moves import design_remedy
 
 QUOTA_MARGIN = 1.25
 """Multiple of the need that a raised quota allows."""
@@ -35,7 +36,7 @@ def has_raisable_quotas(design: Design) -> bool:
     return bool(store_of(design.placing.system).quotas or design.placing.advised_data)
 
 
-def raised_defaults(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
+def raised_defaults(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield a higher value for each default quota that a cluster exceeds, unless it needs more than can be granted."""
     placing = cluster.design.placing
     for quota in store_of(placing.system).quotas:
@@ -46,7 +47,7 @@ def raised_defaults(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
         yield _raised(DATABASE_QUOTA, size, max_size)
 
 
-def raised_throughput(cluster: MeasuredCluster) -> Iterator[DesignRemedy]:
+def raised_throughput(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield a higher value for each stated quota on a table's throughput that is too low."""
     placing = cluster.design.placing
     for quota in store_of(placing.system).quotas:
@@ -64,7 +65,7 @@ def _need(cluster: MeasuredCluster, key: str) -> float:
     return amount * max(situation.load for situation in demand.situations if situation.binding) / demand.peak
 
 
-def _raised(key: str, need: float, maximum: float) -> DesignRemedy:
+def _raised(key: str, need: float, maximum: float) -> Remedy[Design]:
     is_size = key == DATABASE_QUOTA or QUANTITIES[key].format is format_bytes
     limit = int(min(round_quota(QUOTA_MARGIN * need, is_size=is_size), maximum))
     summary = f"a quota of {format_bytes(limit) if is_size else f'{limit:,}'} {UNITS[key]}"

@@ -34,7 +34,6 @@ from ..state.resources import CPU_CREDITS, stored_bytes
 from ..state.state import Model
 from .machines import can_change_machine, has_known_limits, within_advised_fill
 from .moves import (
-    DesignRemedy,
     is_unsharded,
     keeps_data_on_nodes,
     machine_move,
@@ -84,14 +83,14 @@ class UpgradedCluster(CapacityModel, Protocol):
     def with_nodes(self, nodes: int) -> Self:
         """Return the model with another number of nodes."""
 
-    def remedy_of(self, edit: DesignRemedy) -> Remedy[Self]:
+    def remedy_of(self, edit: Remedy[Design]) -> Remedy[Self]:
         """Return a remedy for a design as one for the model."""
 
 
 class Upgrade(NamedTuple):
     """Other hardware with which a cluster meets its targets, as the rule rates it."""
 
-    remedies: tuple[DesignRemedy, ...]
+    remedies: tuple[Remedy[Design], ...]
     hardware_cost: float
     nodes: int
     chance: float | None = None

@@ -219,9 +219,12 @@ def changes_text(words: Wording, fix: Fix[Any]) -> str:
 
 
 def tradeoffs(fix: Fix[Any]) -> list[str]:
-    """Return what a change gives up, in clauses."""
+    """Return what a change gives up, in clauses: guarantees, the trade-offs of its moves, and tolerated failures."""
+    guarantees = list(fix.model.lost_guarantees(fix.original))
+    stated_clauses = {guarantee.tradeoff for guarantee in guarantees}
     move_clauses = [*(remedy.tradeoff for remedy in fix.remedies), *(size.tradeoff for size in fix.sizes)]
-    clauses = list(dict.fromkeys(filter(None, move_clauses)))
+    clauses = [guarantee.text for guarantee in guarantees]
+    clauses += [clause for clause in dict.fromkeys(move_clauses) if clause and clause not in stated_clauses]
     if fix.no_longer_served:
         clauses.append(f"requests fail {listed((situation.when for situation in fix.no_longer_served), 'or')}")
     return clauses

@@ -8,6 +8,7 @@ from typing import Any, Self
 
 from .... import _check
 from ...._planner.checks import holds, without_cost
+from ...._planner.fix import Fix
 from ...._progress import Stage
 from ....workload import Workload
 from ...cluster_model.checks.targets import Targets
@@ -15,6 +16,7 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel, at_fewest
 from ...cluster_model.moves.machines import safe_choices
+from ...cluster_model.moves.plan_keys import design_keys
 from ...cluster_model.moves.screen import Objective, Screen, ScreenedDesign
 from ...cluster_model.moves.sizes import least_nodes
 from ...cluster_model.state.state import Model
@@ -27,17 +29,9 @@ from ...file.inputs.editing import BaseDescription
 from ...file.tables.limits import MAX_STATED_NODES
 from ...forecasting.outlook import at_horizon
 from .cluster_figures import changed_choices, choice_value
-from .proposal import (
-    MAX_PROPOSALS,
-    SHORT_LIVED_TEXT,
-    Proposal,
-    SearchSummary,
-    design_keys,
-    horizon_of,
-    propose_for_horizon,
-)
 from .ranking import LAST_RANK, DesignRank, design_rank
 from .search_options import PlanAdvice, design_remedies, proposal_rank
+from .search_result import MAX_PROPOSALS, SHORT_LIVED_TEXT, SearchSummary, horizon_of, propose_for_horizon
 
 MAX_DESIGNS = 20_000
 """Combinations of choices other than node counts in one search. With an executor or a store there is no limit."""
@@ -141,7 +135,7 @@ class ClusterSearch:
         """Return whether a design has a cache that neither the plan nor the caller has asked for."""
         return self.is_default and design.cache is not None and self.space.design.cache is None
 
-    def best(self, objective: str, sizes: Mapping[Design, float] | None = None) -> Proposal | None:
+    def best(self, objective: str, sizes: Mapping[Design, float] | None = None) -> Fix[Any] | None:
         """Return the best design within the cost target, or else the best that meets the other targets.
 
         `sizes` are the minimum node counts of all designs, if they are known.
@@ -172,8 +166,9 @@ class ClusterSearch:
             if (proposal := self.propose(sized_design)) is None:
                 rejections += 1
             else:
-                value = self.objective(proposal.model.design, objective)
-                if (rank := self.rank(design, value, *tie_breakers, is_over_budget=not proposal.passes)) < best_rank:
+                value = self.objective(proposal.sized_for.design, objective)
+                rank = self.rank(design, value, *tie_breakers, is_over_budget=not proposal.is_within_budget)
+                if rank < best_rank:
                     best = proposal
                     best_rank = rank
             if rejections >= MAX_PROPOSALS:
@@ -182,12 +177,12 @@ class ClusterSearch:
 
     def best_of_all(
         self, objective: str, advice: PlanAdvice | None, sizes: Mapping[Design, float] | None = None
-    ) -> Proposal | None:
+    ) -> Fix[Any] | None:
         """Return the best of the space and of the verdict's options. The space is also tried in the options' zones."""
         proposal = self.best(objective, sizes)
         if advice is None:
             return proposal
-        zone_counts = {fix.after.design.zones for fix in advice.fixes} - {self.space.design.zones}
+        zone_counts = {fix.model.design.zones for fix in advice.fixes} - {self.space.design.zones}
         searches = (replace(self, space=replace(self.space, zones=[zones])) for zones in sorted(zone_counts))
         return advice.cheapest(min([proposal, *(search.best(objective) for search in searches)], key=proposal_rank))
 
@@ -228,24 +223,24 @@ class ClusterSearch:
         """The evaluation of the current cluster."""
         return self.evaluation(self.space.design, "The current cluster")
 
-    def propose(self, design: Design) -> Proposal | None:
+    def propose(self, design: Design) -> Fix[Any] | None:
         """Return a sized design as a proposal, or None if it does not pass the checks with an allowed node count."""
         if self.plan is None:
             model = self.model(design)
             change = design_keys(self.space.design, design, lambda _: None, sizes_first=False, keep_quorum=False)
             if not holds(model, without_cost(model)):
                 return None
-            return Proposal(change, model, self.current.planned, model, design_remedies(self.space.design, design))
+            return Fix(self.current.planned, model, change, design_remedies(self.space.design, design))
         change = design_keys(self.plan.design, design, self.plan.value, sizes_first=False, keep_quorum=False)
         proposal = propose_for_horizon(self.plan, change)
         if proposal is None:
             return None
-        is_allowed = self.space.nodes is None or design.splits or proposal.model.design.nodes in self.space.nodes
+        is_allowed = self.space.nodes is None or design.splits or proposal.sized_for.design.nodes in self.space.nodes
         return replace(proposal, remedies=design_remedies(self.plan.design, design)) if is_allowed else None
 
     def summary(
         self,
-        proposal: Proposal | None,
+        proposal: Fix[Any] | None,
         advice: PlanAdvice | None,
         shown_designs: Iterable[Design] = (),
         *notes: str,
@@ -262,7 +257,7 @@ class ClusterSearch:
             self.plan.medians if medians else "",
             hit_ratio_caveat,
         )
-        notes_on_billing = [] if proposal is None else billing_notes(proposal.model)
+        notes_on_billing = [] if proposal is None else billing_notes(proposal.sized_for)
         return SearchSummary(
             proposal=proposal,
             horizon=horizon_of(self.plan) if advice.lasts_horizon(proposal) else SHORT_LIVED_TEXT,

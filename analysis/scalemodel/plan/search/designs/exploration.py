@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ...._lazy import Axes, pd
+from ...._planner.fix import Fix
 from ....display import PALETTE, Shown, axes, format_count, html_table, html_text, plot_text, small
 from ....sweep import rows_of
 from ....workload import Workload
@@ -41,9 +42,9 @@ from .cluster_figures import (
     tolerated_failure,
 )
 from .cluster_search import ClusterSearch, all_options, safe_options
-from .proposal import MAX_PROPOSALS, PricedSearchResult, Proposal, SearchSummary
 from .ranking import DesignRank, design_rank
 from .search_options import proposal_rank
+from .search_result import MAX_PROPOSALS, PricedSearchResult, SearchSummary
 
 if TYPE_CHECKING:
     from ...file.descriptions.cluster_description import ClusterDescription
@@ -173,7 +174,7 @@ class Exploration(PricedSearchResult, Shown):
     @property
     def _decision(self) -> str:
         if (proposal := self._recommended) is not None and self._best_row is None:
-            label = ", ".join(filter(None, [proposal.fix.label, cost_with_scope(proposal.model.cost, self.current)]))
+            label = ", ".join(filter(None, [proposal.label, cost_with_scope(proposal.sized_for.cost, self.current)]))
             return f"Cheapest design that meets all targets (not in the table): {label}"
         if not self._ranked_rows:
             causes = Counter(row["broken"] for row in self.rows)
@@ -335,7 +336,11 @@ def explore(
     if advice is not None and advice.includes_fixes and search.current.cost is not None:
         # `optimize` tries more cache sizes, and the options of the verdict
         other_proposal = ClusterSearch.of(design, None, None, {}, safe_options).best_of_all("cost", advice)
-        if other_proposal and other_proposal.passes and proposal_rank(other_proposal) < proposal_rank(proposal):
+        if (
+            other_proposal
+            and other_proposal.is_within_budget
+            and proposal_rank(other_proposal) < proposal_rank(proposal)
+        ):
             best_row = None
             proposal = other_proposal
     summary = search.summary(proposal, advice, designs)
@@ -359,9 +364,9 @@ def describe_designs(search: ClusterSearch, **options: Any) -> tuple[list[Design
 
 def _confirm_best(
     search: ClusterSearch, designs: Sequence[Design], rows: list[dict[str, Any]]
-) -> tuple[dict[str, Any] | None, Proposal | None]:
+) -> tuple[dict[str, Any] | None, Fix[Any] | None]:
     """Return the best row and its proposal. A row is corrected if the changed plan file gives another result."""
-    proposals: dict[int, Proposal | None] = {}
+    proposals: dict[int, Fix[Any] | None] = {}
 
     def weighed_rank(index: int) -> DesignRank:
         return _rank(rows[index], search.space, adds_cache=search.adds_cache(designs[index]))
@@ -384,5 +389,5 @@ def _confirm_best(
         proposal = proposals[best_index] = None if sized_design is None else search.propose(sized_design)
         if proposal is None:
             rows[best_index] |= _infeasible_row(design, "fails the full evaluation of the plan")
-        elif proposal.model.design.nodes != rows[best_index]["nodes"] or not proposal.passes:
-            rows[best_index] |= _row(proposal.model.design, search.workload, search.targets)
+        elif proposal.sized_for.design.nodes != rows[best_index]["nodes"] or not proposal.is_within_budget:
+            rows[best_index] |= _row(proposal.sized_for.design, search.workload, search.targets)

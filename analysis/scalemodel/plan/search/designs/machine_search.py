@@ -29,8 +29,8 @@ from ...forecasting.outlook import at_horizon
 from ...values.text import counted, listed, money
 from .cluster_figures import design_table
 from .cluster_search import ClusterSearch, candidates
-from .proposal import SearchResult, SearchSummary, propose_for_horizon
 from .search_options import PlanAdvice, design_remedies
+from .search_result import SearchResult, SearchSummary, propose_for_horizon
 
 DESIGNS_SHOWN = 3
 
@@ -152,10 +152,10 @@ def optimize_machines(description: BaseDescription, objective: str = "cost") -> 
     for design in _best_designs(search, by_nodes=objective == "nodes"):
         candidate = search.model(design)
         proposal = propose_for_horizon(plan, machine_change(plan.design, design) | dict(candidate.resized(cluster)))
-        if proposal is not None and proposal.passes:
+        if proposal is not None and proposal.is_within_budget:
             evaluation = evaluate(plan.with_values(proposal.change))
             tradeoff = machine_tradeoff(plan.design, design)
-            choices.append(MachineChoice(evaluation, proposal.change, _limited_by(candidate), tradeoff))
+            choices.append(MachineChoice(evaluation, dict(proposal.change), _limited_by(candidate), tradeoff))
             proposals.append(replace(proposal, remedies=design_remedies(plan.design, design)))
     summary = SearchSummary(next(iter(proposals), None), find_options=PlanAdvice(plan, ("machine",)).options)
     return BestMachines(

@@ -32,7 +32,7 @@ from .cluster_figures import (
 )
 from .cluster_search import ClusterSearch, safe_options
 from .exploration import describe_designs
-from .proposal import PricedSearchResult, SearchSummary
+from .search_result import PricedSearchResult, SearchSummary
 
 if TYPE_CHECKING:
     from ...file.descriptions.cluster_description import ClusterDescription
@@ -286,10 +286,10 @@ def optimize(
             _closest_design(search, ranked_designs[:MAX_CLOSEST_DESIGNS], objective), BEST_TITLE
         )
     elif advice is not None and advice.is_fix(proposal):
-        model = proposal.model
+        model = proposal.sized_for
         evaluation = evaluate(model.design, model.workload, model.stated_targets, title=BEST_TITLE)
     else:
-        evaluation = search.evaluation(proposal.model.design, BEST_TITLE)
+        evaluation = search.evaluation(proposal.sized_for.design, BEST_TITLE)
     if search.plan is not None:
         evaluation = replace(evaluation, _stated=search.plan.value)
     return Optimum(

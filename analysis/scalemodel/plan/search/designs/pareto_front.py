@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from .... import _check
 from ...._lazy import Axes, pd
 from ...._planner.checks import holds
+from ...._planner.fix import Fix
 from ...._progress import steps
 from ....display import Shown, axes, format_count, format_share, html_table, plot_text, small
 from ....workload import Workload
@@ -33,7 +34,7 @@ from .cluster_figures import (
     table_and_notes,
 )
 from .cluster_search import ClusterSearch, safe_options
-from .proposal import PricedSearchResult, Proposal, SearchSummary, proposal_fields
+from .search_result import PricedSearchResult, SearchSummary, proposal_fields
 
 if TYPE_CHECKING:
     from ...file.descriptions.cluster_description import ClusterDescription
@@ -59,7 +60,7 @@ class Candidate(NamedTuple):
     """A design for the front: its row, and a function that checks the plan file with its keys."""
 
     row: Row
-    propose: Callable[[], Proposal | None]
+    propose: Callable[[], Fix[Any] | None]
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -79,7 +80,7 @@ class Front(PricedSearchResult, Shown):
     objectives: tuple[str, ...]
     current: Any = field(default=None, repr=False)
     _search_summary: SearchSummary = field(default_factory=SearchSummary, repr=False)
-    _proposals: tuple[Proposal, ...] = field(default=(), repr=False)
+    _proposals: tuple[Fix[Any], ...] = field(default=(), repr=False)
 
     @property
     def changes(self) -> list[dict[str, Any]]:
@@ -192,7 +193,7 @@ def check_objectives(objectives: Sequence[str], allowed_objectives: Sequence[str
 
 def non_dominated(
     candidates: Sequence[Candidate], objectives: Sequence[str], row_of_model: Callable[[Any], Row]
-) -> tuple["pd.DataFrame", tuple[Proposal, ...]]:
+) -> tuple["pd.DataFrame", tuple[Fix[Any], ...]]:
     """Return the rows and the proposals of the designs that no other beats, in the order of the first objective.
 
     Only designs that pass the checks enter the front. Their figures are those of the checked model.
@@ -204,14 +205,14 @@ def non_dominated(
     def covers(row: Row, other: Row) -> bool:
         return all(row[name] <= other[name] * (1 + MIN_DIFFERENCE) + 1e-30 for name in objectives)
 
-    front: list[tuple[Row, Proposal]] = []
+    front: list[tuple[Row, Fix[Any]]] = []
     for row, propose in sorted(candidates, key=lambda candidate: values(candidate.row)):
         if any(covers(member, row) for member, _ in front):
             continue
         proposal = propose()
-        if proposal is None or not proposal.passes:
+        if proposal is None or not proposal.is_within_budget:
             continue
-        checked_row = row | row_of_model(proposal.model)
+        checked_row = row | row_of_model(proposal.sized_for)
         if any(covers(member, checked_row) for member, _ in front):
             continue
         first_objective = objectives[0]
@@ -256,13 +257,13 @@ def pareto(
     advice = search.advice(objective)
     best = search.best_of_all(objective, advice)
     designs, notes = _cheapest_designs(search, objective)
-    columns = shown_choices(search.space, [] if best is None else [best.model.design])
+    columns = shown_choices(search.space, [] if best is None else [best.sized_for.design])
 
-    def candidate(design: Design, propose: Callable[[], Proposal | None]) -> Candidate:
+    def candidate(design: Design, propose: Callable[[], Fix[Any] | None]) -> Candidate:
         return Candidate({name: choice_value(design, name) for name in columns} | row_of_design(design), propose)
 
-    candidates = [] if best is None else [candidate(best.model.design, lambda: best)]
-    min_value = 0.0 if best is None or not best.passes else search.objective(best.model.design, objective)
+    candidates = [] if best is None else [candidate(best.sized_for.design, lambda: best)]
+    min_value = 0.0 if best is None or not best.is_within_budget else search.objective(best.sized_for.design, objective)
 
     def saves_too_little(design: Design) -> bool:
         value = search.objective(design, objective)
@@ -275,7 +276,7 @@ def pareto(
         if any(math.isnan(candidate.row[name]) for candidate in candidates):
             raise ValueError(f"{name} is unknown: set {NEEDED_KEYS.get(name, '[latency]')}, or choose other objectives")
     table, proposals = non_dominated(candidates, objectives, lambda model: row_of_design(model.design))
-    summary = search.summary(proposals[0], advice, [proposal.model.design for proposal in proposals], *notes)
+    summary = search.summary(proposals[0], advice, [proposal.sized_for.design for proposal in proposals], *notes)
     return Front(
         table=table, objectives=tuple(objectives), current=search.current, _search_summary=summary, _proposals=proposals
     )

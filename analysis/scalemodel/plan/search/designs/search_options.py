@@ -20,12 +20,12 @@ from ...cluster_model.moves.moves import (
     machine_move,
     machine_remedy,
 )
+from ...cluster_model.moves.tradeoffs import FEWER_REPLICAS_TRADEOFF, changes_consistency, consistency_tradeoff
 from ...evaluation.evaluate import evaluate
 from ...evaluation.options import Options
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...values.as_toml import toml
-from .proposal import Proposal
 from .ranking import LAST_RANK, DesignRank, design_rank
 
 MOVES_BY_KEY = {
@@ -67,10 +67,10 @@ def design_remedies(current: Design, design: Design) -> tuple[Remedy[Any], ...]:
     if design.zones != current.zones:
         remedies.append(_remedy(moves.ZONES, f"{design.zones} zones"))
     if design.replicas != current.replicas and not design.placing.everywhere:
-        tradeoff = MORE_REPLICAS_TRADEOFF if design.replicas > current.replicas else "the data has fewer replicas"
+        tradeoff = MORE_REPLICAS_TRADEOFF if design.replicas > current.replicas else FEWER_REPLICAS_TRADEOFF
         remedies.append(_remedy(moves.REPLICAS, f"{design.replicas} replicas", tradeoff))
-    if design.consistency != current.consistency:
-        remedies.append(_remedy(moves.CONSISTENCY, str(design.consistency)))
+    if changes_consistency(current, design):
+        remedies.append(_remedy(moves.CONSISTENCY, str(design.consistency), consistency_tradeoff(design)))
     if design.cache != current.cache:
         if design.cache is None:
             remedies.append(_remedy(moves.CACHE, "no cache", "the nodes serve all reads"))
@@ -97,6 +97,8 @@ def key_remedies(before: Any, after: Any, values: Change) -> Iterator[Remedy[Any
         ]
         if matching_remedies:
             yield replace(matching_remedies[0], label=label)
+        elif len(stores) == 2 and move_of(key) == moves.SETTINGS and changes_consistency(*stores):
+            yield _remedy(moves.SETTINGS, label, consistency_tradeoff(stores[1]))
         else:
             yield _remedy(move_of(key), label)
 
@@ -115,15 +117,15 @@ def adds_cache(before: Any, after: Any) -> bool:
     return isinstance(before, ClusterModel) and before.design.cache is None and after.design.cache is not None
 
 
-def proposal_rank(proposal: Proposal | None) -> DesignRank:
+def proposal_rank(proposal: Fix[Any] | None) -> DesignRank:
     """Return the rank of a proposal by its cost; without prices, by its nodes. No proposal ranks last."""
     if proposal is None:
         return LAST_RANK
-    cost = proposal.model.cost
+    cost = proposal.sized_for.cost
     return design_rank(
-        proposal.model.node_count if cost is None else cost,
-        is_over_budget=not proposal.passes,
-        adds_cache=adds_cache(proposal.before, proposal.after),
+        proposal.sized_for.node_count if cost is None else cost,
+        is_over_budget=not proposal.is_within_budget,
+        adds_cache=adds_cache(proposal.original, proposal.model),
     )
 
 
@@ -155,27 +157,26 @@ class PlanAdvice:
         return not (self.verdict.holds and self.verdict._lasts_horizon)
 
     @cached_property
-    def fixes(self) -> list[Proposal]:
+    def fixes(self) -> list[Fix[Any]]:
         """The changes of the plan's verdict that compete with the designs of the search."""
         if not (self.includes_fixes and self.needs_change):
             return []
         search = self.verdict.search
-        fixes = {id(fix): fix for fix in (*search.options, search.cheapest) if fix is not None}
-        return [Proposal.of_fix(fix, self.verdict.planned) for fix in fixes.values()]
+        return list({id(fix): fix for fix in (*search.options, search.cheapest) if fix is not None}.values())
 
-    def cheapest(self, proposal: Proposal | None) -> Proposal | None:
+    def cheapest(self, proposal: Fix[Any] | None) -> Fix[Any] | None:
         """Return the best design of the search, or a change of the verdict if that is cheaper or alone in passing."""
         return min([proposal, *self.fixes], key=proposal_rank)
 
-    def is_fix(self, proposal: Proposal | None) -> bool:
+    def is_fix(self, proposal: Fix[Any] | None) -> bool:
         """Return whether a proposal comes from the verdict, and not from the search's own space."""
         return any(proposal is fix for fix in self.fixes)
 
-    def lasts_horizon(self, proposal: Proposal | None) -> bool:
+    def lasts_horizon(self, proposal: Fix[Any] | None) -> bool:
         """Return False for a change that only lasts longest, where none lasts until the horizon."""
         return not self.is_fix(proposal) or self.verdict.search.lasts_horizon
 
-    def options(self, best: Proposal | None, *, for_medians: bool = True) -> Options:
+    def options(self, best: Fix[Any] | None, *, for_medians: bool = True) -> Options:
         """Return the options with the best design of the search among them.
 
         If the plan needs a change, its verdict says which is recommended. Otherwise the rule picks between the fewest
@@ -188,20 +189,14 @@ class PlanAdvice:
         elif for_medians:
             search = verdict._search_with(FEWEST_NODES, verdict._horizon)
         fixes = list(search.options)
-        own_fix = None
-        if best is not None and not any(_is_same(fix, best.fix) for fix in fixes):
-            own_fix = best.fix
-            fixes.append(own_fix)
+        if best is not None and not any(_is_same(fix, best) for fix in fixes):
+            fixes.append(best)
         if fixes and not self.needs_change:
             recommended = roles_of(fixes)[RECOMMENDED]
             fixes.sort(key=lambda fix: fix is not recommended)
         shown_search = search_of(fixes)._replace(lasts_horizon=search.lasts_horizon) if fixes else search
         options = verdict._options_of(shown_search, FEWEST_NODES, verdict._horizon)
         options.moves = self.moves
-        if best is not None:
-            options[:] = [
-                replace(option, tradeoffs=best.tradeoffs) if option._fix is own_fix else option for option in options
-            ]
         return options
 
     @property

@@ -9,6 +9,7 @@ from typing import Any
 from .... import _check
 from ...._lazy import Axes, pd
 from ...._planner.checks import checks
+from ...._planner.fix import Fix
 from ...._progress import steps
 from ....display import PALETTE, Shown, axes, html_table, html_text, plot_text, small
 from ....services.components import Request, System, Targets
@@ -19,7 +20,7 @@ from ...system_model.sizes import changed_sizes, size_text, sizes_of
 from ...values.note import Note
 from ...values.text import joined, money, per_year
 from .cluster_figures import AT_PEAK_NOTE, NOW_LABEL, design_table, json_row
-from .proposal import PricedSearchResult, Proposal, SearchResult, SearchSummary, keys_text
+from .search_result import PricedSearchResult, SearchResult, SearchSummary, keys_text
 from .system_figures import choice_text, figure_columns, system_figures
 from .system_search import Combination, Differences, SystemSearch, nodes_of
 
@@ -68,7 +69,7 @@ class SystemDesigns(PricedSearchResult, Shown):
 
     @property
     def _best_system(self) -> System | None:
-        return None if self._search_summary.proposal is None else self._search_summary.proposal.model.system
+        return None if self._search_summary.proposal is None else self._search_summary.proposal.sized_for.system
 
     @property
     def _best_name(self) -> str:
@@ -113,7 +114,7 @@ class SystemDesigns(PricedSearchResult, Shown):
         best = self._search_summary.proposal
         if best is None:
             return f"{self.system.title}: {NO_SIZE_TEXT}"
-        nodes = nodes_of(best.model.system)
+        nodes = nodes_of(best.sized_for.system)
         current_nodes = nodes_of(self.system)
         return f"{self.system.title}: {nodes:,} nodes (now {current_nodes:,}) are enough to meet {_targets_met(best)}"
 
@@ -122,11 +123,11 @@ class SystemDesigns(PricedSearchResult, Shown):
         if system is self.system:
             return not self.evaluation.missed
         best = self._search_summary.proposal
-        if best is not None and system is best.model.system:
-            return best.passes
+        if best is not None and system is best.sized_for.system:
+            return best.is_within_budget
         has_same_design = best is not None and not (self._search.choices or best.remedies)
-        if best is not None and has_same_design and sizes_of(system) == sizes_of(best.model.system):
-            return best.passes
+        if best is not None and has_same_design and sizes_of(system) == sizes_of(best.sized_for.system):
+            return best.is_within_budget
         return system is self.designs.get("smallest change") or self._search.meets_targets(system)
 
     @cached_property
@@ -286,11 +287,11 @@ def optimum(search: SystemSearch, objective: str = "cost") -> SystemOptimum:
     best = search.best(objective)
     if best is None:
         raise ValueError(f"{NO_SIZE_TEXT}. {search.current.verdict}")
-    system = replace(best.model.system, title=search.system.title)
-    cost = best.model.cost
+    system = replace(best.sized_for.system, title=search.system.title)
+    cost = best.sized_for.cost
     price = "" if cost is None else f", {per_year(cost, search.current.words.currency)}"
     criterion = (
-        "Cheapest design that meets" if objective == "cost" and best.model.priced else "Smallest design that meets"
+        "Cheapest design that meets" if objective == "cost" and best.sized_for.priced else "Smallest design that meets"
     )
     decision = f"{criterion} {_targets_met(best)}: {nodes_of(system):,} nodes (now {nodes_of(search.system):,}){price}."
     return SystemOptimum(
@@ -317,8 +318,8 @@ def _sizes_text(system: System, current: System) -> str:
     )
 
 
-def _targets_met(best: Proposal) -> str:
-    return "all targets" if best.passes else "all targets except the cost"
+def _targets_met(best: Fix[Any]) -> str:
+    return "all targets" if best.is_within_budget else "all targets except the cost"
 
 
 def _relaxed(system: System, best_system: System) -> Iterator[tuple[str, str, System, Differences]]:

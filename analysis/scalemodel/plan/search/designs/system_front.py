@@ -14,7 +14,7 @@ from ...system_model.sizes import sizes_of
 from ...values.text import listed
 from .cluster_figures import NOW_LABEL
 from .pareto_front import SIZE_FACTORS, Candidate, Front, Row, check_objectives, non_dominated
-from .proposal import horizon_of
+from .search_result import horizon_of
 from .system_figures import (
     choice_text,
     figure_columns,
@@ -82,7 +82,7 @@ def system_pareto(search: SystemSearch, objectives: Sequence[str] | None = None)
         objectives, ["nodes", "cost", "utilisation", "p99", "unavailability", *map(p99_name, system.requests)]
     )
     best = None if search.choices else search.best()  # it can be an option of the plan's verdict
-    candidates = [] if best is None or not best.remedies else [Candidate(system_figures(best.model), lambda: best)]
+    candidates = [] if best is None or not best.remedies else [Candidate(system_figures(best.sized_for), lambda: best)]
     for combination in search.each_combination():
         for sized_system in _sizes(search, combination):
             row = dict(combination.values) | system_figures(SystemModel(sized_system))

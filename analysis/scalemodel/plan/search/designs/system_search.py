@@ -8,6 +8,7 @@ from itertools import product
 from typing import Any, NamedTuple
 
 from ...._planner.checks import holds
+from ...._planner.fix import Fix
 from ...._planner.interface import Change
 from ...._progress import steps
 from ....services.components import Part, System
@@ -17,9 +18,9 @@ from ...file.inputs.stated_speeds import scaled_keys
 from ...forecasting.outlook import at_horizon
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key
-from .proposal import SHORT_LIVED_TEXT, Proposal, SearchSummary, propose_for_horizon
 from .ranking import DesignRank, design_rank
 from .search_options import PlanAdvice, key_remedies
+from .search_result import SHORT_LIVED_TEXT, SearchSummary, propose_for_horizon
 
 Differences = Mapping[Hashable, str | None]
 """How a variant differs from the plan. Each difference has the component that it touches, or None for all."""
@@ -173,7 +174,7 @@ class SystemSearch:
         size_system = self.sizes.cheapest if objective == "cost" else self.sizes.fewest_nodes
         return size_system(combination.system, combination.differences)
 
-    def propose(self, combination: Combination, sized_system: System) -> Proposal | None:
+    def propose(self, combination: Combination, sized_system: System) -> Fix[Any] | None:
         """Return a sized combination as a proposal, or None if it does not pass the checks."""
         assert combination.system is not None
         change = {**combination.change, **SystemModel(sized_system).resized(SystemModel(combination.system))}
@@ -185,20 +186,20 @@ class SystemSearch:
         if proposal is None:
             return None
         values = {key: value for key, value in combination.values.items() if key in combination.change}
-        return replace(proposal, remedies=tuple(key_remedies(proposal.before, proposal.after, values)))
+        return replace(proposal, remedies=tuple(key_remedies(proposal.original, proposal.model, values)))
 
     @cached_property
     def _advice_by_objective(self) -> dict[str, PlanAdvice]:
         choices = tuple(self.choices)
         return {"cost": PlanAdvice(self.plan, choices, not choices), "nodes": PlanAdvice(self.plan, choices)}
 
-    def summary(self, proposal: Proposal | None, objective: str = "cost", horizon: str = "") -> SearchSummary:
+    def summary(self, proposal: Fix[Any] | None, objective: str = "cost", horizon: str = "") -> SearchSummary:
         """Return a proposal with the options of the plan."""
         advice = self._advice_by_objective[objective]
         notes = () if advice.lasts_horizon(proposal) else (f"{SHORT_LIVED_TEXT}This one lasts longest.",)
         return SearchSummary(proposal=proposal, horizon=horizon, notes=notes, find_options=advice.options)
 
-    def best(self, objective: str = "cost") -> Proposal | None:
+    def best(self, objective: str = "cost") -> Fix[Any] | None:
         """Return the best design within the cost target, or else the best that meets the other targets.
 
         Nodes are minimised where a component has no price. Without choices, the options of the plan's verdict compete

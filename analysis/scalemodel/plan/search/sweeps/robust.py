@@ -11,6 +11,7 @@ import numpy as np
 from .... import _check
 from ...._arrays import Floats
 from ...._lazy import Axes, pd
+from ...._planner.fix import Fix
 from ...._terminal import bullet, table_text
 from ....display import PALETTE, Shown, axes, format_count, format_share, html_table, small
 from ...cluster_model.design.design import Design
@@ -24,7 +25,7 @@ from ...values.text import counted, joined, money
 from ..designs.cluster_figures import choice_value
 from ..designs.cluster_search import ClusterSearch, safe_options
 from ..designs.optimum import design_text
-from ..designs.proposal import MAX_PROPOSALS, Proposal, SearchResult, SearchSummary
+from ..designs.search_result import MAX_PROPOSALS, SearchResult, SearchSummary
 from .scenario_sizes import COST_DECIMALS, ScenarioSizes
 
 if TYPE_CHECKING:
@@ -109,10 +110,14 @@ class Hedge(SearchResult, Shown):
     @property
     def _over_budget(self) -> bool:
         proposal = self._search_summary.proposal
-        return self.cost > self.may_cost or self._often_over_budget or (proposal is not None and not proposal.passes)
+        return (
+            self.cost > self.may_cost
+            or self._often_over_budget
+            or (proposal is not None and not proposal.is_within_budget)
+        )
 
     @property
-    def _recommended(self) -> Proposal | None:
+    def _recommended(self) -> Fix[Any] | None:
         return self._search_summary.proposal if self.found else None
 
     @property
@@ -314,7 +319,7 @@ def optimize_robust(
         is_met_within_budget = is_met & (scenarios.cost_use(proposal.change) <= 1 + 1e-9)
         often_over_budget = is_met_within_budget.mean() < confidence - 1e-9 <= is_met.mean()
         is_met = is_met if often_over_budget else is_met_within_budget
-        proposal = replace(proposal, change=proposal.change | confidence_change)
+        proposal = replace(proposal, change={**proposal.change, **confidence_change})
     advice = search.advice(objective)
     advice = advice and replace(advice, includes_fixes=False)  # those are sized for the medians
     return Hedge(
@@ -349,7 +354,7 @@ class _RobustSearch:
         self.rank = _rank(confidence, len(sizes.scenarios))
         self.nodes = self._at_rank(sizes.nodes)
         self.other_costs = self._at_rank(sizes.other_costs)
-        self.proposals: dict[int, Proposal | None] = {}
+        self.proposals: dict[int, Fix[Any] | None] = {}
         self.best = self._cheapest()
         self.is_feasible = math.isfinite(self.nodes[self.best])
         if not self.is_feasible:
@@ -384,8 +389,8 @@ class _RobustSearch:
             self.proposals[index] = proposal
             if proposal is None:
                 self.nodes[index] = sizes.nodes[index] = math.inf
-            elif proposal.model.design.nodes > design.nodes and not design.splits:
-                self.nodes[index] = proposal.model.design.nodes
+            elif proposal.sized_for.design.nodes > design.nodes and not design.splits:
+                self.nodes[index] = proposal.sized_for.design.nodes
 
     def _most_often_feasible(self) -> int:
         while not self.sizes.is_exact[index := int(np.isfinite(self.sizes.nodes).mean(axis=1).argmax())]:

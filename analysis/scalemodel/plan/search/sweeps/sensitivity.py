@@ -17,7 +17,7 @@ from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
 from ...values.text import counted, joined
-from ..designs.proposal import horizon_of
+from ..designs.search_result import horizon_of
 from .sensitivity_inputs import SystemVariations, VariedInput, cluster_inputs, display_value
 
 if TYPE_CHECKING:

@@ -1,0 +1,235 @@
+"""Check the keys of a design as a changed plan, and report the best design of a search with its trade-offs.
+
+A search recommends only a proposal: a `Fix` that `propose_for_horizon` returns.
+`SearchResult` is the base class of the search results that recommend one.
+"""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+from ...._planner.fix import Fix
+from ...._planner.interface import Change
+from ...._planner.sizing import resize
+from ...._terminal import bullet, wrap
+from ...evaluation.display import wording
+from ...evaluation.display.option_table import options_html, options_text
+from ...evaluation.evaluate import evaluate
+from ...evaluation.observations import fix_with_context
+from ...evaluation.options import Option, Options
+from ...file.inputs.editing import BaseDescription
+from ...forecasting.outlook import at_horizon
+from ...values.as_toml import toml
+from ...values.text import listed
+
+MAX_SIZING_ROUNDS = 4
+"""The number of times that a changed plan is checked and resized before its design is rejected."""
+
+MAX_LINES = 40
+"""The lines of a result's text, beyond which optional notes are left out."""
+
+SHORT_LIVED_TEXT = "No design lasts until the horizon. "
+"""The start of a title whose design is the one that lasts longest."""
+
+MORE_NOTES = "`scalemodel evaluate` on the changed plan shows more notes."
+
+OPTIONS_HEADING = "Options (> marks the recommended one):"
+
+MAX_PROPOSALS = 50
+"""The number of designs in one search that are checked as a changed plan file."""
+
+
+def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | None:
+    """Return a change as a proposal if the plan file with its keys passes the checks, today and at the horizon.
+
+    Defaults can depend on the change, and a plan can require a confidence or a lead time. The sizes grow where these
+    need more nodes than the search has found. A change that misses only the cost target is returned too, so that a
+    search can show its closest design.
+    """
+    for _ in range(MAX_SIZING_ROUNDS):
+        try:
+            changed_plan = plan.with_values(change)
+        except ValueError:
+            return None
+        verdict = evaluate(changed_plan)
+        future_model, horizon = at_horizon(changed_plan)
+        model = future_model if horizon else verdict.planned
+        larger_model, blocked_checks = resize(model)
+        if blocked_checks:
+            return None
+        if larger_model is not model:
+            change = {**change, **larger_model.resized(model)}
+            continue
+        if implied_remedies := model.implied_remedies(plan._model):  # the zone of a first standby, or a quota
+            change = {key: value for remedy in implied_remedies for key, value in remedy.change.items()} | dict(change)
+            continue
+        proposal = Fix(plan._model, verdict.planned, dict(change), grown_model=model if horizon else None)
+        if not proposal.is_within_budget or verdict.holds:
+            return fix_with_context(proposal, plan._calibrated)
+        if verdict.fix is None or not verdict.fix.only_resizes:
+            return None
+        change = {**change, **verdict.fix.change}  # the confidence or the lead time needs more nodes
+    return None
+
+
+def keys_text(change: Mapping[str, Any]) -> str:
+    """Write keys with their values.
+
+    Examples
+    --------
+    >>> keys_text({"cluster.machine": "i4i.large", "cluster.price": None})
+    'cluster.machine = "i4i.large", remove cluster.price'
+    """
+    return ", ".join(f"remove {key}" if value is None else f"{key} = {toml(value)}" for key, value in change.items())
+
+
+@dataclass(frozen=True)
+class SearchSummary:
+    """What a search has found besides its table.
+
+    Attributes
+    ----------
+    proposal : Fix, optional
+        The best design.
+    horizon : str
+        The sentence that starts a title where designs are sized for a later time.
+    notes : tuple of str
+        The defaults and bounds that the result depends on.
+    find_options : callable, optional
+        Returns the options, given the best design. A search without a plan has none.
+    """
+
+    proposal: Fix[Any] | None = None
+    horizon: str = ""
+    notes: tuple[str, ...] = ()
+    find_options: Callable[[Fix[Any] | None], Options] | None = None
+
+    @cached_property
+    def options(self) -> Options:
+        """The options, which are searched on first use."""
+        best = self.proposal if self.proposal is not None and self.proposal.is_within_budget else None
+        return Options() if self.find_options is None else self.find_options(best)
+
+
+def horizon_of(plan: BaseDescription) -> str:
+    """Return the start of a title that names the time for which a plan is sized. Empty for today's load."""
+    horizon = at_horizon(plan)[1]
+    return f"Sized for {horizon}. " if horizon else ""
+
+
+class SearchResult:
+    """The result of a search, which recommends its best design."""
+
+    _search_summary: SearchSummary
+
+    @property
+    def _recommended(self) -> Fix[Any] | None:
+        proposal = self._search_summary.proposal
+        return proposal if proposal is not None and proposal.is_within_budget else None
+
+    @property
+    def change(self) -> dict[str, Any]:
+        """The best design as keys for `plan.replace`. Empty if the plan is already the best, or if no design passes."""
+        return {} if self._recommended is None else dict(self._recommended.change)
+
+    @property
+    def tradeoffs(self) -> list[str]:
+        """The trade-offs of the best design."""
+        return [] if self._recommended is None else wording.tradeoffs(self._recommended)
+
+    @property
+    def options(self) -> Options:
+        """The changes that are worth a look, the recommended one first. The best design is among them."""
+        return self._search_summary.options
+
+    @property
+    def recommended(self) -> Option | None:
+        """The least disruptive option. If the plan needs a change, it is the one that `evaluate` recommends."""
+        return self.options.recommended
+
+    @property
+    def moves(self) -> list[str]:
+        """The names of the moves among which the best design was chosen."""
+        return self.options.moves
+
+    @property
+    def _recommendation(self) -> dict[str, Any]:
+        """The best design and the options for JSON."""
+        return {"found": self._recommended is not None} | proposal_fields(self._recommended) | self.options.to_dict()
+
+    @property
+    def _shown_options(self) -> Options | None:
+        """The options without their notes, unless the best design is the only one."""
+        options = self.options
+        if not options or (len(options) == 1 and self._recommended is not None):
+            return None
+        return Options(options, currency=options.currency, counts_nodes=options.counts_nodes)
+
+    @property
+    def _options_html(self) -> str:
+        return "" if self._shown_options is None else f"\n{options_html(self._shown_options)}"
+
+    @property
+    def _moves_note(self) -> str:
+        return f"Moves tried: {listed(self.moves)}." if self.moves else ""
+
+    @property
+    def _change_heading(self) -> str:
+        return "Change"
+
+    @property
+    def _advice_text(self) -> list[str]:
+        """The change and its trade-offs."""
+        change = f"{self._change_heading}: {keys_text(self.change)}." if self.change else ""
+        tradeoffs = f"Trade-off: {listed(self.tradeoffs)}." if self.tradeoffs else ""
+        return list(filter(None, [change, tradeoffs]))
+
+    @property
+    def _remarks(self) -> list[str]:
+        """The change, its trade-offs, and the notes."""
+        return [*self._advice_text, *filter(None, [self._moves_note]), *self._search_summary.notes]
+
+    def _report(
+        self, title: str, table: str, notes: Iterable[str], infeasible: Iterable[str] = (), details: Iterable[str] = ()
+    ) -> str:
+        """Format a result for a terminal: the decision and the change, the options, the table, and the notes.
+
+        `details` are further notes, which are shown as far as the text fits a screen.
+        """
+        blocks = ["\n".join(wrap(text, others="  ") for text in (f"{title}.", *self._advice_text))]
+        if self._shown_options is not None:
+            blocks.append(f"{OPTIONS_HEADING}\n{options_text(self._shown_options)}")
+        blocks.append(table)
+        all_notes = dict.fromkeys((self._moves_note, *notes, *self._search_summary.notes))
+        for heading, items in (("Infeasible:", infeasible), ("Notes:", all_notes)):
+            if bullets := [bullet(item) for item in items if item]:
+                blocks.append("\n".join([heading, *bullets]))
+        text = "\n\n".join(filter(None, blocks))
+        return _with_details(text, [bullet(note) for note in dict.fromkeys(details) if note and note not in all_notes])
+
+
+def _with_details(text: str, bullets: list[str]) -> str:
+    """Append as many notes as fit a screen, and say where the others are."""
+    for count in range(len(bullets), -1, -1):
+        pointer = [bullet(MORE_NOTES)] if count < len(bullets) else []
+        longer_text = "\n".join([text, *bullets[:count], *pointer])
+        if longer_text.count("\n") < MAX_LINES:
+            return longer_text
+    return text
+
+
+class PricedSearchResult(SearchResult):
+    """The result of a search that has no other cost than that of its best design."""
+
+    @property
+    def cost(self) -> float | None:
+        """The cost per year of the best design. None if it is unknown, or if no design passes."""
+        return None if self._recommended is None else self._recommended.sized_for.cost
+
+
+def proposal_fields(proposal: Fix[Any] | None) -> dict[str, Any]:
+    """Return the keys of a proposal, its cost per year and its trade-offs, for JSON."""
+    if proposal is None:
+        return {"change": {}, "cost": None, "tradeoffs": []}
+    return {"change": dict(proposal.change), "cost": proposal.sized_for.cost, "tradeoffs": wording.tradeoffs(proposal)}
