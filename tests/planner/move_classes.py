@@ -25,16 +25,18 @@ def class_of(plan, changed_plan, change):
         table = "cluster" if isinstance(plan, Plan) else ".".join(path[:2])
         names = path if isinstance(plan, Plan) else path[2:]
         if "observed" not in names:  # these keys only record the past
-            classes.append(_key_class(names, value, stores.get(table), changed_stores.get(table)))
+            classes.append(_key_class(names, plan.value(key), value, stores.get(table), changed_stores.get(table)))
     return max(classes, key=CLASSES.index)
 
 
-def _key_class(names, value, design, changed_design):
+def _key_class(names, old_value, value, design, changed_design):
     name = names[-1]
     if "cache" in names or "consistency" in names:
         return "redesign"
     if "pooler" in names or (name in ("max_connections", "threads") and value > MAX_ROUTINE_CONNECTIONS):
         return "migrate"
+    if name == "machine" and design is None:  # of a service
+        return "resize" if family_of(old_value) == family_of(value) else "migrate"
     if name == "machine":
         return _machine_class(design, changed_design)
     if name in ("zones", "regions") and isinstance(value, dict | list):  # the sites by name, perhaps with their nodes
@@ -43,7 +45,8 @@ def _key_class(names, value, design, changed_design):
         places_standby = design is not None and design.placing.everywhere and design.nodes == 1
         return "resize" if places_standby else "migrate"
     if name == "partitions":
-        return "resize" if design is None or design.placing.sequential else "migrate"
+        is_log = design is None or design.placing.sequential
+        return "resize" if is_log and value > (old_value or 0) else "migrate"
     if name == "replicas" and design is not None and design.placing.reads_from == "all_shards":
         return "resize" if changed_design.replicas > design.replicas else "redesign"
     if name == "nodes" and design is not None and is_one_replica_set(design):

@@ -18,11 +18,11 @@ from .checks.placement_chance import chance_of
 from .checks.targets import Targets
 from .design.connections import CONNECTIONS, POOL
 from .design.design import Design, evenly
+from .moves.changes import lost_guarantees, size_moves
 from .moves.connection_remedies import connection_remedies, new_poolers
-from .moves.moves import relayouts, remedies, savings, size_moves, zones_for_standbys
+from .moves.moves import relayouts, remedies, savings, zones_for_standbys
 from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
 from .moves.sizes import candidate_sizes, likely_size, min_valid_size, resized
-from .moves.tradeoffs import lost_guarantees
 from .moves.upgrades import hardware_moves, upgrades
 from .state.bill import Bill, bill_of
 from .state.split_partitions import split_further

@@ -15,7 +15,7 @@ from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache
 from ..cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.moves import CACHE_TRADEOFF
+from ..cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF
 from ..cluster_model.moves.sizes import hottest_key, min_valid_size, nodes_if_balanced
 from ..values.price_list import memory_price
 from .result import AnswerWithFix
@@ -29,8 +29,6 @@ NEIGHBOUR_STEPS = 3
 
 MAX_COST_RATIO = 1 - MIN_SHARE_SAVED
 """A cache pays if the total cost with it is below this share of the cost without it."""
-
-NO_CACHE_TRADEOFF = "every read reaches the nodes"
 
 
 class CacheOption(NamedTuple):

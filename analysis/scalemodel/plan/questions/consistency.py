@@ -13,7 +13,7 @@ from ...display import axes, format_share, format_time
 from ..cluster_model.checks.situations import down
 from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.tradeoffs import OTHER_WAITS_TRADEOFF
+from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ..cluster_model.state.consistency import always_fresh, consistencies, waits_of
 from ..cluster_model.state.failures import Lost
 from ..cluster_model.state.state import Model, State

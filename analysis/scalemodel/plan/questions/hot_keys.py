@@ -21,9 +21,9 @@ from ...workload import Uniform
 from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
+from ..cluster_model.moves.changes import STALE_READS
 from ..cluster_model.moves.moves import hot_key_cache
 from ..cluster_model.moves.sizes import hottest_key
-from ..cluster_model.moves.tradeoffs import STALE_READS
 from ..cluster_model.state.state import Model, State
 from ..cluster_model.wording.wording import MIN_HOT_KEY_SHARE
 from ..values.text import joined
@@ -109,10 +109,8 @@ class HotKeys(AnswerWithFix):
         if design.cache is None and design.placing.cacheable:
             for key_count in (self.cached, LARGER_CACHE_FACTOR * self.cached):
                 if key_count < self._objects:
-                    yield (
-                        f"a cache for the {key_count:,} hottest keys",
-                        replace(design, cache=Cache(key_count, policy="lfu")),
-                    )
+                    remedy = hot_key_cache(key_count)
+                    yield remedy.summary, remedy.apply(design)
         if not (design.placing.led or design.placing.partition) and max(design.needed("reads").values()) > 1:
             yield (
                 "reads from one replica, which may be stale",

@@ -14,7 +14,7 @@ from ...quorum import QuorumWays
 from ...quorum.ways import CUSTOM_CLIENT_ONLY, Way
 from ..cluster_model.design.design import Consistency
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.tradeoffs import OTHER_WAITS_TRADEOFF
+from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ..cluster_model.state.consistency import waits_of
 from ..cluster_model.state.state import Model
 from .consistency import replicas_at_risk

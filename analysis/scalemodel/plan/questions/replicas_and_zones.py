@@ -15,7 +15,7 @@ from ...units import minutes, years
 from ..cluster_model.checks.targets import MEASURES
 from ..cluster_model.design.design import Consistency, Design, evenly
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.moves import MORE_REPLICAS_TRADEOFF, ZONES_TRADEOFF
+from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES
 from ..cluster_model.state.key_availability import (
     counted_failovers,
     coverage_refusals,
@@ -128,9 +128,9 @@ class ReplicasAndZones(AnswerWithFix):
     def _suggestion(self, layout: Layout) -> KeyChange:
         current = self.layouts[0]
         change = self._keys_of(layout.design)
-        zones_tradeoff = "" if layout.zones == current.zones else ZONES_TRADEOFF
+        zones_tradeoff = "" if layout.zones == current.zones else OTHER_ZONES.tradeoff
         if layout.replicas != current.replicas and not layout.design.placing.everywhere:
-            tradeoff = "; ".join(filter(None, [MORE_REPLICAS_TRADEOFF, zones_tradeoff]))
+            tradeoff = "; ".join(filter(None, [MORE_REPLICAS.tradeoff, zones_tradeoff]))
             return KeyChange(planner_moves.REPLICAS, str(layout), change, tradeoff)
         if zones_tradeoff:
             return KeyChange(planner_moves.ZONES, f"{layout.zones} zones", change, zones_tradeoff)

@@ -30,16 +30,15 @@ from ..cluster_model.design.connections import POOL
 from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
 from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
+from ..cluster_model.moves.changes import FEWER_REPLICAS, MORE_LOG_PARTITIONS, lost_guarantees, size_moves
 from ..cluster_model.moves.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
-from ..cluster_model.moves.moves import size_moves, zones_for_standbys
+from ..cluster_model.moves.moves import zones_for_standbys
 from ..cluster_model.moves.quota_remedies import has_raisable_quotas, raised_defaults
 from ..cluster_model.moves.sizes import MAX_NODES, candidate_sizes, likely_size, resized
-from ..cluster_model.moves.tradeoffs import FEWER_REPLICAS_TRADEOFF, lost_guarantees
 from .brokers import BrokerCluster, broker_cluster, has_hardware_moves
 from .connection_remedies import alternative_poolers, connection_remedies, lacks_connections
 from .failures import request_of
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, TIMES, MeasuredSystem, of_request
-from .partition_counts import PARTITIONS_TRADEOFF
 from .remedies import remedies, store_remedy
 from .sizes import (
     NODES_TO_SURVIVE_FAILURE,
@@ -364,7 +363,7 @@ class SystemModel(MeasuredSystem):
                 sizes += [move._replace(summary=summary) for move in size_moves(old_rules.design, new_rules.design)]
             else:
                 adds_partitions = split_size_name(self.system, size_name)[1] == "partitions"
-                sizes.append(SizeMove(summary, NODES, PARTITIONS_TRADEOFF if adds_partitions else ""))
+                sizes.append(SizeMove(summary, NODES, MORE_LOG_PARTITIONS.tradeoff if adds_partitions else ""))
         return sizes
 
     def lost_guarantees(self, original: Self) -> Iterator[LostGuarantee]:
@@ -375,12 +374,8 @@ class SystemModel(MeasuredSystem):
             if isinstance(old_rules, StoreRules) and isinstance(new_rules, StoreRules):
                 for clause in lost_guarantees(old_rules.design, new_rules.design):
                     yield LostGuarantee(clause, f"{clause} in {name}")
-            elif (
-                isinstance(old_rules, QueueRules)
-                and isinstance(new_rules, QueueRules)
-                and _queue_replicas(new_rules) < _queue_replicas(old_rules)
-            ):
-                yield LostGuarantee(FEWER_REPLICAS_TRADEOFF, f"the messages in {name} have fewer replicas")
+            elif queue_replicas(part) < queue_replicas(original.system.parts[name]):
+                yield LostGuarantee(FEWER_REPLICAS.tradeoff, f"the messages in {name} have fewer replicas")
 
     def resized(self, original: Self) -> Change:
         """Return the keys of the plan's file for the sizes that differ from those of the original."""
@@ -398,9 +393,9 @@ class SystemModel(MeasuredSystem):
         return change
 
 
-def _queue_replicas(rules: QueueRules) -> float:
-    """Return the replicas of a vendor's queue. A managed queue has no such setting, and counts as unlimited."""
-    return getattr(rules.queue, "replicas", math.inf)
+def queue_replicas(part: Part) -> float:
+    """Return the replicas of a vendor's queue. Any other component, also a managed queue, counts as unlimited."""
+    return getattr(part.rules.queue, "replicas", math.inf) if isinstance(part.rules, QueueRules) else math.inf
 
 
 def _with_utilisation(cluster: ClusterModel, limit: float) -> ClusterModel:

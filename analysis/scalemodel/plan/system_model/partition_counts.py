@@ -16,8 +16,6 @@ MAX_PARTITION_FACTOR = 3
 MAX_COUNTS_TRIED = 24
 """Limits of the multiples of the consumer's nodes that are tried."""
 
-PARTITIONS_TRADEOFF = "keys move to other partitions, which breaks their order once"
-
 
 def roomy_partition_count(model: MeasuredSystem, queue: Part) -> int | None:
     """Return an even count above the partitions of a queue that meets the targets, and makes no consumer busier."""

@@ -8,7 +8,7 @@ from typing import Any
 
 from ..._planner.checks import Check
 from ..._planner.interface import Remedy
-from ..._planner.moves import CLIENT_SETTINGS, REGIONS, REPLICAS, SETTINGS, ZONES, Move
+from ..._planner.moves import CLIENT_SETTINGS, REGIONS
 from ...display import format_time
 from ...services.availability import reached
 from ...services.components import Part, System
@@ -16,6 +16,7 @@ from ...services.queue_rules import QueueRules
 from ...stores.queues import Brokers
 from ..cluster_model.design.design import Design
 from ..cluster_model.moves import moves as cluster_moves
+from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES, ClassedMove, min_in_sync_move
 from ..values.text import listed
 from .failures import culprits, is_about_failures, request_of
 from .measurements import AVAILABILITY, DISK, UTILISATION, MeasuredSystem
@@ -26,9 +27,9 @@ RECOMMENDED_ZONES = 3
 
 MAX_ATTEMPTS = 5
 
-MAX_EXTRA_REPLICAS = 4
-
 TIMEOUT_FACTORS = (2, 3, 4)
+
+SECOND_REGION = ClassedMove(REGIONS, "traffic must be able to fail over between the regions")
 
 
 def remedies(model: MeasuredSystem, missed: Check) -> Iterator[Remedy[System]]:
@@ -89,15 +90,17 @@ def _apply_to_design(change: Callable[[Design], Design], part: Part) -> Part:
 
 
 def _setting_remedy(
-    part: Part, move: Move, label: str, apply: Callable[[Part], Part], tradeoff: str = "", **keys: Any
+    part: Part, classed_move: ClassedMove, label: str, apply: Callable[..., Part], **keys: Any
 ) -> Remedy[System]:
-    return component_remedy(part, Remedy(label=label, change=keys, apply=apply, tradeoff=tradeoff, move=move))
+    """Return the remedy that sets some keys of a component. `apply` receives them as keywords."""
+    move, tradeoff = classed_move
+    return component_remedy(
+        part, Remedy(label=label, change=keys, apply=partial(apply, **keys), tradeoff=tradeoff, move=move)
+    )
 
 
 def _zones_remedy(part: Part, apply: Callable[..., Part]) -> Remedy[System]:
-    zones = RECOMMENDED_ZONES
-    tradeoff = cluster_moves.ZONES_TRADEOFF
-    return _setting_remedy(part, ZONES, f"{zones} zones", partial(apply, zones=zones), tradeoff, zones=zones)
+    return _setting_remedy(part, OTHER_ZONES, f"{RECOMMENDED_ZONES} zones", apply, zones=RECOMMENDED_ZONES)
 
 
 def _redundancy_remedies(model: MeasuredSystem, part: Part) -> Iterator[Remedy[System]]:
@@ -118,15 +121,10 @@ def _broker_remedies(part: Part, rules: QueueRules) -> Iterator[Remedy[System]]:
         return
     if queue.zones < RECOMMENDED_ZONES:
         yield _zones_remedy(part, _with_queue)
-    for replicas in range(queue.replicas + 1, queue.replicas + MAX_EXTRA_REPLICAS + 1):
-        apply = partial(_with_queue, replicas=replicas)
-        tradeoff = cluster_moves.MORE_REPLICAS_TRADEOFF
-        yield _setting_remedy(part, REPLICAS, f"{replicas} replicas", apply, tradeoff, replicas=replicas)
+    for replicas in range(queue.replicas + 1, queue.replicas + cluster_moves.MAX_EXTRA_REPLICAS + 1):
+        yield _setting_remedy(part, MORE_REPLICAS, f"{replicas} replicas", _with_queue, replicas=replicas)
     if getattr(queue, "min_in_sync", 0) > 2:  # with only one, a failure can lose acknowledged messages
-        tradeoff = "an acknowledged message may be on only 2 replicas"
-        yield _setting_remedy(
-            part, SETTINGS, "min_in_sync = 2", partial(_with_queue, min_in_sync=2), tradeoff, min_in_sync=2
-        )
+        yield _setting_remedy(part, min_in_sync_move(2, "message"), "min_in_sync = 2", _with_queue, min_in_sync=2)
 
 
 def _with_queue(part: Part, **fields: int) -> Part:
@@ -146,28 +144,21 @@ def _second_region_remedies(parts: list[Part]) -> Iterator[Remedy[System]]:
             label=f"2 regions for {listed(names)}",
             change=change,
             apply=on_components(names, lambda part: replace(part, regions=2, nodes=max(part.nodes, 2))),
-            move=REGIONS,
-            tradeoff="traffic must be able to fail over between the regions",
+            move=SECOND_REGION.move,
+            tradeoff=SECOND_REGION.tradeoff,
         )
+
+
+def attempts_move(part: Part) -> ClassedMove:
+    """Return the move to another number of attempts for the calls to a component."""
+    tradeoff = f"calls to {part.name} are retried, so they must be idempotent" if part.attempts == 1 else ""
+    return ClassedMove(CLIENT_SETTINGS, tradeoff)
 
 
 def _retries_and_timeouts(part: Part) -> Iterator[Remedy[System]]:
     """Yield more attempts, then longer timeouts."""
     for attempts in range(part.attempts + 1, MAX_ATTEMPTS + 1):
-        tradeoff = f"calls to {part.name} are retried, so they must be idempotent" if part.attempts == 1 else ""
-        yield _setting_remedy(
-            part,
-            CLIENT_SETTINGS,
-            f"{attempts} attempts",
-            partial(replace, attempts=attempts),
-            tradeoff,
-            attempts=attempts,
-        )
+        yield _setting_remedy(part, attempts_move(part), f"{attempts} attempts", replace, attempts=attempts)
     for timeout in (factor * part.timeout for factor in TIMEOUT_FACTORS):
-        yield _setting_remedy(
-            part,
-            CLIENT_SETTINGS,
-            f"a timeout of {format_time(timeout)}",
-            partial(replace, timeout=timeout),
-            timeout=timeout,
-        )
+        label = f"a timeout of {format_time(timeout)}"
+        yield _setting_remedy(part, ClassedMove(CLIENT_SETTINGS), label, replace, timeout=timeout)

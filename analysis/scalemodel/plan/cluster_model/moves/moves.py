@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from ...._planner import moves
-from ...._planner.interface import Remedy, SizeMove
+from ...._planner.interface import Remedy
 from ...._planner.moves import Move, rank_of
 from ....stores.placing import Consistency
 from ....units import GB, MB, TB
@@ -15,20 +15,24 @@ from ....workload import Workload
 from ...values.text import listed
 from ..checks.targets import Targets
 from ..design.design import Cache, Design
-from ..design.machine_families import architecture_of, family_of
 from ..design.node import LOCAL_DISK_TOLERANCE, NODE_KEYS
 from ..design.search_space import choose
 from ..state.costs import billed_on_demand, has_request_prices
 from ..state.index_shards import max_useful_nodes, min_reindexed_shards, more_shards
 from ..state.state import Model
-from .sizes import by_region, min_valid_size, size_text
-from .tradeoffs import (
-    FEWER_REPLICAS_TRADEOFF,
-    LOST_WRITES_TRADEOFF,
-    OTHER_WAITS_TRADEOFF,
+from .changes import (
+    CACHE_TRADEOFF,
+    MORE_REPLICAS,
+    OTHER_ZONES,
     STALE_READS,
-    machine_tradeoff,
+    consistency_move,
+    is_single_node,
+    machine_move,
+    min_in_sync_move,
+    partitions_move,
+    replicas_move,
 )
+from .sizes import min_valid_size
 
 HOT_KEY_CACHE_SIZES = (10, 100, 1000)
 
@@ -55,11 +59,6 @@ MIN_ZONES = 3
 
 PARTITION_FACTORS = (2, 4, 16, 64)
 """Multiples of a stated number of partitions that are tried."""
-
-CACHE_TRADEOFF = f"{STALE_READS}, and the cache is another service to run"
-ZONES_TRADEOFF = "nodes move to other zones, and traffic between zones can add latency and cost"
-MORE_REPLICAS_TRADEOFF = "every write goes to more replicas"
-SHARDING_TRADEOFF = "the data must be sharded, so the application needs a shard key"
 
 
 def design_remedy(
@@ -110,21 +109,6 @@ def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[Re
     yield from other_billing(design)
 
 
-def size_moves(current: Design, proposed: Design) -> list[SizeMove]:
-    """Describe another number of nodes. It is routine, unless it shards a single replica set."""
-    if proposed.splits or (proposed.nodes == current.nodes and by_region(proposed) == by_region(current)):
-        return []
-    if is_unsharded(current) and proposed.nodes > proposed.replicas:
-        return [SizeMove(size_text(proposed), moves.NODES.classed("redesign"), SHARDING_TRADEOFF)]
-    return [SizeMove(size_text(proposed), moves.NODES)]
-
-
-def is_unsharded(design: Design) -> bool:
-    """Return whether a store that can be sharded runs as a single replica set."""
-    placing = design.placing
-    return design.in_groups and design.nodes == design.replicas and not (placing.partition or placing.hosted)
-
-
 # ---- machines and volumes
 
 
@@ -153,33 +137,15 @@ def with_node(design: Design, **fields: Any) -> Design:
     return replace(design, node=node, disk=node.space(design.placing) if "disk" in fields else design.disk)
 
 
-def keeps_data_on_nodes(design: Design) -> bool:
-    """Return whether the data is on the nodes' own disks or volumes, and not in memory or in shared storage."""
-    return not design.placing.in_memory and design.placing.storage is None
-
-
-def machine_move(current: Design, proposed: Design) -> Move:
-    """Return the kind and the class of a change of machine."""
-    has_local_data = keeps_data_on_nodes(proposed) and not proposed.node.on_volume
-    move = moves.MACHINE_FAMILY
-    if family_of(proposed.machine) == family_of(current.machine):
-        move = moves.MACHINE_SIZE
-    elif architecture_of(proposed.machine) != architecture_of(current.machine):
-        move = moves.ARCHITECTURE
-    if not has_local_data:
-        return move
-    return move.classed("redesign" if current.node.on_volume and current.placing.everywhere else "migrate")
-
-
 def machine_remedy(current: Design, name: str) -> Remedy[Design]:
     """Return the change to another machine."""
     proposed = on_machine(current, name)
-    move = machine_move(current, proposed)
+    move, tradeoff = machine_move(current, proposed)
     return Remedy(
         label=f"machine {name} (now {current.machine})",
         change=machine_change(current, proposed),
         apply=partial(on_machine, name=name),
-        tradeoff="" if move.disruption == "resize" else _migration_tradeoff(current, proposed),
+        tradeoff=tradeoff,
         move=move,
         summary=name,
     )
@@ -196,18 +162,6 @@ def machine_change(current: Design, proposed: Design) -> dict[str, Any]:
     if current.node.given_capacity and proposed.capacity != current.capacity:
         change["cluster.capacity"] = float(f"{proposed.capacity:.6g}")
     return change
-
-
-def _migration_tradeoff(current: Design, proposed: Design) -> str:
-    clauses = []
-    if (architecture := architecture_of(proposed.machine)) != architecture_of(current.machine):
-        clauses.append(f"{architecture} instead of {architecture_of(current.machine)}")
-    if local_disk_clause := machine_tradeoff(current, proposed):
-        clauses.append(local_disk_clause)
-    elif keeps_data_on_nodes(current) and not current.node.on_volume:
-        destination = "network volumes, which respond more slowly" if proposed.node.on_volume else "the new nodes"
-        clauses.append(f"all data is copied to {destination}")
-    return "; ".join(clauses) or "another machine family needs a load test"
 
 
 def volume_remedy(specifications: Mapping[str, Any]) -> Remedy[Design]:
@@ -315,14 +269,10 @@ def _large_cache(objects: int) -> Remedy[Design]:
     )
 
 
-def _is_single_node(design: Design) -> bool:
-    return design.nodes == design.zones == 1 and not (design.placing.hosted or design.placing.partition)
-
-
 def first_replicas(design: Design) -> Iterator[Remedy[Design]]:
     """Yield the replicas that a single node lacks, in other zones. Where the nodes vote, they need three zones."""
     placing = design.placing
-    if not _is_single_node(design):
+    if not is_single_node(design):
         return
     if placing.everywhere:
         yield from (_standbys(zones) for zones in ((MIN_ZONES,) if placing.elects else (2, MIN_ZONES)))
@@ -332,11 +282,11 @@ def first_replicas(design: Design) -> Iterator[Remedy[Design]]:
         if has_enough_voters or not placing.elects:
             zones = MIN_ZONES if has_enough_voters else replicas
             yield design_remedy(
-                moves.REPLICAS,
+                MORE_REPLICAS.move,
                 f"{replicas} replicas in {zones} zones",
                 {"placement.replicas": replicas, "cluster.zones": zones},
                 partial(_replicated, replicas, zones),
-                MORE_REPLICAS_TRADEOFF,
+                MORE_REPLICAS.tradeoff,
             )
 
 
@@ -347,7 +297,7 @@ def _replicated(replicas: int, zones: int, design: Design) -> Design:
 
 def zones_for_standbys(current: Design, proposed: Design) -> Iterator[Remedy[Design]]:
     """Yield other zones for the copies that a single node gains, if they would all be in its zone."""
-    if _is_single_node(current) and current.placing.everywhere and proposed.nodes > proposed.zones == 1:
+    if is_single_node(current) and current.placing.everywhere and proposed.nodes > proposed.zones == 1:
         yield _standbys(min(proposed.nodes, MIN_ZONES))
 
 
@@ -366,7 +316,8 @@ def _zones(design: Design, targets: Targets) -> Iterator[Remedy[Design]]:
     for zones in dict.fromkeys((*pair_zones, MIN_ZONES, 2 * max(map(len, failures), default=1) + 1)):
         if design.zones < zones and not design.placing.hosted:
             apply = partial(choose, zones=zones)
-            yield design_remedy(moves.ZONES, f"{zones} zones", {"cluster.zones": zones}, apply, ZONES_TRADEOFF)
+            move, tradeoff = OTHER_ZONES
+            yield design_remedy(move, f"{zones} zones", {"cluster.zones": zones}, apply, tradeoff)
 
 
 def _partitions(design: Design, workload: Workload) -> Iterator[Remedy[Design]]:
@@ -377,17 +328,12 @@ def _partitions(design: Design, workload: Workload) -> Iterator[Remedy[Design]]:
 
 
 def _shard_count(design: Design, count: int) -> Remedy[Design]:
-    """Return another number of partitions. A log can add some in place; other data must be rewritten."""
+    """Return another number of partitions."""
     placing = design.placing
-    move = moves.PARTITIONS
+    move, tradeoff = partitions_move(design, count)
     summary = f"{count:,} partitions"
-    tradeoff = "the data must be repartitioned"
     if placing.searched_shards:
         summary = f"a reindex into {count:,} {'shard' if count == 1 else 'shards'}"
-        tradeoff = "the data must be reindexed"
-    elif placing.sequential:
-        move = move.classed("resize")
-        tradeoff = "keys move to other partitions, which breaks their order once"
     apply = partial(_with_placing, options={**placing.options, "partitions": count})
     change = {"placement.partitions": count}
     return design_remedy(move, summary, change, apply, tradeoff, detail=f"placement.partitions = {count}")
@@ -434,12 +380,13 @@ def _client_settings(design: Design) -> Iterator[Remedy[Design]]:
 
 def _settings(design: Design) -> Iterator[Remedy[Design]]:
     if design.placing.min_in_sync > 2:  # with only one, a failure can lose acknowledged writes
+        move, tradeoff = min_in_sync_move(2)
         yield design_remedy(
-            moves.SETTINGS,
+            move,
             "a minimum of 2 in-sync replicas",
             {"placement.min_in_sync": 2},
             partial(_with_placing, min_in_sync=2),
-            "an acknowledged write may be on only 2 replicas",
+            tradeoff,
             detail="placement.min_in_sync = 2",
         )
     if design.placing.full_coverage:
@@ -454,21 +401,16 @@ def _settings(design: Design) -> Iterator[Remedy[Design]]:
 
 
 def _replicas(design: Design) -> Iterator[Remedy[Design]]:
-    """Yield more replicas, then fewer, which need a smaller majority. More replicas of an index are routine."""
+    """Yield more replicas, then fewer, which need a smaller majority."""
     placing = design.placing
     regions = max(len(design.regions), 1)
     if placing.everywhere or placing.partition or placing.hosted:
         return
     regional_replicas = list(design.held.values())
-    serves_searches = placing.reads_from == "all_shards"
-    max_extra = MAX_EXTRA_SEARCH_REPLICAS if serves_searches else MAX_EXTRA_REPLICAS
+    max_extra = MAX_EXTRA_SEARCH_REPLICAS if placing.reads_from == "all_shards" else MAX_EXTRA_REPLICAS
     for extra in (*range(1, max_extra + 1), *range(-1, MIN_REPLICAS_PER_REGION - min(regional_replicas) - 1, -1)):
         total = design.replicas + extra * regions
-        move = moves.REPLICAS
-        tradeoff = FEWER_REPLICAS_TRADEOFF if extra < 0 else MORE_REPLICAS_TRADEOFF
-        if serves_searches and extra > 0:
-            move = move.classed("resize")
-            tradeoff = ""
+        move, tradeoff = replicas_move(design, total)
         if not design.replicas_in:
             apply = partial(choose, replicas=total)
             summary = f"{total} replicas"
@@ -541,15 +483,6 @@ def _levels(design: Design) -> Iterator[Remedy[Design]]:
         if level == design.consistency:
             continue
         summary = f"consistency level {reads}" if reads == writes else f"reads at {reads} and writes at {writes}"
-        move = moves.CONSISTENCY
-        tradeoff = OTHER_WAITS_TRADEOFF
-        if reads == "ONE":
-            move = moves.WEAK_CONSISTENCY
-            tradeoff = f"{STALE_READS}, and {LOST_WRITES_TRADEOFF}"
-        elif len(design.regions) > 1:
-            is_local = writes == "LOCAL_QUORUM"
-            tradeoff = (
-                "reads may miss recent writes from another region" if is_local else "writes wait for other regions"
-            )
+        move, tradeoff = consistency_move(design, replace(design, consistency=level))
         change = {"consistency": {"reads": reads, "writes": writes}}
         yield design_remedy(move, summary, change, partial(_with_fields, consistency=level), tradeoff)

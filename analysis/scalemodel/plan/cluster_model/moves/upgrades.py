@@ -32,16 +32,9 @@ from ..design.machine_families import family_of
 from ..design.node import Node
 from ..state.resources import CPU_CREDITS, stored_bytes
 from ..state.state import Model
+from .changes import classed_machine_kind, is_unsharded, keeps_data_on_nodes
 from .machines import can_change_machine, has_known_limits, within_advised_fill
-from .moves import (
-    is_unsharded,
-    keeps_data_on_nodes,
-    machine_move,
-    machine_remedy,
-    on_machine,
-    remedies,
-    volume_remedy,
-)
+from .moves import machine_remedy, on_machine, remedies, volume_remedy
 from .screen import MAX_DISK, MAX_SPEEDUP, Screen
 from .volumes import (
     VOLUME_MARGINS,
@@ -252,7 +245,7 @@ class HardwareSearch:
 
     def _move_to(self, design: Design) -> Move:
         current = self.cluster.design
-        return VOLUME if design.machine == current.machine else machine_move(current, design)
+        return VOLUME if design.machine == current.machine else classed_machine_kind(current, design)
 
     @cached_property
     def _designs(self) -> list[Design]:

@@ -10,7 +10,8 @@ from ..design.design import Design
 from ..design.node import LOCAL_DISK_TOLERANCE
 from ..state.resources import DISK_BANDWIDTH, DISK_OPERATIONS, quota_limits
 from ..state.state import Model
-from .moves import keeps_data_on_nodes, with_node
+from .changes import keeps_data_on_nodes
+from .moves import with_node
 from .volume_orders import orderable
 from .volume_orders import rounded_up as rounded_up
 

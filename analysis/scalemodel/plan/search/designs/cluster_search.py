@@ -15,6 +15,7 @@ from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel, at_fewest
+from ...cluster_model.moves.changes import MOVES_BY_SETTING, design_changes
 from ...cluster_model.moves.machines import safe_choices
 from ...cluster_model.moves.plan_keys import design_keys
 from ...cluster_model.moves.screen import Objective, Screen, ScreenedDesign
@@ -30,7 +31,7 @@ from ...file.tables.limits import MAX_STATED_NODES
 from ...forecasting.outlook import at_horizon
 from .cluster_figures import changed_choices, choice_value
 from .ranking import LAST_RANK, DesignRank, design_rank
-from .search_options import PlanAdvice, design_remedies, proposal_rank
+from .search_options import PlanAdvice, proposal_rank
 from .search_result import MAX_PROPOSALS, SHORT_LIVED_TEXT, SearchSummary, horizon_of, propose_for_horizon
 
 MAX_DESIGNS = 20_000
@@ -191,7 +192,8 @@ class ClusterSearch:
         if self.plan is None:
             return None
         includes_fixes = self.is_default and objective == "cost" and self.space.nodes is None
-        return PlanAdvice(self.plan, tuple(self.space.choices), includes_fixes)
+        own_moves = tuple(move for setting in self.space.choices for move in MOVES_BY_SETTING[setting])
+        return PlanAdvice(self.plan, own_moves, includes_fixes)
 
     def objective(self, design: Design, objective: str) -> float:
         """Return the value to minimise: the "cost" or the "nodes"."""
@@ -230,13 +232,15 @@ class ClusterSearch:
             change = design_keys(self.space.design, design, lambda _: None, sizes_first=False, keep_quorum=False)
             if not holds(model, without_cost(model)):
                 return None
-            return Fix(self.current.planned, model, change, design_remedies(self.space.design, design))
+            remedies = tuple(design_changes(self.space.design, design).values())
+            return Fix(self.current.planned, model, change, remedies)
         change = design_keys(self.plan.design, design, self.plan.value, sizes_first=False, keep_quorum=False)
         proposal = propose_for_horizon(self.plan, change)
         if proposal is None:
             return None
         is_allowed = self.space.nodes is None or design.splits or proposal.sized_for.design.nodes in self.space.nodes
-        return replace(proposal, remedies=design_remedies(self.plan.design, design)) if is_allowed else None
+        remedies = tuple(design_changes(self.plan.design, design).values())
+        return replace(proposal, remedies=remedies) if is_allowed else None
 
     def summary(
         self,

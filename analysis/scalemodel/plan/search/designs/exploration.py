@@ -16,9 +16,10 @@ from ....display import PALETTE, Shown, axes, format_count, html_table, html_tex
 from ....sweep import rows_of
 from ....workload import Workload
 from ...cluster_model.checks.targets import MEASURES, Targets, breach
-from ...cluster_model.design.design import Cache, Design
+from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel, at_fewest
+from ...cluster_model.moves.moves import HOT_KEY_CACHE_SIZES, hot_key_cache
 from ...cluster_model.wording.wording import infeasible_reason
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_scope_note, cost_with_scope, heading, named_frame
@@ -48,9 +49,6 @@ from .search_result import MAX_PROPOSALS, PricedSearchResult, SearchSummary
 
 if TYPE_CHECKING:
     from ...file.descriptions.cluster_description import ClusterDescription
-
-HOT_KEY_CACHE_SIZE = 10
-"""Keys in the small cache that is tried where no design meets all targets without one."""
 
 CHOICE_TEXTS = {"cache": "a cache of {}", "consistency": "consistency {}"}
 
@@ -324,13 +322,14 @@ def explore(
     remedy = ""
     can_cache = space.design.placing.cacheable and search.workload.popularity is not None
     if can_cache and space.cache is None and space.design.cache is None and not _any_feasible(rows):
-        cached_space = replace(space, design=replace(space.design, cache=Cache(HOT_KEY_CACHE_SIZE, policy="lfu")))
+        small_cache = hot_key_cache(HOT_KEY_CACHE_SIZES[0])
+        cached_space = replace(space, design=small_cache.apply(space.design))
         cached_designs, cached_rows = describe_designs(replace(search, space=cached_space), **options | {"store": None})
         if _any_feasible(cached_rows):
             space = cached_space
             designs = cached_designs
             rows = cached_rows
-            remedy = f"a cache for the {HOT_KEY_CACHE_SIZE} hottest keys"
+            remedy = small_cache.summary
     best_row, proposal = _confirm_best(search, designs, rows)
     advice = search.advice()
     if advice is not None and advice.includes_fixes and search.current.cost is not None:

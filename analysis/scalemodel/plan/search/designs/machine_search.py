@@ -14,11 +14,11 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.design.machine_choice import candidate_machines, is_suitable
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.changes import LOCAL_DISK_TRADEOFF, MOVES_BY_SETTING, design_changes, machine_tradeoff
 from ...cluster_model.moves.machines import can_change_machine, hardware_cost, has_known_limits, within_advised_fill
 from ...cluster_model.moves.moves import machine_change
 from ...cluster_model.moves.screen import Objective, Screen
 from ...cluster_model.moves.sizes import min_valid_size
-from ...cluster_model.moves.tradeoffs import LOCAL_DISK_TRADEOFF, machine_tradeoff
 from ...cluster_model.state.state import Model
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.evaluate import evaluate
@@ -29,7 +29,7 @@ from ...forecasting.outlook import at_horizon
 from ...values.text import counted, listed, money
 from .cluster_figures import design_table
 from .cluster_search import ClusterSearch, candidates
-from .search_options import PlanAdvice, design_remedies
+from .search_options import PlanAdvice
 from .search_result import SearchResult, SearchSummary, propose_for_horizon
 
 DESIGNS_SHOWN = 3
@@ -156,8 +156,9 @@ def optimize_machines(description: BaseDescription, objective: str = "cost") -> 
             evaluation = evaluate(plan.with_values(proposal.change))
             tradeoff = machine_tradeoff(plan.design, design)
             choices.append(MachineChoice(evaluation, dict(proposal.change), _limited_by(candidate), tradeoff))
-            proposals.append(replace(proposal, remedies=design_remedies(plan.design, design)))
-    summary = SearchSummary(next(iter(proposals), None), find_options=PlanAdvice(plan, ("machine",)).options)
+            proposals.append(replace(proposal, remedies=tuple(design_changes(plan.design, design).values())))
+    advice = PlanAdvice(plan, MOVES_BY_SETTING["machine"])
+    summary = SearchSummary(next(iter(proposals), None), find_options=advice.options)
     return BestMachines(
         choices=tuple(choices),
         current=current,

@@ -16,10 +16,11 @@ from ...evaluation.system_evaluation import SystemEvaluation
 from ...file.descriptions.system_description import SystemDescription, component_of, read_choices
 from ...file.inputs.stated_speeds import scaled_keys
 from ...forecasting.outlook import at_horizon
+from ...system_model.changes import ComponentKey, key_change
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key
 from .ranking import DesignRank, design_rank
-from .search_options import PlanAdvice, key_remedies
+from .search_options import PlanAdvice
 from .search_result import SHORT_LIVED_TEXT, SearchSummary, propose_for_horizon
 
 Differences = Mapping[Hashable, str | None]
@@ -185,13 +186,24 @@ class SystemSearch:
         )
         if proposal is None:
             return None
-        values = {key: value for key, value in combination.values.items() if key in combination.change}
-        return replace(proposal, remedies=tuple(key_remedies(proposal.original, proposal.model, values)))
+        remedies = (
+            key_change(self._keys[key], proposal.model, self.plan.value(key), value)
+            for key, value in combination.values.items()
+            if key in combination.change
+        )
+        return replace(proposal, remedies=tuple(remedies))
+
+    @cached_property
+    def _keys(self) -> dict[str, ComponentKey]:
+        return {key: ComponentKey(self.plan._model, component_of(self.plan, key), key) for key in self.choices}
 
     @cached_property
     def _advice_by_objective(self) -> dict[str, PlanAdvice]:
-        choices = tuple(self.choices)
-        return {"cost": PlanAdvice(self.plan, choices, not choices), "nodes": PlanAdvice(self.plan, choices)}
+        own_moves = tuple(move for key in self._keys.values() for move in key.moves)
+        return {
+            "cost": PlanAdvice(self.plan, own_moves, includes_fixes=not self.choices),
+            "nodes": PlanAdvice(self.plan, own_moves),
+        }
 
     def summary(self, proposal: Fix[Any] | None, objective: str = "cost", horizon: str = "") -> SearchSummary:
         """Return a proposal with the options of the plan."""

@@ -1,0 +1,244 @@
+"""The class and the trade-off of each change of a design, whether a remedy or a search makes it."""
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from ...._planner import moves
+from ...._planner.interface import Remedy, SizeMove
+from ...._planner.moves import Move
+from ....display import format_bytes, format_count
+from ....stores.placing import Consistency
+from ...values.text import counted, listed
+from ..design.design import Cache, Design
+from ..design.machine_families import architecture_of, family_of
+from ..state.consistency import always_fresh
+from .sizes import by_region, size_text
+
+STALE_READS = "reads may be stale"
+CACHE_TRADEOFF = f"{STALE_READS}, and the cache is another service to run"
+NO_CACHE_TRADEOFF = "every read reaches the nodes"
+LOST_WRITES_TRADEOFF = "a node failure can lose acknowledged writes"
+OTHER_WAITS_TRADEOFF = "requests wait for another number of replicas"
+SHARDING_TRADEOFF = "the data must be sharded, so the application needs a shard key"
+LOCAL_DISK_TRADEOFF = "a stopped machine loses the data on its local disks"
+OTHER_FAMILY_TRADEOFF = "another machine family needs a load test"
+
+CROSS_REGION_TRADEOFFS = {
+    Consistency("LOCAL_QUORUM", "LOCAL_QUORUM"): "reads may miss recent writes from another region",
+    Consistency("QUORUM", "QUORUM"): "writes wait for other regions",
+    Consistency("LOCAL_QUORUM", "EACH_QUORUM"): "writes wait for other regions",
+}
+"""What the quorum levels give up in a cluster with several regions."""
+
+MOVES_BY_SETTING: dict[str, tuple[Move, ...]] = {
+    "machine": (moves.MACHINE_SIZE, moves.MACHINE_FAMILY, moves.ARCHITECTURE),
+    "zones": (moves.ZONES,),
+    "replicas": (moves.REPLICAS,),
+    "consistency": (moves.CONSISTENCY,),
+    "partitions": (moves.PARTITIONS,),
+    "cache": (moves.CACHE,),
+}
+"""The kinds of move that another value of a setting can make, for each setting that `design_changes` compares."""
+
+
+class ClassedMove(NamedTuple):
+    """A move in the class that it has for one design, and what it gives up."""
+
+    move: Move
+    tradeoff: str = ""
+
+    def described(self, label: str) -> Remedy[Any]:
+        """Return a remedy that only describes a change which has already been made."""
+        return Remedy(label=label, change={}, apply=_unchanged, tradeoff=self.tradeoff, move=self.move)
+
+
+def _unchanged(model: Any) -> Any:
+    return model
+
+
+OTHER_ZONES = ClassedMove(moves.ZONES, "nodes move to other zones, and traffic between zones can add latency and cost")
+MORE_REPLICAS = ClassedMove(moves.REPLICAS, "every write goes to more replicas")
+FEWER_REPLICAS = ClassedMove(moves.REPLICAS, "the data has fewer replicas")
+REPARTITIONING = ClassedMove(moves.PARTITIONS, "the data must be repartitioned")
+MORE_LOG_PARTITIONS = ClassedMove(
+    moves.PARTITIONS.classed("resize"), "keys move to other partitions, which breaks their order once"
+)
+
+
+def design_changes(current: Design, proposed: Design) -> dict[str, Remedy[Any]]:
+    """Describe what a design changes besides its nodes, by the name of each setting."""
+    changes = {}
+    if proposed.machine != current.machine and current.node.machine is not None:
+        changes["machine"] = machine_move(current, proposed).described(proposed.machine)
+    if proposed.zones != current.zones:
+        changes["zones"] = _zones_move(current).described(f"{proposed.zones} zones")
+    if proposed.replicas != current.replicas and not proposed.placing.everywhere:
+        changes["replicas"] = replicas_move(current, proposed.replicas).described(f"{proposed.replicas} replicas")
+    if _changes_consistency(current, proposed):
+        changes["consistency"] = consistency_move(current, proposed).described(str(proposed.consistency))
+    if (count := proposed.placing.partitions) and count != current.placing.partitions:
+        changes["partitions"] = partitions_move(current, count).described(f"{count:,} partitions")
+    if (cache := proposed.cache) != current.cache:
+        label = "no cache" if cache is None else f"a cache of {format_count(cache.size)} {cache.by}"
+        changes["cache"] = _cache_move(current, cache).described(label)
+    return changes
+
+
+# ---- nodes and layout
+
+
+def size_moves(current: Design, proposed: Design) -> list[SizeMove]:
+    """Describe another number of nodes. It is routine, unless it shards a single replica set."""
+    if proposed.splits or (proposed.nodes == current.nodes and by_region(proposed) == by_region(current)):
+        return []
+    if is_unsharded(current) and proposed.nodes > proposed.replicas:
+        return [SizeMove(size_text(proposed), moves.NODES.classed("redesign"), SHARDING_TRADEOFF)]
+    return [SizeMove(size_text(proposed), moves.NODES)]
+
+
+def is_unsharded(design: Design) -> bool:
+    """Return whether a store that can be sharded runs as a single replica set."""
+    placing = design.placing
+    return design.in_groups and design.nodes == design.replicas and not (placing.partition or placing.hosted)
+
+
+def is_single_node(design: Design) -> bool:
+    """Return whether a store runs on one node that the plan chooses."""
+    return design.nodes == design.zones == 1 and not (design.placing.hosted or design.placing.partition)
+
+
+def _zones_move(current: Design) -> ClassedMove:
+    """Return the move to another number of zones. No node moves where a single one gets a copy in each new zone."""
+    return ClassedMove(moves.NODES) if is_single_node(current) and current.placing.everywhere else OTHER_ZONES
+
+
+def partitions_move(current: Design, count: int) -> ClassedMove:
+    """Return the move to another number of partitions. A log can add some in place; other data must be rewritten."""
+    placing = current.placing
+    if placing.searched_shards:
+        return ClassedMove(moves.PARTITIONS, "the data must be reindexed")
+    return MORE_LOG_PARTITIONS if placing.sequential and count > (placing.partitions or 0) else REPARTITIONING
+
+
+def _cache_move(current: Design, cache: Cache | None) -> ClassedMove:
+    if cache is None:
+        return ClassedMove(moves.CACHE, NO_CACHE_TRADEOFF)
+    if current.cache is None:
+        return ClassedMove(moves.CACHE, CACHE_TRADEOFF)
+    return ClassedMove(moves.CACHE, "the hit ratio of another size is an estimate")
+
+
+# ---- machines
+
+
+def keeps_data_on_nodes(design: Design) -> bool:
+    """Return whether the data is on the nodes' own disks or volumes, and not in memory or in shared storage."""
+    return not design.placing.in_memory and design.placing.storage is None
+
+
+def machine_kind(current_machine: str, machine: str) -> Move:
+    """Return the move between two machines, in the class that it has where no data is on their local disks."""
+    if family_of(machine) == family_of(current_machine):
+        return moves.MACHINE_SIZE
+    return moves.MACHINE_FAMILY if architecture_of(machine) == architecture_of(current_machine) else moves.ARCHITECTURE
+
+
+def classed_machine_kind(current: Design, proposed: Design) -> Move:
+    """Return the kind and the class of a change of machine."""
+    move = machine_kind(current.machine, proposed.machine)
+    if not keeps_data_on_nodes(proposed) or proposed.node.on_volume:
+        return move
+    return move.classed("redesign" if current.node.on_volume and current.placing.everywhere else "migrate")
+
+
+def machine_move(current: Design, proposed: Design) -> ClassedMove:
+    """Return the move to another machine."""
+    move = classed_machine_kind(current, proposed)
+    if move.disruption == "resize":
+        return ClassedMove(move)
+    clauses = []
+    if (architecture := architecture_of(proposed.machine)) != architecture_of(current.machine):
+        clauses.append(f"{architecture} instead of {architecture_of(current.machine)}")
+    if local_disk_clause := machine_tradeoff(current, proposed):
+        clauses.append(local_disk_clause)
+    elif keeps_data_on_nodes(current) and not current.node.on_volume:
+        destination = "network volumes, which respond more slowly" if proposed.node.on_volume else "the new nodes"
+        clauses.append(f"all data is copied to {destination}")
+    return ClassedMove(move, "; ".join(clauses) or OTHER_FAMILY_TRADEOFF)
+
+
+def machine_tradeoff(current: Design, proposed: Design) -> str:
+    """Say what a move from volumes to local disks gives up. Empty for any other change."""
+    has_data_on_volumes = keeps_data_on_nodes(current) and current.node.on_volume
+    if not has_data_on_volumes or proposed.node.machine is None or proposed.node.on_volume:
+        return ""
+    sizes = {
+        "disk": (current.disk, proposed.disk),
+        "memory": (current.node.usable_memory, proposed.node.usable_memory),
+    }
+    reduction_texts = [
+        f"{format_bytes(after)} of {resource} (now {format_bytes(before)})"
+        for resource, (before, after) in sizes.items()
+        if before and after and after < 0.99 * before
+    ]
+    return (
+        f"{LOCAL_DISK_TRADEOFF}, and a node has {listed(reduction_texts)}" if reduction_texts else LOCAL_DISK_TRADEOFF
+    )
+
+
+# ---- guarantees
+
+
+def replicas_move(current: Design, replicas: int) -> ClassedMove:
+    """Return the move to another number of replicas. More replicas of a search index are routine."""
+    if replicas < current.replicas:
+        return FEWER_REPLICAS
+    return (
+        ClassedMove(moves.REPLICAS.classed("resize")) if current.placing.reads_from == "all_shards" else MORE_REPLICAS
+    )
+
+
+def min_in_sync_move(replicas: int, item: str = "write") -> ClassedMove:
+    """Return the move to a lower minimum of in-sync replicas."""
+    return ClassedMove(moves.SETTINGS, f"an acknowledged {item} may be on only {counted(replicas, 'replica')}")
+
+
+def consistency_move(current: Design, proposed: Design) -> ClassedMove:
+    """Return the move to another consistency level, or to reads from other replicas."""
+    read_tradeoff = OTHER_WAITS_TRADEOFF if always_fresh(proposed) else STALE_READS
+    if proposed.consistency == current.consistency:
+        has_same_readers = proposed.placing.reads_from == current.placing.reads_from
+        return ClassedMove(moves.CONSISTENCY if has_same_readers else moves.REPLICA_READS, read_tradeoff)
+    if len(proposed.regions) > 1 and proposed.consistency in CROSS_REGION_TRADEOFFS:
+        return ClassedMove(moves.CONSISTENCY, CROSS_REGION_TRADEOFFS[proposed.consistency])
+    if _replicas_per_write(proposed) > 1:
+        return ClassedMove(moves.CONSISTENCY, read_tradeoff)
+    if always_fresh(proposed):
+        return ClassedMove(moves.WEAK_CONSISTENCY, LOST_WRITES_TRADEOFF)
+    return ClassedMove(moves.WEAK_CONSISTENCY, f"{STALE_READS}, and {LOST_WRITES_TRADEOFF}")
+
+
+def lost_guarantees(current: Design, proposed: Design) -> Iterator[str]:
+    """Yield what a design loses with another number of replicas. Another consistency states its own trade-off."""
+    if proposed.replicas < current.replicas:
+        yield FEWER_REPLICAS.tradeoff
+    if proposed.replicas == current.replicas or _changes_consistency(current, proposed):
+        return
+    if always_fresh(current) and not always_fresh(proposed):
+        yield STALE_READS
+    if _replicas_per_write(proposed) == 1 < _replicas_per_write(current):
+        yield LOST_WRITES_TRADEOFF
+
+
+def _changes_consistency(current: Design, proposed: Design) -> bool:
+    """Return whether requests have another consistency level, or reads go to other replicas."""
+    return (
+        proposed.consistency != current.consistency
+        or proposed.placing.reads_from != current.placing.reads_from
+        or proposed.placing.fresh != current.placing.fresh
+    )
+
+
+def _replicas_per_write(design: Design) -> int:
+    """Return how many replicas have a write when it is acknowledged."""
+    return sum(design.needed("writes").values()) or design.replicas
