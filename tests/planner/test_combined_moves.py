@@ -31,6 +31,24 @@ def test_a_primary_with_uncertain_inputs_gets_hardware_for_the_confidence(worklo
     assert evaluation.recommended.label in str(evaluation)
 
 
+@pytest.mark.parametrize(
+    ("system", "rate", "cluster"),
+    [("cassandra", 18_000, {"nodes": 9, "capacity": 7_000}), ("postgresql", 6_500, {"nodes": 3, "capacity": 10_000})],
+)
+def test_a_plan_with_uncertain_inputs_can_miss_its_lead_time(system, rate, cluster):
+    """The sentence on the lead time names a step of the search, and the search asks for the verdict."""
+    plan = Plan.of(
+        system=system,
+        workload={"rate": {"p5": 0.9 * rate, "p50": rate, "p95": 1.2 * rate}, "read_fraction": 0.8, "growth": "100%"},
+        cluster={"zones": 3, **cluster},
+        targets={"utilisation": "70%", "confidence": 0.9, "lead_time": "6 months"},
+    )
+    evaluation = plan.evaluate()
+    assert (evaluation.holds, evaluation.missed) == (False, ())
+    assert "too late to order" in " ".join(evaluation.broken)
+    assert plan.replace(**evaluation.recommended.change).evaluate().holds
+
+
 @pytest.mark.slow
 def test_optimize_combines_more_zones_with_a_cache():
     plan = Plan.of(

@@ -1,17 +1,16 @@
 """The evaluation of one cluster: the verdict, and every number of the cluster."""
 
-import math
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from ..._lazy import Axes, pd
 from ..._planner import situations as planner
-from ..._planner.checks import Check, Target, holds
-from ..._planner.fix import Fix, Rebuild, Search, confirmed, search_of
+from ..._planner.checks import Check, Target
+from ..._planner.fix import Fix, Rebuild, confirmed
 from ..._terminal import wrap
-from ...display import format_count, format_share
+from ...display import format_count
 from ...stores import store_of
 from ...workload.traced import Traced
 from ..cluster_model.checks.explanation import Explanation, explain
@@ -34,16 +33,15 @@ from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.inputs.defaults import Assumption, assumed_price_note
 from ..file.tables.timeline import Timeline
-from ..forecasting.wording import summary
 from ..values.note import LEFT_OUT, Note, as_notes, notes_behind, texts_of
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
 from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
 from .display.summary_wording import RETRY_RISK
-from .display.wording import change_text, fix_paragraphs, horizon_text
+from .display.wording import change_text
 from .estimates.cluster_variations import cluster_variations, smaller_cluster
-from .estimates.confidence import DEFAULT_CONFIDENCE, nodes_between, placement_note
+from .estimates.confidence import nodes_between, placement_note
 from .estimates.estimate_wording import action_text, default_note, node_range, store_value
 from .estimates.estimates import DecisiveDefault, Variation
 from .observations import cluster_load_warning
@@ -115,7 +113,6 @@ class Evaluation(Verdict[ClusterModel]):
     _stated: Stated | None = field(default=None, repr=False)
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
-    _simulate_horizon: "Callable[[], Odds] | None" = field(default=None, repr=False)
 
     @cached_property
     def planned(self) -> ClusterModel:
@@ -163,48 +160,10 @@ class Evaluation(Verdict[ClusterModel]):
         return {ClusterSituation.under(workload, situation): self.planned.state(situation) for situation in situations}
 
     @property
-    def _confidence(self) -> float:
-        return self.asked.confidence or DEFAULT_CONFIDENCE
-
-    @property
-    def holds(self) -> bool:
-        """Whether every target is met wherever it applies, and in enough scenarios of the uncertain inputs."""
-        return super().holds and (self.scenarios is None or self.scenarios.kept >= self._confidence)
-
-    @property
     def broken(self) -> list[str]:
         """One line for each missed target, with its values."""
         cannot_tolerate = any(check.target == SURVIVAL_TARGET for check in self.missed)
         return [cannot_lose(self.model.design, self.asked), *super().broken] if cannot_tolerate else super().broken
-
-    @cached_property
-    def search(self) -> Search[ClusterModel]:
-        """The search for a fix. With scenarios, the fix is the node count that reaches the required confidence."""
-        if self.scenarios is None:
-            return super().search
-        nodes_today = self.scenarios.nodes_for(self._confidence)
-        nodes_later = (self._later_scenarios or self.scenarios).nodes_for(self._confidence)
-        lasts_horizon = not math.isinf(nodes_later)
-        nodes = max(nodes_today, nodes_later) if lasts_horizon else nodes_today
-        current_nodes = self.model.design.nodes
-        grows_later = nodes > max(nodes_today, current_nodes)
-        if math.isinf(nodes) or (self.holds and not grows_later and (nodes >= current_nodes or not lasts_horizon)):
-            return Search()
-        fix = confirmed(self.planned, self.planned.with_nodes(int(nodes)), rebuild=self._rebuild)
-        if fix is not None and not holds(fix.model):
-            return Search(over_budget=fix)
-        if fix is None or (self.holds and not grows_later):
-            return Search(fix)
-        return search_of([fix])._replace(lasts_horizon=lasts_horizon)
-
-    @cached_property
-    def _later_scenarios(self) -> "Odds | None":
-        """The scenarios at the horizon. None if the plan has no scenarios or does not grow."""
-        return self._simulate_horizon() if self._simulate_horizon is not None and self._horizon else None
-
-    def _chance_of(self, fix: Fix[ClusterModel]) -> float | None:
-        scenarios = self._later_scenarios or self.scenarios
-        return fix.chance if scenarios is None else scenarios._share_with(fix.nodes)
 
     @property
     def _later_dead_end(self) -> str:
@@ -214,6 +173,8 @@ class Evaluation(Verdict[ClusterModel]):
     @cached_property
     def _downsizing(self) -> Fix[ClusterModel] | None:
         """Fewer nodes that meet all targets until the horizon, unless a cold cache overloads today's nodes already."""
+        if self.missed or not self._lasts_horizon:
+            return None
         if self.model.design.placing.partition or any(situation.cold for situation in self.uncovered):
             return None
         smaller = self._at_horizon.minimal()
@@ -226,9 +187,7 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def fix(self) -> Fix[ClusterModel] | None:
         """The nodes alone if they are enough, else the recommended change. For a cluster that lasts, fewer nodes."""
-        if self.scenarios is None and not self.missed and self._lasts_horizon:
-            return self._first_year_search.fix or self._downsizing
-        return super().fix
+        return super().fix or self._downsizing
 
     @property
     def _advice_if_met(self) -> list[str]:
@@ -241,33 +200,6 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def _counts_nodes(self) -> bool:
         return self.model.design.placing.partition is None
-
-    @cached_property
-    def finding(self) -> str:
-        """What fails first and why, or how much more load the cluster can take."""
-        if self.scenarios is None:
-            return super().finding
-        digits = 3 if abs(self.scenarios.kept - self._confidence) < 0.01 else 2
-        met_clause = f"All targets are met in {format_share(self.scenarios.kept, digits)} of the scenarios"
-        if self.holds:
-            return joined(
-                f"{met_clause}.", "" if self.outlook is None or not self.outlook.grows else summary(self.outlook)
-            )
-        if self._lead_time_breach and not self.missed:
-            return super().finding
-        median_failure_text = self.words.failure(self.failure) if self.failure else ""
-        return joined(median_failure_text, f"{met_clause}, but the plan requires {format_share(self._confidence)}.")
-
-    @cached_property
-    def _advice(self) -> list[str]:
-        if self.scenarios is None:
-            return super()._advice
-        confidence = format_share(self._confidence)
-        if self.fix is None and self.search.over_budget is None:
-            return [] if self.holds else [f"No number of nodes is enough in {confidence} of the scenarios."]
-        head = f"Enough in {confidence} of the scenarios" if self.holds else ""
-        paragraphs = fix_paragraphs(self.words, self.planned, self.search, head)
-        return [joined(*paragraphs, horizon_text(self.search, self._period(self._horizon)))]
 
     @cached_property
     def change(self) -> Advice:

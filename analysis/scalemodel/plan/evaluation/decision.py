@@ -93,7 +93,7 @@ class Decision(Shown, Generic[M]):
     @property
     def holds(self) -> bool:
         """Whether every target is met wherever it applies, and new nodes can still arrive in time."""
-        return not self.missed and not self._lead_time_breach
+        return not self.missed and not self._is_too_late
 
     @cached_property
     def outlook(self) -> Outlook | None:
@@ -105,6 +105,11 @@ class Decision(Shown, Generic[M]):
             choice=self._limited(ALL_MOVES),
         )
         return outlook_of(self.planned, self._timeline, self._growth, adviser)
+
+    @property
+    def _is_too_late(self) -> bool:
+        """Whether the lead time is missed. Unlike its clause, this needs no search, so a search can ask for it."""
+        return self.outlook is not None and self.outlook.too_late
 
     @property
     def _lead_time_breach(self) -> str:

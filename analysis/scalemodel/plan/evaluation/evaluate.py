@@ -99,10 +99,10 @@ def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
     if not plan.uncertain or plan.targets.confidence is None:
         return evaluation
     from .scenario_evaluation import ScenarioEvaluation
-    from .scenarios.odds import odds_at_horizon, simulate_scenarios  # lazy import: most plans have no uncertain inputs
+    from .scenarios.odds import simulate_scenarios  # lazy import: most plans have no uncertain inputs
 
-    scenario_fields = {"scenarios": simulate_scenarios(plan), "_simulate_horizon": lambda: odds_at_horizon(plan)}
-    return ScenarioEvaluation(**vars(evaluation) | scenario_fields, _plan=plan, _evaluate=_evaluate_cluster)
+    fields = vars(evaluation) | {"scenarios": simulate_scenarios(plan)}
+    return ScenarioEvaluation(**fields, _plan=plan, _evaluate=_evaluate_cluster)
 
 
 def _evaluate_system(plan: "SystemDescription") -> "SystemEvaluation":
