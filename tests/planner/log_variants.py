@@ -3,7 +3,8 @@
 from plan_variants import TARGETS_OF_A_SYSTEM
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.state.resources import CPU, NETWORK_OUT, is_kafka
+from scalemodel.plan.cluster_model.state.resources import CPU, NETWORK_OUT
+from scalemodel.stores import store_of
 
 QUEUE = "log"
 PARTITIONS_PER_BROKER = 60
@@ -13,7 +14,7 @@ KEYS_OF_A_QUEUE = ("nodes", "zones", "machine", "disk", "disk_bandwidth", "vcpu"
 def with_keys_of_a_queue(plan):
     """Return a log with only the keys that a queue can state too, or None for any other plan."""
     workload = plan.workload
-    if not is_kafka(plan.value("system") or "") or workload.retention is None or plan.design.regions:
+    if not store_of(plan.value("system") or "custom").is_log or workload.retention is None or plan.design.regions:
         return None
     if plan.value("workload.read_fraction") is not None:
         return None

@@ -11,13 +11,14 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import ClassVar, Self
 
 from ..units import GB, MiB, days
 from .class_limits import REDPANDA_SETTINGS
 from .exporter import Exporter, LatencyHistogram, ServerLatency
 from .machine_classes import MinMachine
-from .queues import Brokers, UsedShares
+from .queues import Brokers, BrokerSpeed, UsedShares
 from .quotas import Quota
 from .rack_assignment import replica_shares
 from .resources import CpuCost, cpu_rule
@@ -173,6 +174,8 @@ class Kafka(Brokers):
     latency = LATENCY_QUANTILES
     max_fill = MAX_FILL
     quotas = (MESSAGE_SIZE_QUOTA,)
+    limits_follow_machine = True
+    cpu_cost: ClassVar[CpuCost] = CpuCost(**CPU.value)
 
     partitions: int
     groups: int = 1
@@ -194,6 +197,30 @@ class Kafka(Brokers):
     def remedy(self) -> str:
         """The remedy for a partition with too few in-sync replicas."""
         return "spread more replicas over more zones, or lower min_in_sync"
+
+    @property
+    def stated_speed(self) -> BrokerSpeed | None:
+        """The measured capacity of a broker."""
+        return None if self.capacity is None else BrokerSpeed(self.capacity, self.vcpu)
+
+    @property
+    def has_default_speed(self) -> bool:
+        """Whether the speed of a broker follows from its vCPU count."""
+        return self.capacity is None and self.vcpu is not None
+
+    def with_faster_cpu(self, factor: float) -> Self:
+        """Return the queue with a multiple of its vCPU count."""
+        return self if self.vcpu is None else replace(self, vcpu=factor * self.vcpu)
+
+    @property
+    def broker_bandwidth(self) -> float:
+        """The bytes per second of a broker, in each direction."""
+        return self.bandwidth
+
+    @property
+    def default_bandwidth(self) -> float | None:
+        """The bandwidth of a broker if it is that of Confluent's benchmark."""
+        return self.bandwidth if self.bandwidth == BROKER_BANDWIDTH else None
 
     @property
     def _replica_shares(self) -> tuple[float, float]:
@@ -224,7 +251,7 @@ class Kafka(Brokers):
             share_of_operations = (self.groups / live_brokers + busiest_share) / (self.groups + self.replicas)
             shares["capacity"] = rate * max(1 / live_brokers, share_of_operations) / self.capacity
         elif self.vcpu is not None:
-            read, write = CpuCost(**CPU.value).at(self.message)
+            read, write = self.cpu_cost.at(self.message)
             shares["CPU"] = rate * (self.groups * read / live_brokers + busiest_share * write) / self.vcpu
         if self.disk_bandwidth is not None:
             shares["disk bandwidth"] = byte_rate * busiest_share / self.disk_bandwidth

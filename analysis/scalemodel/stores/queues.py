@@ -8,18 +8,25 @@ import math
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, fields, replace
-from typing import ClassVar, Self
+from typing import ClassVar, NamedTuple, Self
 
 from .. import _check
 from ..units import days
 from .quotas import Quota, QuotaUse
-from .resources import MAX_FILL
+from .resources import MAX_FILL, CpuCost
 
 DISK = "disk"
 """The limit on what a broker retains."""
 
 UsedShares = dict[str, float]
 """The used share of each limit, by resource."""
+
+
+class BrokerSpeed(NamedTuple):
+    """The messages per second of one broker, and its hardware threads if they are known."""
+
+    capacity: float
+    vcpu: float | None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,6 +63,8 @@ class VendorQueue(ABC):
     """The maximum time in which a consumer must process a message, in seconds."""
     advised: ClassVar[Mapping[str, str]] = {}
     """Templates for advice by key, where the default form "8 partitions of events" does not fit."""
+    limits_follow_machine: ClassVar[bool] = False
+    """Whether the machine of a broker sets its limits of CPU, network and disk."""
 
     def __post_init__(self) -> None:
         for field in fields(self):
@@ -99,6 +108,30 @@ class VendorQueue(ABC):
         return 0.0
 
     @property
+    def stated_speed(self) -> BrokerSpeed | None:
+        """The stated capacity of a broker. None for the capacity of a single queue, which more cores do not raise."""
+        return None
+
+    @property
+    def has_default_speed(self) -> bool:
+        """Whether the vendor's default CPU cost sets the speed of a broker."""
+        return False
+
+    def with_faster_cpu(self, factor: float) -> Self:
+        """Return the queue whose default CPU cost is divided by a factor. A queue without one stays as it is."""
+        return self
+
+    @property
+    def broker_bandwidth(self) -> float | None:
+        """The bytes per second of a broker's network, if the queue has that limit."""
+        return None
+
+    @property
+    def default_bandwidth(self) -> float | None:
+        """The bandwidth of a broker if it is a default, and None otherwise."""
+        return None
+
+    @property
     def number(self) -> int:
         """How many nodes or shards there are."""
         return int(getattr(self, self.counted, 1))
@@ -136,9 +169,12 @@ class Brokers(VendorQueue):
         The number of regions that the cluster spans. Each region has `zones` zones.
     takeover : float
         Seconds until a failed leader is replaced; 0 if that is unknown.
+    cpu_cost : CpuCost, optional
+        The default CPU time of reading and of writing a message, if it is known.
     """
 
     takeover: ClassVar[float] = 0.0
+    cpu_cost: ClassVar[CpuCost | None] = None
 
     nodes: int
     zones: int = 3

@@ -115,6 +115,11 @@ class Store:
         return base.interchangeable_with or base.name
 
     @property
+    def is_log(self) -> bool:
+        """Whether the store is a log, whose consumers read each message once and in order."""
+        return any(rule.key == "placement.sequential" and rule.value for rule in self.rules)
+
+    @property
     def engines(self) -> tuple[str, ...]:
         """The engines of a managed product that have their own prices."""
         return () if self.machine_classes is None else tuple(self.machine_classes.engines)

@@ -6,7 +6,6 @@ from dataclasses import dataclass, replace
 from ...services.components import Part, System
 from ...services.queue_rules import QueueRules
 from ...stores.class_limits import class_limits
-from ...stores.kafka import Kafka
 from ...stores.placing import Consistency, Placing
 from ...stores.queues import Brokers
 from ...stores.quotas import QuotaUse
@@ -48,7 +47,8 @@ class PricedQueue(QueueRules):
     def step(self) -> int:
         """Nodes by which the queue grows. A log on named machines gains one in each zone, as it does alone."""
         queue = self.queue
-        if not isinstance(queue, Kafka) or self.node.machine is None:
+        assert isinstance(queue, Brokers)
+        if not queue.limits_follow_machine or self.node.machine is None:
             return self.clusters
         return self.clusters * queue.regions * queue.zones
 

@@ -55,7 +55,7 @@ def has_hardware_moves(part: Part) -> bool:
     rules = part.rules
     if not isinstance(rules, PricedQueue) or rules.node.machine is None:
         return False
-    return isinstance(rules.queue, Kafka) or (rules.node.on_volume and rules.node.disk is not None)
+    return rules.queue.limits_follow_machine or (rules.node.on_volume and rules.node.disk is not None)
 
 
 @dataclass(frozen=True, eq=False)
@@ -94,7 +94,7 @@ class BrokerCluster(ClusterModel):
     def _utilisation(self) -> float:
         """The highest use of a limit. Only the limits of a log depend on its machine."""
         rules = self._changed_rules
-        rate = self.rate if isinstance(rules.queue, Kafka) else 0.0
+        rate = self.rate if rules.queue.limits_follow_machine else 0.0
         uses = (rules.used(situation.load * rate, rate, situation.lost) for situation in self.situations)
         return max((share for use in uses for share in use.values()), default=0.0)
 
@@ -106,12 +106,12 @@ class BrokerCluster(ClusterModel):
     @property
     def moves(self) -> list[Move]:
         """The moves that change the hardware."""
-        return hardware_moves(self.design) if isinstance(self.rules.queue, Kafka) else [VOLUME]
+        return hardware_moves(self.design) if self.rules.queue.limits_follow_machine else [VOLUME]
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Iterator[Sequence[Remedy[Any]]]:
         """Propose the best hardware of each class. Other queues than a log keep their machine."""
         return super().upgrades(
-            choice if isinstance(self.rules.queue, Kafka) else replace(choice, machines=()), max_cost
+            choice if self.rules.queue.limits_follow_machine else replace(choice, machines=()), max_cost
         )
 
     def savings(self, resized: Self) -> Iterator[Remedy[Self]]:

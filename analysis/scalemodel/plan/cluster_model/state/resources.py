@@ -9,9 +9,7 @@ import numpy as np
 
 from ....cache import CheResult, che
 from ....cluster.resources import READ_TASKS, ResourceDemand
-from ....stores import store_of
 from ....stores.class_limits import class_limits
-from ....stores.kafka import KAFKA
 from ....stores.quotas import QUANTITIES, QuotaUse
 from ....stores.resources import NETWORK_EFFICIENCY, PAGE_CACHE_SHARE
 from ....units import MB
@@ -294,9 +292,3 @@ def quota_limits(design: Design) -> dict[str, float]:
 def quota_uses(design: Design, amounts: Mapping[str, float]) -> list[QuotaUse]:
     """Return the use of each fixed or stated limit whose amount is known."""
     return [QuotaUse(key, amounts[key], limit) for key, limit in quota_limits(design).items() if key in amounts]
-
-
-def is_kafka(system: str) -> bool:
-    """Return whether a store is Kafka, or a product with its rules."""
-    store = store_of(system or "custom")
-    return KAFKA in (store, store.base)

@@ -5,11 +5,12 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from ....display import format_count, format_share
+from ....stores import store_of
 from ....workload import Uniform
 from ...values.catalogue import MachineType
 from ...values.text import counted, joined, listed
 from ..design.calibration import Calibration, Correction
-from ..state.resources import DISK_OPERATIONS, OBSERVED_KEYS, is_kafka
+from ..state.resources import DISK_OPERATIONS, OBSERVED_KEYS
 from ..state.state import Model
 
 MAX_PLAUSIBLE_FACTOR = 10.0
@@ -169,7 +170,7 @@ def calibration_warnings(component: CalibratedComponent) -> Iterator[str]:
             else "so requests may have been held back. Observe at a lower load."
         )
         yield f"Warning: the observed CPU{component.of_name} is {format_share(cpu.observed)}, {consequence}"
-    if calibration.of("disk") is not None and is_kafka(calibration.design.system):
+    if calibration.of("disk") is not None and store_of(calibration.design.system or "custom").is_log:
         yield (
             "Warning: observed.disk fixes the size of the log, so a changed load does not change it. "
             "Set workload.retention instead."

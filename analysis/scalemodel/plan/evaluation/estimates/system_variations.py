@@ -8,8 +8,8 @@ from typing import Any, NamedTuple
 
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
-from ....stores.kafka import CPU, Kafka
-from ....stores.resources import CPU_UNCERTAINTY, CpuCost
+from ....stores.queues import Brokers
+from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import (
     DOWNTIME_UNCERTAINTY,
@@ -118,8 +118,7 @@ def store_values(name: str, stated: Stated) -> Stated:
 def _has_default_speed(part: Part, stated: Stated) -> bool:
     """Return whether the CPU cost of a product sets the speed of a cache or of a queue."""
     if isinstance(part.rules, QueueRules):
-        queue = part.rules.queue
-        return isinstance(queue, Kafka) and queue.capacity is None and queue.vcpu is not None
+        return part.rules.queue.has_default_speed
     if part.kind != "cache":
         return False
     table = stated("caches")[part.name]
@@ -142,9 +141,7 @@ def _faster(factor: float, part: Part) -> Part:
     rules = part.rules
     if not isinstance(rules, QueueRules):
         return replace(part, capacity=factor * part.node_rate)
-    assert isinstance(rules.queue, Kafka)
-    assert rules.queue.vcpu is not None
-    return replace(part, rules=replace(rules, queue=replace(rules.queue, vcpu=factor * rules.queue.vcpu)))
+    return replace(part, rules=replace(rules, queue=rules.queue.with_faster_cpu(factor)))
 
 
 def smaller_systems(advised: SystemModel, current: System, names: Collection[str]) -> Iterator[SystemModel]:
@@ -178,6 +175,7 @@ def system_default_note(model: SystemModel, default: DecisiveDefault) -> str:
 def _part_value(default: DefaultName, part: Part) -> str:
     if default == "failovers" and isinstance(part.rules, QueueRules):
         return f"{part.rules.failovers_per_year:g} per year"
-    if isinstance(part.rules, QueueRules) and isinstance(part.rules.queue, Kafka):
-        return cpu_times(CpuCost(**CPU.value), part.rules.queue.message)
+    queue = part.rules.queue if isinstance(part.rules, QueueRules) else None
+    if isinstance(queue, Brokers) and queue.cpu_cost is not None:
+        return cpu_times(queue.cpu_cost, queue.message)
     return capacity_value(part.node_rate)

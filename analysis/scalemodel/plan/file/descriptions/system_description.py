@@ -16,7 +16,6 @@ from ...._mapping import FrozenMapping
 from ...._planner.interface import Change
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
-from ....stores.kafka import BROKER_BANDWIDTH, Kafka
 from ....workload import Workload
 from ...cluster_model.checks.targets import inverted_target_warnings
 from ...cluster_model.design.calibration import Calibration
@@ -334,9 +333,8 @@ class SystemDescription(BaseDescription):
             if isinstance(store, Mapping) and (note := overridden_cpu_note(store, f"stores.{name}")):
                 yield note
         for name, part in self.system.parts.items():
-            queue = part.rules.queue if isinstance(part.rules, QueueRules) else None
-            if isinstance(queue, Kafka) and queue.bandwidth == BROKER_BANDWIDTH:
-                speed = f"{BROKER_BANDWIDTH / 1e6:.0f} MB/s"
+            if isinstance(part.rules, QueueRules) and (bandwidth := part.rules.queue.default_bandwidth):
+                speed = f"{bandwidth / 1e6:.0f} MB/s"
                 yield f"The bandwidth of {name} is a default ({speed} per broker). Set queues.{name}.bandwidth."
 
 

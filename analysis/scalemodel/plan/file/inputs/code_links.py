@@ -226,7 +226,7 @@ def _can_be(kind: str, system: Any) -> bool:
     store = _store(system)
     if store is None:
         return False
-    return (kind == "caches" and store.serves_as_cache) or (kind == "queues" and store.family == "kafka")
+    return (kind == "caches" and store.serves_as_cache) or (kind == "queues" and store.is_log)
 
 
 def _flat_path(key: str) -> KeyPath:

@@ -5,7 +5,6 @@ from typing import Any
 
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
-from ....stores.kafka import Kafka
 from ...system_model.store_component import StoreRules
 from ...values.managed_machines import component_system, known_machine
 from ...values.names import store_name
@@ -33,10 +32,8 @@ def _speed(part: Part, table: Any) -> StatedSpeed | None:
     if machine is None:  # beside a price, a machine can have any name
         return None
     if isinstance(part.rules, QueueRules):
-        queue = part.rules.queue
-        if not isinstance(queue, Kafka) or queue.capacity is None:
-            return None  # other vendors state the capacity of one queue, which more cores do not raise
-        return StatedSpeed(queue.capacity, machine, queue.vcpu if "vcpu" in table else None)
+        speed = part.rules.queue.stated_speed
+        return None if speed is None else StatedSpeed(speed.capacity, machine, speed.vcpu if "vcpu" in table else None)
     if table.get("capacity") is None:
         return None if table.get("workers") is None else StatedSpeed(None, machine)
     return StatedSpeed(part.capacity, machine, max_cores=max_cores_of(table.get("system")))

@@ -4,11 +4,12 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ....display import format_bytes, format_count
+from ....stores import store_of
 from ....stores.kafka import DEFAULT_RETENTION
 from ....units import days
 from ....workload.popularity import MAX_OBJECTS
 from ...cluster_model.design.design import Design
-from ...cluster_model.state.resources import bytes_per_object, is_kafka
+from ...cluster_model.state.resources import bytes_per_object
 from ...values.quantity import quantity
 from ...values.text import counted
 from ..tables.cluster_tables import PlanTables
@@ -46,7 +47,7 @@ class StatedLoad(NamedTuple):
 def requests_per_stated_request(tables: Mapping[str, Any]) -> int:
     """Return the requests that one unit of a plan's rate stands for. Each consumer group reads a produced message."""
     workload = tables.get("workload", {})
-    if not is_kafka(tables.get("system", "")) or "read_fraction" in workload:
+    if not store_of(tables.get("system") or "custom").is_log or "read_fraction" in workload:
         return 1
     return 1 + round(quantity(workload.get("groups", 1), "count", "workload.groups"))
 
@@ -59,7 +60,7 @@ def stated_load(tables: PlanTables, timeline: Timeline) -> StatedLoad:
     ValueError
         If the load is missing, or keys contradict each other.
     """
-    is_log = is_kafka(tables.system)
+    is_log = store_of(tables.system or "custom").is_log
     table = tables.workload.with_history(timeline)
     _check_keys(table, is_log=is_log)
     table = table.with_trace()

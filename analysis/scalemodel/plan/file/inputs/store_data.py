@@ -6,10 +6,9 @@ from typing import Any
 
 from ....display import format_bytes
 from ....services.components import System
+from ....stores import store_of
 from ....workload import Workload
-from ...cluster_model.state.resources import is_kafka
 from ...system_model.store_component import StoreRules, loads_of
-from ...values.names import store_name
 from ..tables.values import KEY_PLACEHOLDER, Throughput
 from .data_size import MAX_SIZE_RATIO
 from .misread_values import misreading_notes
@@ -35,7 +34,7 @@ def workload_keys(store: Mapping[str, Any], load: Mapping[str, float]) -> dict[s
     reads = load["rate"] * load.get("read_fraction", 1.0)
     writes = load["rate"] - reads
     workload_values = {key: value for key, value in load.items() if key not in ("rate", "read_fraction")}
-    if reads and not is_kafka(store_name(str(store["system"]))):
+    if reads and not store_of(store["system"] or "custom").is_log:
         workload_values["rate"] = reads
     if writes and not _has_object_size(store):
         workload_values["object_bytes"] = _ingest_of(store) / writes

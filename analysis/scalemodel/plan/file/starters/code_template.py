@@ -4,11 +4,10 @@ import os
 from pathlib import Path
 
 from ....stores import store_of
-from ...cluster_model.state.resources import is_kafka
 from ...infrastructure.selection import read_resource
 from ...infrastructure.settings import CodeResource
 from ...values.as_toml import comment, commented, toml
-from ...values.names import store_name, system_name
+from ...values.names import system_name
 from .template import title_line
 
 WORKLOAD = """\
@@ -69,7 +68,7 @@ def _cluster_plan(resource: CodeResource, source: str, system: str | None) -> st
         cluster_lines += commented("# zones = 3", "the code does not state them")
     if "cluster.regions" in settings:
         cluster_lines += comment("Unless the datacenters are named like cloud regions, set round_trips.")
-    is_log = is_kafka(store_name(system or code_system or ""))
+    is_log = store_of(system or code_system or "custom").is_log
     workload_text = WORKLOAD + ('object_bytes = "1 kB"       # of a message\n' if is_log else "read_fraction = 0.8\n")
     return "\n".join([*system_lines, "", workload_text, *cluster_lines, ""])
 

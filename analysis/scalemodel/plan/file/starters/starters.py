@@ -7,7 +7,6 @@ from typing import Any, NamedTuple
 from ....stores import Store, store_of
 from ....stores.connection_limits import DefaultLimit
 from ....stores.systems import default_connection_limit
-from ...cluster_model.state.resources import is_kafka
 from ...values.as_toml import printable, toml
 from ...values.names import system_name
 from ..inputs.defaults import fill_in
@@ -60,8 +59,8 @@ class StoreKind(NamedTuple):
 
     @property
     def is_log(self) -> bool:
-        """Whether the store is Kafka, or a product with its rules."""
-        return is_kafka(self.name)
+        """Whether the store is a log, such as Kafka."""
+        return self.store.is_log
 
     @property
     def connection_limit(self) -> DefaultLimit | None:

@@ -12,7 +12,6 @@ from ....latency import Latency, Uniform, from_percentiles
 from ....services.components import Part
 from ....services.queue_rules import QueueRules
 from ....stores import QUEUES, find_store
-from ....stores.kafka import Kafka
 from ....stores.queues import Brokers, VendorQueue
 from ....stores.resources import NETWORK_EFFICIENCY
 from ....stores.spelling import squashed
@@ -168,14 +167,14 @@ class VendorQueueTable(CallersTable):
         for key, field in vendor_fields.items():
             if key not in stated_values and field.default is MISSING:
                 raise ValueError(f"{table_key}.{key} is missing: add it")
-        limits = self._machine_limits(table_key) if issubclass(vendor, Kafka) else {}
+        limits = self._machine_limits(table_key) if vendor.limits_follow_machine else {}
         if "disk_bandwidth" in limits:  # a stated value counts only as far as the machine delivers it
             stated_values = {**stated_values, "disk_bandwidth": limits["disk_bandwidth"]}
         if self.span == "stretched":
             if vendor.hosted:
                 raise ValueError(f'{table_key}.span must be "per_region", because {vendor.title} is a regional service')
             stated_values = {**stated_values, "regions": self.regions}
-        if issubclass(vendor, Kafka) and (self.machine or {"zones", "regions"} & stated_values.keys()):
+        if "rack_aware" in vendor_fields and (self.machine or {"zones", "regions"} & stated_values.keys()):
             stated_values = {**stated_values, "rack_aware": True}
         try:
             return vendor(**{**limits, **stated_values})

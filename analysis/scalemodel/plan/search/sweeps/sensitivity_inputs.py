@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 
 from ....services.components import Part, Request, System
 from ....services.queue_rules import QueueRules
-from ....stores.kafka import BROKER_BANDWIDTH, Kafka
 from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.checks.targets import MEASURES
 from ...cluster_model.design.calibration import Calibration
@@ -174,11 +173,11 @@ class SystemVariations:
         if 0 < part.hits < 1:  # vary the misses, as they are the load on other components
             misses = input_around("", 1 - part.hits, swing, maximum=1.0)
             yield VariedInput(file_key(part, "hits"), 1 - misses.high, 1 - misses.low)
-        if isinstance(part.rules, QueueRules) and isinstance(queue := part.rules.queue, Kafka):
-            if queue.bandwidth == BROKER_BANDWIDTH:
-                yield from default_input(bandwidth_key, BROKER_BANDWIDTH, BANDWIDTH_UNCERTAINTY, "bytes")
+        if isinstance(part.rules, QueueRules) and (bandwidth := part.rules.queue.broker_bandwidth):
+            if part.rules.queue.default_bandwidth is not None:
+                yield from default_input(bandwidth_key, bandwidth, BANDWIDTH_UNCERTAINTY, "bytes")
             elif plan.value(bandwidth_key) is not None:
-                yield input_around(bandwidth_key, queue.bandwidth, swing)
+                yield input_around(bandwidth_key, bandwidth, swing)
 
     def _store_inputs(self, part: Part, *, with_latency: bool) -> Iterator[VariedInput]:
         """Yield the inputs of a store as a cluster has them. The latencies in a store's own file stay as they are."""
