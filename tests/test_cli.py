@@ -73,6 +73,7 @@ def test_output_works_on_a_code_page_without_check_marks():
     assert "✓" in shown.stdout.decode("utf-8")
 
 
+@pytest.mark.slow
 def test_wide_tables_wrap_at_80_columns():
     """Six columns of figures, on a terminal of 80 columns; none is lost."""
     shown = run("evaluate", EXAMPLE).output

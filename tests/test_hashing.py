@@ -101,6 +101,7 @@ def test_published_check_values():
 BATCHES = st.lists(st.binary(max_size=200), min_size=1, max_size=40)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("algorithm", SEEDED)
 @settings(max_examples=40, deadline=None)
 @given(keys=BATCHES, data=st.data())
@@ -110,6 +111,7 @@ def test_seeded_algorithms_equal_their_library(algorithm, keys, data):
     assert hash_keys(keys, algorithm, seed).tolist() == [of(key, seed) for key in keys]
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("algorithm", UNSEEDED)
 @settings(max_examples=40, deadline=None)
 @given(keys=BATCHES)
@@ -214,6 +216,7 @@ def test_integers_hash_alike_in_every_container(keys):
 SLICES = [slice(1, 4), slice(3, None), slice(2, 2), slice(0, 3)]
 
 
+@pytest.mark.slow(after=26)
 @pytest.mark.parametrize("part", SLICES, ids=str)
 @pytest.mark.parametrize("form", [name for name in TEXT_FORMS if "arrow" in name or "pandas" in name])
 def test_slices_keep_their_place(form, part):

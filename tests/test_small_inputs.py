@@ -108,6 +108,7 @@ def compare(kernel, arguments):
             np.testing.assert_array_equal(ours, its)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "case"), [(name, i) for name, cases in CASES.items() for i in range(len(cases))])
 def test_the_small_input_fallback_returns_the_same_bits(name, case):
     compare(twins()[name], copy.deepcopy(CASES[name][case]))

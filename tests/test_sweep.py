@@ -251,6 +251,7 @@ def test_a_sweep_resumes_where_it_stopped(tmp_path):
     ]
 
 
+@pytest.mark.slow
 def test_an_interrupted_sweep_keeps_its_blocks_and_cancels_the_rest(tmp_path):
     grid, released = {"n": range(200)}, threading.Event()
     flaky = Flaky(KeyboardInterrupt(), after=released)
@@ -265,6 +266,7 @@ def test_an_interrupted_sweep_keeps_its_blocks_and_cancels_the_rest(tmp_path):
     assert len(mended.calls) == 197
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("damage", [b"", b"PAR1 nonsense PAR1"])
 def test_a_damaged_block_is_computed_again(tmp_path, damage):
     first = sweep(simulate, GRID, store=tmp_path, block=2)
@@ -287,7 +289,7 @@ def test_a_block_copied_over_another_is_computed_again(tmp_path):
         same(sweep(simulate, GRID, store=tmp_path / "here", block=2), first)
 
 
-@pytest.mark.slow(after=2)
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("change", "named"),
     [

@@ -369,6 +369,7 @@ def test_more_failures_lose_more(n, failed, copies):
 # ---- bad input
 
 
+@pytest.mark.slow(after=15)
 @pytest.mark.parametrize(
     ("call", "words"),
     [

@@ -146,6 +146,7 @@ def test_unavailability_is_accurate_at_1e_18():
     assert found < 1e-18
 
 
+@pytest.mark.slow
 def test_a_thousand_nodes():
     cluster = in_zones(334, 333, 333)
     found = unavailability(majority(nodes_of(cluster)), cluster, Failures(0.3, zone=1e-3)).unavailability

@@ -19,6 +19,7 @@ def test_unavailability_matches_enumeration_of_all_states(down, data):
         assert k_of_n_unavailability(k, [down, down[::-1]]) == pytest.approx(float(exact), rel=1e-14)
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize(
     ("k", "n", "p"), [(3, 5, 1e-6), (16, 31, 1e-3), (51, 101, 1e-2), (2, 300, 0.3), (500, 1000, 0.4)]
 )
@@ -59,6 +60,7 @@ def test_published_figures():
     assert common == pytest.approx([5.2706e-5, 5.0009e-5], rel=1e-5)
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(replicas=st.integers(1, 9), zones=st.integers(1, 4), data=st.data())
 def test_spread_unavailability_is_a_mixture_over_zone_states(replicas, zones, data):

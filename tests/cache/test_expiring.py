@@ -20,6 +20,7 @@ def trace():
     return Trace(drawn.ids, times=drawn.times, writes=np.random.default_rng(2).random(600_000) < 0.2)
 
 
+@pytest.mark.slow(after=8)
 @pytest.mark.parametrize("ttl", [math.inf, 20.0, 2.0, 0.3])
 @pytest.mark.parametrize("writes", ["cache-aside", "write-through", "write-around"])
 @pytest.mark.parametrize("size", [100, 500])

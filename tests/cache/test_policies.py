@@ -96,7 +96,6 @@ def small_traces(draw):
     return keys, sizes, admit, capacity, draw(st.integers(0, 5))
 
 
-@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(("name", "options"), VARIANTS, ids=lambda value: str(value))
 @settings(max_examples=15, deadline=None)
 @given(small_traces())
@@ -240,6 +239,7 @@ def test_the_published_hit_ratios_of_lru_on_oltp():
 # --- what holds for all -----------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", POLICIES)
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_no_policy_beats_belady_nor_misses_when_all_fits(name, by):
@@ -264,6 +264,7 @@ def test_larger_lru_and_belady_caches_miss_no_more(drawn):
         assert misses[-1] == misses[-2] == trace.objects
 
 
+@pytest.mark.slow
 def test_names_sizes_of_one_byte_and_permuted_keys_change_nothing():
     trace = traces()["zipf"].take(slice(20_000))
     for name in POLICIES:

@@ -15,6 +15,7 @@ def key_sequences():
         yield np.repeat(generator.integers(objects, size=requests), 3)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("policy", "options"),
     [

@@ -110,6 +110,7 @@ def test_stabilisation_as_kubernetes_tests_it(past, replicas, desired, up, down,
     assert controller.stabilised_replicas(0.0, replicas, desired) == expected
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize("seed", range(40))
 def test_equals_the_algorithm_pod_by_pod(seed):
     rng = np.random.default_rng(seed)
@@ -192,6 +193,7 @@ def test_a_target_within_the_tolerance_of_full_never_adds_replicas():
     assert "scale at" in answer.title
 
 
+@pytest.mark.slow
 def test_a_quiet_day_saves_node_hours():
     answer = autoscale(DiurnalLoad(68_000, 2.2), 1000, Autoscaler(0.7, 400), timeout=10)
     assert answer.title.startswith("Keep the settings: no request waits more than 1 s, with ")

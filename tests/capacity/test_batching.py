@@ -100,7 +100,7 @@ def test_overloaded_server_reports_its_capacity():
     assert batches.to_frame()["p99_ms"].item() == math.inf
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("promise", [0.015, 0.025, 0.1])
 def test_best_linger_is_the_longest_that_meets_the_target(promise):
     batches = Batching(1000, 100, 0, 0.005, 0.0001)

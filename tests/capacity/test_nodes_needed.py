@@ -52,6 +52,7 @@ def test_work_by_hand():
     assert nodes_for(Workload(330_000, 0.7, EVEN), capacity=21_000, utilisation=1.0, zones=3).nodes == 39
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("replicas", "consistency", "operations"),
     [(1, "quorum", 1.0), (3, "one", 0.7 + 0.9), (3, "all", 3.0), (5, "quorum", 2.1 + 1.5), (5, (2, 4), 1.4 + 1.5)],
@@ -71,6 +72,7 @@ def test_a_failure_is_not_counted_as_imbalance():
     assert nodes_for(even, capacity=10_000, utilisation=0.5, lose="node").nodes == 47  # 46 that are up
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("alpha", "tokens", "lose"), [(0.8, 16, None), (0.99, math.inf, "zone"), (0.9, 64, "node")])
 def test_no_smaller_cluster_is_enough(alpha, tokens, lose):
     workload = Workload(100_000, 0.7, Zipf(10**8, alpha))

@@ -10,6 +10,7 @@ from scalemodel.capacity.stations import Station
 from scalemodel.latency import Exponential
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize("servers", [1, 3, 4, 5, 16])
 @pytest.mark.parametrize("timeout", [2.0, math.inf])
 def test_no_queue_limit_equals_one_that_is_never_reached(servers, timeout):

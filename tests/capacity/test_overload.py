@@ -64,6 +64,7 @@ def test_a_wave_above_capacity_equals_its_integral():
     assert answer.longest_wait == pytest.approx(most / 1200, rel=1e-4)
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("limits", [(INF, INF), (40.0, INF), (INF, 7.0), (INF, 21.0)])
 @pytest.mark.parametrize("seed", range(5))
 def test_fluid_queue_matches_discrete_requests_under_changing_capacity(limits, seed):

@@ -55,6 +55,7 @@ def test_one_server_is_exact():
     assert MG1(0.5, Pareto(0.3, 1.5)).mean_wait == math.inf
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("c", [1, 2, 5])
 def test_a_mixture_of_exponentials_is_exact(c):
     service = Hyperexponential([0.5, 5.0], [0.9, 0.1])

@@ -128,6 +128,7 @@ def test_unreplicated_cluster_matches_independent_queues():
     assert near(ours.parts["read, hot"].mean(), 1 / 0.2)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("load", [0.3, 0.8])
 def test_waiting_for_both_of_two_nodes_is_as_flatto_and_hahn_say(load):
     """The mean of a fork-join queue of two: (12 - rho) / 8 times that of M/M/1 (Nelson and Tantawi 1988)."""

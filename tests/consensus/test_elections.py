@@ -139,6 +139,7 @@ def test_elections_match_the_reference_implementation(data):
     np.testing.assert_array_equal(terms[:8], slow[1])
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("until", ["leader", "commit"])
 def test_the_fast_path_gives_identical_results(until):
     for more in (
@@ -261,6 +262,7 @@ def test_curves_of_the_wide_area():
         assert 1e3 * down.quantile(0.5) == pytest.approx(row.median_ms, rel=0.01)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("row", list(ETCD.itertuples()), ids=lambda row: row.run)
 def test_failovers_of_etcd(row):
     group = RaftElection.etcd(

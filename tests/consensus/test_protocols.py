@@ -169,6 +169,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("case", CASES)
 def test_latencies_match_a_message_level_simulation(case):
     law, simulate = CASES[case]

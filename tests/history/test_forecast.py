@@ -163,6 +163,7 @@ def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
     assert answer.numbers["cost"] == pytest.approx(2 * 20 * 1200)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(("lead_time", "passes"), [("7 months", True), ("9 months", False), ("20 months", False)])
 def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
     evaluation = simple(DOUBLING, targets={"lead_time": lead_time}).evaluate()

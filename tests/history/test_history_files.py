@@ -89,6 +89,7 @@ def test_every_export_gives_the_same_days(tmp_path, name):
     assert (history.end, history.step) == (datetime.date(2025, 12, 31), 21_600)
 
 
+@pytest.mark.slow(after=8)
 @pytest.mark.parametrize(
     ("text", "message"),
     [

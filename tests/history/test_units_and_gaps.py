@@ -76,6 +76,7 @@ FACTOR_BY_NAME = {
 }
 
 
+@pytest.mark.slow(after=8)
 @pytest.mark.parametrize("name", FACTOR_BY_NAME)
 def test_the_name_of_a_column_states_its_unit(tmp_path, name):
     history = read(tmp_path, table(name, lambda rate: rate * FACTOR_BY_NAME[name]))
@@ -107,6 +108,7 @@ LOADS = {
 }
 
 
+@pytest.mark.slow(after=8)
 @pytest.mark.parametrize("name", LOADS)
 def test_every_file_gives_the_same_load_without_a_warning(tmp_path, name):
     text, options = LOADS[name]

@@ -42,6 +42,7 @@ BAD_FILES = {
 }
 
 
+@pytest.mark.slow(after=14)
 @pytest.mark.parametrize("name", BAD_FILES)
 def test_a_bad_file_is_refused_without_quoting_it(tmp_path, name):
     text, message = BAD_FILES[name]

@@ -147,7 +147,7 @@ def test_hyperexponentials_are_mixtures():
 # --- what all of them promise ---------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow(after=26)
+@pytest.mark.slow(after=15)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_cdf_sf_pdf_and_quantiles_are_consistent(law):
     t = np.unique(np.concatenate([law.quantile(SHARES), law.isf(TAILS[:-1]), law._knots]))
@@ -169,6 +169,7 @@ def test_cdf_sf_pdf_and_quantiles_are_consistent(law):
         assert law.cdf(np.nextafter(time * (1 - 1e-11), -1)) <= p + 1e-10
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_table_matches_the_distribution(law):
     table = law.on_grid()
@@ -193,6 +194,7 @@ def test_table_matches_the_distribution(law):
         assert var == pytest.approx(law.var(), rel=1e-4)  # of a wide lognormal law, most comes from beyond the table
 
 
+@pytest.mark.slow(after=9)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_samples_follow_the_distribution(law):
     draws = law.sample(4000, seed=3)
@@ -205,6 +207,7 @@ def test_samples_follow_the_distribution(law):
     ).all()
 
 
+@pytest.mark.slow(after=24)
 @pytest.mark.parametrize(
     "law", [*ALL, kth_of(3, [Exponential(m) for m in (1.0, 2.0, 0.7, 0.2)])], ids=lambda law: law.description[:60]
 )
@@ -214,6 +217,7 @@ def test_no_probability_is_above_one(law):
         assert 0 <= found.min() <= found.max() <= 1
 
 
+@pytest.mark.slow(after=25)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_scalars_give_scalars_and_arrays_arrays(law):
     for answer in (law.cdf, law.sf, law.pdf, law.quantile, law.isf):
@@ -228,7 +232,7 @@ def test_scalars_give_scalars_and_arrays_arrays(law):
     assert law.cdf(1) == law.cdf(1.0)
 
 
-@pytest.mark.slow(after=12)
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_a_latency_shows_itself(law):
     frame = law.to_frame()
@@ -244,6 +248,7 @@ def test_a_latency_shows_itself(law):
     matplotlib.pyplot.close("all")
 
 
+@pytest.mark.slow(after=21)
 @pytest.mark.parametrize("law", ALL, ids=lambda law: law.description[:60])
 def test_latencies_can_be_sent_to_other_processes(law):
     again = pickle.loads(pickle.dumps(law))
@@ -282,6 +287,7 @@ def test_a_share_that_is_not_quite_representable_counts_as_reached():
     assert kth_of(1, [two, Constant(9.0)]).quantile(0.9) == 1.0
 
 
+@pytest.mark.slow
 @few
 @given(
     st.lists(st.floats(0.01, 10), min_size=1, max_size=4),

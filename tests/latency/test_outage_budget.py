@@ -11,7 +11,7 @@ from scalemodel.latency import Constant, Discrete, Empirical, Exponential, Gamma
 from scalemodel.latency.outage_budget import outages_within_budget, overrun_probability
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("expected", [0.5, 3.0, 40.0, 400.0])
 def test_equal_outages_by_poisson(expected):
     # k outages of 10 s are longer than 10 (k - 1/2) s
@@ -22,6 +22,7 @@ def test_equal_outages_by_poisson(expected):
         assert on_a_grid == pytest.approx(exact, abs=2e-3)
 
 
+@pytest.mark.slow
 def test_exponential_outages_by_gamma():
     exact = sum(stats.poisson.pmf(k, 5.0) * stats.gamma.sf(12.0, k, scale=2.0) for k in range(1, 60))
     assert overrun_probability(Exponential(2.0), 5.0, 12.0) == pytest.approx(exact, rel=1e-12)

@@ -85,6 +85,7 @@ def test_input_that_breaks_a_parser_is_rejected(tmp_path, text, place, instead):
         read(tmp_path / "file")
 
 
+@pytest.mark.slow
 def test_a_file_that_is_cut_off_is_not_half_read(tmp_path):
     """All formats have an end, but for any table, and for what follows the numbers of a report."""
     for whole in samples.files(tmp_path):

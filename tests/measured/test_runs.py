@@ -123,6 +123,7 @@ def fit(*arguments):
     return CliRunner().invoke(main, ["fit", *map(str, arguments)], catch_exceptions=False)
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("appended", [False, True])
 @pytest.mark.parametrize("report", REPORTS)
 def test_runs_are_steps_of_one_test(tmp_path, report, appended):
@@ -175,6 +176,7 @@ def test_commands_that_ran_for_different_times_are_mixed(tmp_path):
     assert [fitted.tables["latency"][side]["p50"] for side in ("write", "read")] == pytest.approx([0.00035, 0.0009])
 
 
+@pytest.mark.slow
 def test_appended_logs_whose_counts_or_clocks_restart(tmp_path):
     history = (GOLDEN / "measured" / "locust_stats_history.csv").read_text()
     log = reports.hdr_log(1)
@@ -223,6 +225,7 @@ def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):
     assert plan_percentiles(actual.at_low_load()) == pytest.approx(plan_percentiles(expected.at_low_load()), rel=0.01)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("seed", range(6))
 def test_any_grouping_of_reports_into_files_gives_the_same_result(tmp_path, seed):
     rng = np.random.default_rng(seed)
@@ -275,6 +278,7 @@ def test_pgbench(tmp_path):
         assert measured.only(ok=True).law.quantile(0.5) == pytest.approx(0.004, rel=0.05)
 
 
+@pytest.mark.slow
 def test_columns_separated_by_blanks(tmp_path):
     (path,) = write(tmp_path, pgbench_log())
     plan = tomllib.loads(fit(path, "-o", "latency=3", "-o", "time=5", "--unit", "us").stdout)

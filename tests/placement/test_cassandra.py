@@ -124,6 +124,7 @@ def test_token_allocation_matches_brute_force(nodes, count, replicas, seed):
     assert are_alike(ring.tokens, reference.allocated(ring.nodes, None, count, replicas, seed, ring.tokens))
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.integers(0, 3), min_size=3, max_size=8), st.integers(1, 3), st.integers(1, 3), st.integers(0, 99))
 def test_tokens_are_chosen_for_racks(racks, count, replicas, seed):
@@ -211,7 +212,7 @@ def test_figures_of_random_tokens(nodes, num_tokens, peak):
     assert np.median(peaks) == pytest.approx(peak, abs=5 * np.std(peaks) / math.sqrt(40))
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("num_tokens", "most"), [(128, 1.082), (256, 1.050)])
 def test_stargates_three_node_peaks_are_within_the_90_percent_interval(num_tokens, most):
     # stargate#392: 3 nodes at random are off by -6.5% to +8.2% with 128 tokens, by -3.7% to +5.0% with 256

@@ -124,6 +124,7 @@ def tiers(near, far):
     return Topology([f"n{i}" for i in range(near + far)], places={"tier": ["near"] * near + ["far"] * far})
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.integers(1, 14), st.integers(1, 9), st.integers(2, 4), st.integers(3, 9), st.integers(0, 9))
 def test_the_last_node_of_each_set_and_no_other_is_in_the_backup(near, far, replicas, width, seed):
@@ -161,6 +162,7 @@ def test_tiered_sets_may_be_spread_too():
     assert restore(copysets.state()) == copysets
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("near", "far", "width"), [(100, 50, 10), (100, 100, 10), (60, 10, 6)])
 def test_tiered_set_count_is_near_the_lower_bound(near, far, width):
     # a set gives each node two others at most; this is why the greedy way beats permutations

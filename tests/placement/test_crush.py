@@ -250,6 +250,7 @@ def test_in_one_bucket_only_the_keys_of_a_lost_node_move():
     assert movement(crush, crush.add("new", 2)).needless == 0
 
 
+@pytest.mark.slow
 def test_in_a_hierarchy_some_keys_move_needlessly():
     crush = Crush(HOSTS)
     change = movement(crush, crush.remove("r5-2"))

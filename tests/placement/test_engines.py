@@ -151,6 +151,7 @@ def test_stateful_buckets_are_supsis(name, n, capacity, ops, keys, expected):
 # --- twins ------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=70)
 @each_numbered
 @pytest.mark.parametrize(
     "n", [1, 2, 3, 4, 5, 7, 8, 9, 31, 32, 33, 1023, 1024, 1025, 10**6, 2**30, 2**30 + 1, 2**31 - 1]
@@ -311,7 +312,7 @@ def test_movements_are_exact_along_a_history(make, change):
     assert is_chance(pairs, exact.matrix * len(HASHES))
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @each_stateful
 def test_movement_between_unrelated_histories_is_sampled(make):
     one, other = make(10).remove("n1"), make(10).remove("n2")
@@ -331,6 +332,7 @@ def test_movement_from_numbered_buckets_to_others_is_counted():
 # --- figures ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_jump_back_takes_at_most_five_thirds_of_a_draw():
     """Ertl's bound on the random numbers of a key; a bucket more than a power of two comes close to it."""
 
@@ -375,6 +377,7 @@ def test_binomial_has_the_skew_of_ideal_hashes_from_32_nodes_on():
     assert not is_chance(np.bincount(BinomialHash(33).lookup(keys, hashed=True)), np.full(33, len(keys) / 33))
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("n", "peak"), [(5, 1.044), (7, 1.042), (19, 1.021)])
 def test_binomial_is_worse_with_few_nodes(n, peak):
     placement = BinomialHash(n)

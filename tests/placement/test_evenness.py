@@ -39,6 +39,7 @@ SIZES = LogNormalSize(1000, 1.0)
 STORE = Workload(1.0, popularity=LAW, object_size=SIZES)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("replicas", "spread"), [(1, None), (3, "zone")])
 @pytest.mark.parametrize("placement", [HashRing(ZONED, vnodes=16), Rendezvous(ZONED)], ids=["ring", "rendezvous"])
 @pytest.mark.parametrize("by", ["requests", "keys", "bytes", "traffic"])

@@ -42,6 +42,7 @@ def loads_by_hand(placement, law, treated, remedy, pieces=1, reading=1.0):
     return max(x / f for x, f in zip(load, fair, strict=True)), sum(load)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("reading", [1.0, 0.6])
 @pytest.mark.parametrize(
     "placement", [HashRing(5, vnodes=32, weights=[1, 1, 2, 1, 1]), JumpHash(5)], ids=["ring", "jump"]
@@ -139,7 +140,7 @@ def test_a_workload_without_popularity():
 # --- how large a cache ------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("reading", [1.0, 0.95])
 def test_the_fewest_entries_are_enough_and_one_fewer_is_not(reading):
     placement, law = JumpHash(10), Zipf(5000, 1.1)
@@ -160,6 +161,7 @@ def test_no_cache_is_needed_or_none_is_enough():
         cache_entries_for_peak(JumpHash(4), Uniform(10), 0)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("nodes", "entries"), [(2, 12), (3, 7), (10, 22), (10, 100)])
 def test_the_worst_popularity_is_found(nodes, entries):
     tried = np.unique(np.geomspace(1, 3000, 120).astype(int)).tolist()

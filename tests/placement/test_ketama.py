@@ -27,6 +27,7 @@ def golden(name):
 # --- libmemcached -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("column", "weights", "mode"),
     [

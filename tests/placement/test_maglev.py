@@ -197,6 +197,7 @@ def test_other_tables_are_compared_by_sampling():
 # --- figures ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_removing_one_of_a_hundred_backends():
     """go-maglev with its own names: 1.547% of the slots move where 0.999% must, 0.553% of the survivors' move."""
     maglev = Maglev(BACKENDS, scheme="siphash")

@@ -105,6 +105,7 @@ def test_more_probes_of_two_hashes_are_sampled():
 # --- figures ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("probes", "measured"), [(1, 4.995), (2, 2.00), (5, 1.287), (10, 1.141), (21, 1.078), (21, 1.05)]
 )

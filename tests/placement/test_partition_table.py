@@ -168,6 +168,7 @@ def test_changes_keep_a_table_sound_and_move_as_little_as_can_be(cluster, partit
         table = after
 
 
+@pytest.mark.slow
 @settings(max_examples=20, deadline=None)
 @given(clusters(most=30), st.lists(changes(), min_size=1, max_size=3))
 def test_large_changes_take_few_rounds(cluster, steps):
@@ -348,6 +349,7 @@ def test_swifts_builder_is_not_more_even(swift_and_ours):
         assert table.deviation <= its_balance + 1e-9
 
 
+@pytest.mark.slow(after=1)
 def test_swifts_builder_does_not_move_less(swift_and_ours):
     ((before, _), (after, _)), (table, grown), _ = swift_and_ours
     its_moves = sum(len(set(new) - set(old)) for old, new in zip(before.tolist(), after.tolist(), strict=True))

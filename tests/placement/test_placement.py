@@ -95,6 +95,7 @@ def test_replicas_of_any_cluster_are_the_twins(scheme, data):
 # --- look-ups ---------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=3)
 @each_scheme
 def test_one_node_has_all_keys(scheme):
     placement = scheme.make(["only"])
@@ -102,6 +103,7 @@ def test_one_node_has_all_keys(scheme):
     assert placement.ownership().tolist() == [1.0]
 
 
+@pytest.mark.slow(after=3)
 @each_scheme
 def test_results_are_int32_positions_in_nodes(scheme):
     placement = scheme.make(10)
@@ -113,6 +115,7 @@ def test_results_are_int32_positions_in_nodes(scheme):
     assert set(found.tolist()) == set(range(10))
 
 
+@pytest.mark.slow(after=2)
 @each_scheme
 def test_a_key_is_looked_up_alike_in_every_batch_and_every_form(scheme):
     placement = scheme.make(10, seed=3)
@@ -124,6 +127,7 @@ def test_a_key_is_looked_up_alike_in_every_batch_and_every_form(scheme):
     assert np.array_equal(placement.lookup(range(50)), placement.lookup(np.arange(50)))
 
 
+@pytest.mark.slow(after=24)
 @those(lambda row: row.one_hash)
 @pytest.mark.parametrize("keys", [USERS, range(50)], ids=["text", "numbers"])
 def test_hashed_and_raw_keys_give_the_same_nodes(scheme, keys):
@@ -139,6 +143,7 @@ def test_no_keys_give_no_nodes(scheme):
     assert placement.replicas([], 2).shape == (0, 2)
 
 
+@pytest.mark.slow
 @each_scheme
 def test_hashed_keys_may_be_strided_or_read_only(scheme):
     placement = scheme.make(10)
@@ -150,6 +155,7 @@ def test_hashed_keys_may_be_strided_or_read_only(scheme):
     assert np.array_equal(placement.lookup(locked, hashed=True), expected)
 
 
+@pytest.mark.slow(after=24)
 @each_scheme
 @pytest.mark.parametrize(
     "keys", [np.arange(3), np.arange(3.0), [1, 2], HASHES.reshape(2, -1), HASHES.view(np.int64), "user:1"]
@@ -160,6 +166,7 @@ def test_hashed_keys_are_uint64_of_one_dimension(scheme, keys):
             ask(keys, hashed=True)
 
 
+@pytest.mark.slow(after=29)
 @each_scheme
 @pytest.mark.parametrize("keys", ["user:1", 7, [1, "a"], [1.5], None])
 def test_keys_are_checked_as_everywhere(scheme, keys):
@@ -170,6 +177,7 @@ def test_keys_are_checked_as_everywhere(scheme, keys):
 # --- replicas ---------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=8)
 @each_scheme
 def test_replicas_are_distinct_and_begin_with_the_owner(scheme):
     placement = scheme.make(7)
@@ -178,6 +186,7 @@ def test_replicas_are_distinct_and_begin_with_the_owner(scheme):
     assert np.array_equal(lists[:, 0], placement.lookup(HASHES[:2000]))
 
 
+@pytest.mark.slow(after=7)
 @each_scheme
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_fewer_replicas_are_the_first_of_more(scheme, spread):
@@ -187,6 +196,7 @@ def test_fewer_replicas_are_the_first_of_more(scheme, spread):
         assert np.array_equal(placement.replicas(HASHES[:2000], n, spread), most[:, :n])
 
 
+@pytest.mark.slow(after=6)
 @each_scheme
 def test_spread_replicas_share_no_domain(scheme):
     topology = Topology([f"n{i}" for i in range(9)], places={"zone": "aaaaaabbc", "power": "xyxyxyxyx"})
@@ -201,6 +211,7 @@ def test_spread_replicas_share_no_domain(scheme):
 # --- changes ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=3)
 @each_scheme
 def test_a_change_makes_a_new_placement(scheme):
     placement = scheme.make(5, seed=2)
@@ -217,7 +228,7 @@ def test_a_change_makes_a_new_placement(scheme):
         placement.seed = 1
 
 
-@pytest.mark.slow(after=11)
+@pytest.mark.slow(after=10)
 @those(lambda row: row.restores)
 def test_adding_and_removing_a_node_restores_the_placement(scheme):
     placement = scheme.make(Topology.grid(6, zones=3))
@@ -238,6 +249,7 @@ def test_equal_placements_are_those_that_place_alike(scheme):
     assert len({placement, scheme.make(["a", "b", "c"]), placement.with_seed(1)}) == 2
 
 
+@pytest.mark.slow(after=11)
 @each_scheme
 def test_a_placement_survives_pickling_and_saving(scheme):
     placement = scheme.make(Topology.grid(6, zones=3), seed=5)
@@ -247,7 +259,7 @@ def test_a_placement_survives_pickling_and_saving(scheme):
         assert np.array_equal(copy.replicas(USERS, 3, "zone"), placement.replicas(USERS, 3, "zone"))
 
 
-@pytest.mark.slow(after=3)
+@pytest.mark.slow
 @those(lambda row: row.monotone)
 @quick
 @given(st.data())
@@ -268,6 +280,7 @@ def test_keys_move_only_to_a_new_node_and_from_a_lost_one(scheme, data):
     assert np.array_equal(named(small, before)[stays], named(smaller, after)[stays])
 
 
+@pytest.mark.slow(after=8)
 @those(lambda row: row.steady_lists)
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_a_lost_node_leaves_the_other_replicas_in_order(scheme, spread):
@@ -286,6 +299,7 @@ def test_a_lost_node_leaves_the_other_replicas_in_order(scheme, spread):
         assert others == [[node for node in nodes if node != "b-2"] for nodes in after[lost]]
 
 
+@pytest.mark.slow(after=4)
 @each_scheme
 def test_another_seed_is_another_placement(scheme):
     placement = scheme.make(50)
@@ -329,7 +343,7 @@ def test_weighted_ownership_matches_sampled_keys(scheme, replicas, spread):
     assert is_what_keys_show(scheme.make(topology), replicas, spread)
 
 
-@pytest.mark.slow(after=7)
+@pytest.mark.slow(after=1)
 @weighted_schemes
 def test_weights_are_relative_shares(scheme):
     weights = [1, 2, 3, 4]
@@ -338,6 +352,7 @@ def test_weights_are_relative_shares(scheme):
     assert (np.abs(np.mean(seeds, axis=0) - np.array(weights) / 10) <= 4 * error + scheme.grain + 1e-12).all()
 
 
+@pytest.mark.slow(after=5)
 @those(lambda row: row.weighted and row.monotone)
 @pytest.mark.parametrize("change", [0.25, 4])
 def test_another_weight_moves_keys_only_to_or_from_that_node(scheme, change):
@@ -351,6 +366,7 @@ def test_another_weight_moves_keys_only_to_or_from_that_node(scheme, change):
 # --- bad input --------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=41)
 @each_scheme
 @pytest.mark.parametrize(
     ("nodes", "message"),
@@ -372,6 +388,7 @@ def test_nodes_are_checked(scheme, nodes, message):
         scheme.make(nodes)
 
 
+@pytest.mark.slow(after=67)
 @each_scheme
 @pytest.mark.parametrize("seed", [-1, 2**64, 1.5, "0", True, None])
 def test_seeds_are_checked(scheme, seed):
@@ -379,6 +396,7 @@ def test_seeds_are_checked(scheme, seed):
         scheme.make(3, seed=seed)
 
 
+@pytest.mark.slow(after=23)
 @weighted_schemes
 @pytest.mark.parametrize("weight", [0, -1, float("nan"), float("inf")])
 def test_weights_are_checked(scheme, weight):

@@ -18,6 +18,7 @@ def copies_by_set(before, after, keys, n, spread):
     return moved / len(keys) / n
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("change", [lambda p: p.remove("b-2"), lambda p: p.add("new", zone="a")], ids=["leave", "join"])
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_replica_movement_counts_the_copies_to_make(change, spread):

@@ -113,6 +113,7 @@ def test_every_slot_is_dealt_once_and_evenly(n):
 # --- changes ----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("n", [1, 2, 3, 7, 50, 999])
 def test_a_node_comes_and_goes_with_the_fewest_slots(n):
     cluster = RedisSlots(n)

@@ -92,7 +92,7 @@ def test_adding_a_node_changes_at_most_one_node_per_shard():
     assert (before.shards(TENANTS) != ShuffleSharding(20, 5, seed=1).shards(TENANTS)).mean() > 0.8
 
 
-@pytest.mark.slow(after=2)
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("failed", [0, 1, 5, 12])
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_nodes_that_fail_at_random(failed, spread):

@@ -84,6 +84,7 @@ def test_splitting_at_fewest_minimises_the_tablet_count(keys, pair):
     assert len(fewest) <= len(whole.split(limits(pair)))
 
 
+@pytest.mark.slow
 @quick
 @given(needs, limits_of_both)
 def test_cutting_in_the_middle_is_the_twins(keys, pair):
@@ -92,6 +93,7 @@ def test_cutting_in_the_middle_is_the_twins(keys, pair):
     assert middles.first.tolist() == reference.bisect(hashes, ordered, 0, 2**64 - 1, pair)
 
 
+@pytest.mark.slow
 @quick
 @given(needs, limits_of_both, st.sampled_from(["half", "fewest", "middle"]), st.integers(1, 5))
 def test_all_keys_are_in_one_tablet_and_none_beyond_its_limits_but_single_keys(keys, pair, at, before):
@@ -364,6 +366,7 @@ def test_a_node_that_leaves_moves_nothing_but_its_own(each, cluster, data):
     assert all(len(set(domains[row])) == len(row) for row in after.table)
 
 
+@pytest.mark.slow
 @quick
 @given(loads, clusters(), st.data())
 def test_a_rebalance_makes_no_node_busier_than_the_busiest_and_ends_where_no_move_helps(each, cluster, data):
@@ -527,6 +530,7 @@ EVEN = Tablets(range(10), 1.0, order="key").even(5)
 HASHED = Tablets(range(10), 1.0)
 
 
+@pytest.mark.slow(after=30)
 @pytest.mark.parametrize(
     ("make", "error", "says"),
     [

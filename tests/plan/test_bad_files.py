@@ -63,6 +63,7 @@ BAD = {
 }
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("what", BAD)
 def test_a_bad_file_raises_a_short_error_that_names_the_file(tmp_path, what):
     old, new = BAD[what]

@@ -171,6 +171,7 @@ def test_what_has_no_price_is_named_and_hides_nothing_else():
     assert "Not priced: app." in evaluation.details()
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("cluster", "basis"),
     [

@@ -253,6 +253,7 @@ def test_a_latency_below_the_round_trip_is_refused():
         plan_of(CASSANDRA, cluster=regions, consistency={"writes": "EACH_QUORUM"}, observed={"write_p99": 0.005})
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("tables", "changes", "message"),
     [

@@ -25,6 +25,7 @@ def primary(rate, **tables):
     return Plan.of(system="postgresql", workload={"rate": rate}, cluster=PRIMARY, targets=TARGETS, **tables)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("utilisation", "expected"),
     [(0.22, {}), (0.25, {"cpu": "verdict"}), (2.0, {"cpu": "verdict"}), (2.2, {"cpu": "advice"})],

@@ -104,6 +104,7 @@ def test_the_capacity_of_a_real_server_is_found():
     assert found.capacity.estimate.value == pytest.approx(4 / told, rel=0.25)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("rate", [40.0, 120.0, 240.0, 320.0])
 def test_the_plan_predicts_the_latency_at_untested_loads(step, rate):
     """It was fitted to clients that wait for their answers, and is asked for requests that come at random."""

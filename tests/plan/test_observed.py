@@ -72,6 +72,7 @@ def test_measurements_within_the_plan_pass():
     assert set(answer.to_frame()["name"]) >= {"mean load", "peak load", "read_p99", "availability", "utilisation"}
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("changed", "name", "words"),
     [

@@ -48,6 +48,7 @@ def text_between(written, start, end):
     return Page(written[written.index(start) : written.index(end, written.index(start))]).text
 
 
+@pytest.mark.slow
 def test_the_decision_comes_first_and_then_each_question(page):
     verdict = read_plan(ORDERS).evaluate()
     parts = [verdict.title, verdict.finding, "Recommendation:", "Options", "Actions", "Contents"]
@@ -57,6 +58,7 @@ def test_the_decision_comes_first_and_then_each_question(page):
     assert all(f"{question.asks}" in page.text for question in QUESTIONS.values())
 
 
+@pytest.mark.slow
 def test_page_1_has_the_options_of_the_evaluation_and_the_cost_of_the_recommended_one(written):
     verdict = read_plan(ORDERS).evaluate()
     first_page = text_between(written, "<header", "</header>")
@@ -72,6 +74,7 @@ def test_page_1_has_the_options_of_the_evaluation_and_the_cost_of_the_recommende
     assert "A node is assumed to cost $1,560/year" in first_page
 
 
+@pytest.mark.slow
 def test_page_1_ranks_the_actions_of_all_questions(written):
     actions = text_between(written, '<ol class="actions"', "</ol>")
     texts = ["Use a cache for the 10 hottest keys", "Take backups", "does not recover", "Set an alert at"]
@@ -80,6 +83,7 @@ def test_page_1_ranks_the_actions_of_all_questions(written):
     assert places == sorted(places)
 
 
+@pytest.mark.slow
 def test_no_key_is_named_before_the_appendix(written):
     key = r"\b(cluster|workload|cache|clients|targets|placement|risks)\.[a-z]|\[[a-z]+\]|[a-z] = "
     assert not re.search(
@@ -88,12 +92,14 @@ def test_no_key_is_named_before_the_appendix(written):
     assert "cache.objects = 10" in text_between(written, '<section id="appendix">', "</main>")
 
 
+@pytest.mark.slow
 def test_no_section_recommends_another_design_than_page_1(written):
     sections = text_between(written, "<nav", '<section id="appendix">')
     assert not re.search(r"resize the cluster|Add nodes|you also need|Fix:|Use a cache of|\(now \d", sections)
     assert "Cheapest design that meets" not in written
 
 
+@pytest.mark.slow
 def test_the_contents_show_each_answer_with_its_status_and_quiet_sections_are_folded(written):
     entries = re.findall(r'<li><span class="status (\w+)">.*?href="#(.*?)".*?<span>(.*?)</span>', written)
     statuses = {name: status for status, name, _ in entries}
@@ -104,6 +110,7 @@ def test_the_contents_show_each_answer_with_its_status_and_quiet_sections_are_fo
     assert len(open_sections) < len(statuses)
 
 
+@pytest.mark.slow
 def test_print_has_page_numbers_and_keeps_sections_together(written):
     assert "counter(page)" in written.split("@page")[1].split("@media")[0]
     print_rules = written.split("@media print")[1].split("</style>")[0]
@@ -111,12 +118,14 @@ def test_print_has_page_numbers_and_keeps_sections_together(written):
     assert re.search(r"caption, thead \{ break-after: avoid", print_rules)
 
 
+@pytest.mark.slow
 def test_no_caption_repeats_an_answer(written):
     answers = {answer.removesuffix(".") for answer in re.findall(r'<p class="decision">(.*?)</p>', written)}
     assert len(answers) > 10
     assert answers.isdisjoint(re.findall(r"<caption>(.*?)</caption>", written))
 
 
+@pytest.mark.slow
 def test_the_contents_follow_page_1_and_link_every_section(written, page):
     assert written.index("</header>") < written.index("<nav") < written.index("<section")
     contents = Page(written[written.index("<nav") : written.index("</nav>")])
@@ -124,6 +133,7 @@ def test_the_contents_follow_page_1_and_link_every_section(written, page):
     assert {link["href"][1:] for link in page.all("a")} <= {attributes.get("id") for _, attributes in page.tags}
 
 
+@pytest.mark.slow
 def test_the_verdict_is_stated_once(page):
     assert page.text.count(read_plan(ORDERS).evaluate().finding) == 1
     assert "The plan misses its targets" not in page.text
@@ -140,6 +150,7 @@ def test_page_1_of_a_growing_plan_has_the_date_the_order_the_costs_and_one_chart
     assert {"history", "forecast", "capacity"} <= set(first.chart.get_legend_handles_labels()[1])
 
 
+@pytest.mark.slow
 def test_a_numeric_card_heading_includes_its_column_name(page):
     """On a phone each row is a card, and the names of the columns are not above it."""
     named = {cell["data-label"] for cell in page.all("th") if "data-label" in cell}
@@ -147,10 +158,12 @@ def test_a_numeric_card_heading_includes_its_column_name(page):
     assert "situation" not in named
 
 
+@pytest.mark.slow
 def test_commands_are_formatted_as_code(written):
     assert "<code>scalemodel ask recovery</code>" in written
 
 
+@pytest.mark.slow
 def test_missed_targets_come_first_with_how_far_they_are_missed(written):
     rows = re.findall(r"<tr>.*?</tr>", written.split('<section id="targets">')[1].split("<tbody>")[1], re.DOTALL)
     missed = ["✗" in row for row in rows[:6]]
@@ -159,6 +172,7 @@ def test_missed_targets_come_first_with_how_far_they_are_missed(written):
     assert "6% over the limit" in rows[0].replace("\N{NO-BREAK SPACE}", " ")
 
 
+@pytest.mark.slow
 def test_the_page_has_accessible_markup(page):
     assert page.all("main")
     assert page.all("html")[0]["lang"] == "en"
@@ -191,6 +205,7 @@ def contrast(one, other):
     return (light + 0.05) / (dark + 0.05)
 
 
+@pytest.mark.slow
 def test_contrast_is_enough_in_light_and_in_dark(written):
     assert contrast("#000", "#fff") == pytest.approx(21)
     themes = re.findall(r":root \{(.*?)\}", written, re.DOTALL)

@@ -67,6 +67,7 @@ def test_cassandra_needs_room_for_compaction():
     assert 9 <= fixed_nodes(answer) <= 12
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("system", "nodes"), [("redis", 18), ("elasticache", 26)])
 def test_small_keys_take_more_memory_than_their_values(system, nodes):
     """1.5 billion keys of 85 B are 127.5 GB. A shard holds 90% of 16.4 GB, or 75% of 14 GB in ElastiCache."""

@@ -65,6 +65,7 @@ def test_every_search_marks_the_option_that_evaluate_recommends(results, command
     assert evaluation.recommended.label in result._repr_html_()
 
 
+@pytest.mark.slow
 def test_the_text_of_optimize_fits_one_screen(results):
     lines = str(results[1]["optimize"]).splitlines()
     assert len(lines) <= 40

@@ -35,6 +35,7 @@ def test_the_starter_of_each_store_passes_without_a_warning(tmp_path, system):
     assert max(map(len, (tmp_path / "db.toml").read_text("utf-8").splitlines())) <= 80
 
 
+@pytest.mark.slow(after=4)
 @pytest.mark.parametrize("system", [*PRODUCTS_WITHOUT_RULES, "Postgres 16", "RDS for MySQL"])
 def test_other_names_of_a_store_have_a_starter(tmp_path, system):
     assert starter(tmp_path, system).design.node.calibration.of("cpu")
@@ -47,6 +48,7 @@ def test_the_peak_of_a_starter_is_its_observation(tmp_path, system):
     assert at_peak.resources["CPU"] == pytest.approx(plan.value("observed.cpu"), rel=0.01)
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("system", ["postgresql", "redis"])
 @pytest.mark.parametrize("measurement", ["cpu", "iops", "disk", "connections"])
 def test_any_measurement_can_be_deleted(tmp_path, system, measurement):

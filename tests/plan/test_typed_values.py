@@ -99,6 +99,7 @@ READ = [
 ]
 
 
+@pytest.mark.slow(after=11)
 @pytest.mark.parametrize(("table", "line", "where", "value"), READ, ids=[each[1] for each in READ])
 def test_typed_values_are_parsed_as_intended(tmp_path, table, line, where, value):
     found = plan(tmp_path, table, line)

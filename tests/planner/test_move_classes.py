@@ -48,6 +48,7 @@ def searched_option(tables, key, value):
     return option
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("tables", "key", "value", "disruption"),
     [
@@ -67,6 +68,7 @@ def test_a_choice_of_a_cluster_has_its_class(tables, key, value, disruption):
     assert searched_option(tables, key, value).disruption == disruption
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("key", "value", "disruption"),
     [

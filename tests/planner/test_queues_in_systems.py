@@ -127,6 +127,7 @@ def test_the_forecast_of_a_full_queue_names_the_data_that_fits(nodes):
     assert "At 2.18 TiB of retained data, the fullest disk of log exceeds 80%." in text
 
 
+@pytest.mark.slow
 def test_a_measured_capacity_grows_with_the_cores_of_another_machine():
     system = as_only_queue(log("kafka", "m6i.xlarge", 10_000, disk="1 TB"), capacity=8_000)
     change = system.evaluate().recommended.change

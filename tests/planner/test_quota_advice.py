@@ -40,6 +40,7 @@ def test_a_quota_that_lasts_needs_no_change():
     assert "A default quota is exceeded in 32 months" in evaluation.finding
 
 
+@pytest.mark.slow
 def test_the_forecast_does_not_say_that_nothing_is_needed():
     answer = table(36_000, "50%").ask("forecast")
     assert "Raise the quota" in str(answer)

@@ -73,6 +73,7 @@ def test_requests_that_fail_outside_the_targets_are_reported():
     assert "one node down" in answer.verdict
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("kind", [alone, within])
 def test_an_event_can_make_its_failure_binding(kind):
     """With a zone down, the busiest node is at 102% of its capacity in the event, and at 75% at peak."""

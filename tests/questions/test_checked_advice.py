@@ -108,6 +108,7 @@ def test_the_keys_of_each_consistency_give_that_consistency(system):
         assert waits_of(plan.replace(**keys).design) == waits_of(design)
 
 
+@pytest.mark.slow
 def test_tolerating_a_region_failure_rules_out_cross_region_quorums():
     plan = plan_of(TWO_REGIONS)
     answer = plan.consistency()
@@ -139,6 +140,7 @@ def test_no_cache_helps_a_key_with_too_many_writes():
     assert_checked(plan, answer)
 
 
+@pytest.mark.slow
 def test_an_overloaded_cluster_gets_nodes_and_no_speculative_reads():
     plan = plan_of(BLACK_FRIDAY)
     answer = plan.tail_latency()

@@ -24,7 +24,7 @@ def answer_to(name, path):
     return read_plan(path).ask(name)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @each_question
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_command_prints_the_answer_of_the_method(name, path):

@@ -75,6 +75,7 @@ def test_a_short_spike_does_not_mention_retries():
     assert "retries" not in said
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_plan_passes_just_below_the_maximum_load_and_fails_just_above(path):
     plan = read_plan(path).with_values({"events": {}, "cluster.nodes": read_plan(path).design.nodes})

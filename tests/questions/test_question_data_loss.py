@@ -73,6 +73,7 @@ def test_more_replicas_come_with_their_node_count():
     assert not plan.with_values({"placement.replicas": 4}).evaluate().holds
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("tables", "enough"),
     [

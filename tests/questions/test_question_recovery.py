@@ -32,6 +32,7 @@ def test_agrees_with_the_target_of_the_plan(attempts, rate):
         assert found.decision.startswith("The cluster recovers" if found.seconds < math.inf else "The cluster does not")
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("rate", "outage"), [(70_000, 10), (70_000, 30), (100_000, 10)])
 def test_without_retries_the_queue_drains(rate, outage):
     """It is `outage` x load long, shrinks by 1 - load a second, and is short enough when no call times out."""
@@ -66,6 +67,7 @@ def test_failed_requests_are_counted_from_the_outage_to_the_end_of_the_simulatio
     assert found.to_frame()["failed_requests"][0] == pytest.approx(100_000 * 630, rel=0.02)
 
 
+@pytest.mark.slow
 def test_the_recovery_target_limits_the_acceptable_settings():
     plan = cluster(attempts=2, budget="tokens").with_values({"promises.recovery": 11.0})
     assert list(plan.recovery().change) == ["clients.max_concurrent"]

@@ -12,6 +12,7 @@ from scalemodel.quorum import Node, QuorumSystem, all_systems, pareto, search
 from scalemodel.quorum.all_systems import AllSystems, chance_of_sets
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("n", "different", "alike"), [(2, 2, 2), (3, 9, 5), (4, 74, 16), (5, 885, 53), (6, 13684, 196)]
 )

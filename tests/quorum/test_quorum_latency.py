@@ -49,6 +49,7 @@ def test_constant_latencies_are_exact():
     assert same.latency(MIX, optimize="latency", load_limit=1 / 2000) == printed(3.238298, 6)
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("promise", [(0.99, 0.030), (0.99, 0.017), (0.999, 0.031), (0.9, 0.011)])
 @pytest.mark.parametrize(
     "reads", [majority(RANDOM), RANDOM[0] * RANDOM[1] + RANDOM[2] * RANDOM[3] * RANDOM[4]], ids=str
@@ -70,6 +71,7 @@ def test_a_percentile_target_is_met_at_minimum_load(reads, promise):
     assert strategy.latency_law(0.6).sf(time) <= (1 - share) * (1 + 1e-6)
 
 
+@pytest.mark.slow
 def test_the_fastest_percentile():
     system = QuorumSystem(reads=majority(RANDOM))
     fastest = system.strategy(0.5, "percentile", percentile=0.99)

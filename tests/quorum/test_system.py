@@ -34,6 +34,7 @@ mpl.use("Agg")
 # --- bad input --------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow(after=19)
 @pytest.mark.parametrize(
     ("attempt", "message"),
     [

@@ -64,6 +64,7 @@ def pbs(setting, n, r, w, **more):
     return Replication(n, r, w, write=legs["write"], ack=legs["others"], **more)
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("row", list(TABLE4.itertuples(index=False)), ids=lambda row: f"{row[0]}-r{row[1]}w{row[2]}")
 def test_latencies_of_the_pbs_table_4(row):
     store = pbs(row[0], 3, row[1], row[2])
@@ -91,6 +92,7 @@ def test_the_exact_t_visibility_that_the_paper_understates(setting, r, w, exact)
     assert 1.01 < t / published < 1.16
 
 
+@pytest.mark.slow(after=7)
 @pytest.mark.parametrize(
     ("setting", "n", "t", "consistent"),
     [
@@ -108,6 +110,7 @@ def test_the_probability_of_a_consistent_read(setting, n, t, consistent):
     assert 1 - pbs(setting, n, 1, 1).staleness(t * ms) == pytest.approx(consistent, abs=7e-5)
 
 
+@pytest.mark.slow
 def test_immediate_staleness_with_discontinuous_densities():
     """Pareto's legs begin at a jump. The integral over a grid twenty times as fine gives these digits."""
     for r, w, stale in ((2, 1, 0.2372802), (1, 1, 0.5633113), (1, 2, 0.2871761)):
@@ -169,6 +172,7 @@ def close(exact, drawn, samples):
     return abs(exact - drawn) < 4 * math.sqrt(exact * (1 - exact) / samples) + 1e-6
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("n", "r", "w"), [(4, 1, 1), (4, 2, 1), (5, 2, 2)])
 def test_atoms_are_integrated_exactly(n, r, w):
     # constant ways back, and replicas whose answers come at the very same time
@@ -196,6 +200,7 @@ def test_the_coordinator_on_a_replica():
     )
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("handed", [False, True])
 def test_answers_that_differ_are_repaired_in_a_second_round(handed):
     laws, samples = [Exponential(x * ms) for x in (2, 4, 8)], 300_000
@@ -226,6 +231,7 @@ def test_replicas_that_are_down():
     assert Replication(3, 2, 1, write=law, down=2).strict
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("r", [1, 2, 3])
 def test_sloppy_quorums_break_the_overlap_guarantee(r):
     law, handoff = Exponential(4 * ms), Exponential(50 * ms)
@@ -239,6 +245,7 @@ def test_sloppy_quorums_break_the_overlap_guarantee(r):
         assert sloppy.staleness(0.0) > 0.1
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("send_to", ["r", "closest"])
 def test_reads_that_are_sent_to_r_replicas_only(send_to):
     laws = [Exponential(x * ms) for x in (2, 3, 5, 9)]
@@ -309,6 +316,7 @@ def test_table_rows_match_individual_replications():
         assert (row["read_resilience"], row["write_resilience"]) == (n - r, n - w)
 
 
+@pytest.mark.slow
 def test_one_pass_is_the_same_for_any_number_of_threads_and_has_intervals():
     store = pbs("LNKD-DISK", 3, 1, 1)
     one, two = store.simulate(200_000, seed=3), store.simulate(200_000, seed=3)
@@ -429,6 +437,7 @@ def test_prices_of_levels():
     assert "us" in str(store)
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("store", "level", "copies", "resilience", "reads", "writes"),
     [
@@ -478,6 +487,7 @@ def test_dynamodb_reads():
     assert len(table.to_frame()) == 2
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(
     n=st.integers(2, 5), data=st.data(), t=st.floats(0, 0.05), mean=st.floats(0.5, 20), back=st.floats(0.5, 20)

@@ -66,6 +66,7 @@ def place(request, tmp_path):
     return {"memory": ":memory:", "sqlite": tmp_path / "keys.db", "redis": redis and redis()}[request.param]
 
 
+@pytest.mark.slow(after=1)
 def test_concurrent_threads_get_the_same_response(place):
     done = []
 
@@ -101,6 +102,7 @@ def test_work_that_failed_is_done_again(place):
         assert store.once("a", lambda: 2) is None
 
 
+@pytest.mark.slow(after=1)
 def test_responses_expire_after_the_retention_time(place):
     with IdempotencyStore(place, keep=0.05) as store:
         assert store.once("a", lambda: 1) == 1
@@ -108,6 +110,7 @@ def test_responses_expire_after_the_retention_time(place):
         assert store.once("a", lambda: 2) == 2
 
 
+@pytest.mark.slow(after=1)
 def test_a_worker_with_an_expired_lease_does_not_replace_the_response(place):
     with IdempotencyStore(place, lease=0.05) as dying, IdempotencyStore(place) as other:
         store = dying if place == ":memory:" else other  # in memory, each has keys of its own

@@ -15,6 +15,7 @@ from scalemodel.resilience import (
 )
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("pause", "base", "writes", "seconds"),
     [

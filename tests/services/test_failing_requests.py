@@ -73,6 +73,7 @@ def test_the_fix_adds_nodes_for_availability(web):
     assert not small.with_values({key: nodes - 1}).evaluate().holds
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("tables", "values"),
     [

@@ -59,6 +59,7 @@ def test_each_component_reproduces_its_observation():
     assert {row["component"] for row in rows if row["resource"] == "cpu"} == {"web", "sessions", "db"}
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("change", "name", "share"),
     [

@@ -75,6 +75,7 @@ def test_json_has_the_figures_of_requests_and_components():
     assert answer["advice"]["change"] == {"services.reviews.nodes": 5, "services.mailer.nodes": 5}
 
 
+@pytest.mark.slow
 def test_a_check_fails_with_status_1():
     result = CliRunner().invoke(main, ["check", str(SHOP), str(ROOT / "data/systems/feed.toml")])
     assert result.exit_code == 1

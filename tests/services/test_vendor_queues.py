@@ -91,6 +91,7 @@ def test_retained_data_do_not_limit_throughput():
     assert full.full_at().component == "worker"
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("queue", "peak", "change", "said"),
     [

@@ -41,6 +41,7 @@ def test_the_advised_size_is_enough_and_the_smallest(system):
     assert fewer == before.model.design.nodes or not small.with_values({"cluster.nodes": fewer}).evaluate().holds
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     ("store", "tables", "change"),
     [
@@ -62,6 +63,7 @@ def test_the_advised_change_tolerates_the_loss(store, tables, change):
     assert small.with_values(advice.change).evaluate().holds
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("system", ["etcd", "postgresql", "mysql", "redis-sentinel", "aurora"])
 def test_no_change_is_advised_where_none_helps(system):
     """12,000 writes per second on a primary that does 10,000."""

@@ -21,6 +21,7 @@ def test_nodes_that_may_be_down_with_three_racks():
     assert sum(by_pair) / 12 == pytest.approx(3 / 12)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(("replicas", "tolerated"), [(3, 1), (4, 1), (5, 2)])
 def test_a_fourth_replica_tolerates_no_more_than_three(replicas, tolerated):
     """Majorities of 3, 4 and 5 replicas are 2, 3 and 3."""

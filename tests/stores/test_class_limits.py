@@ -91,6 +91,7 @@ def test_without_a_disk_the_data_must_fit_into_the_largest_volume():
     assert "a node needs a volume of" in text_of(answer)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("rate", "disk"), [(10, "30 TB"), (22_500, "10 TB")])
 def test_a_proposed_volume_of_msk_can_be_ordered_as_printed(rate, disk):
     workload = {"rate": rate, "object_bytes": "1 kB", "retention": "7 days"}
@@ -155,6 +156,7 @@ def test_the_smallest_broker_of_msk_holds_300_partitions(machine, holds):
     assert msk_queue(machine=machine, partitions=400).evaluate().holds is holds
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
     ("keys", "holds", "text"),
     [

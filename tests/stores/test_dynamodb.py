@@ -80,6 +80,7 @@ def test_a_table_has_partitions_and_no_nodes():
     assert "1 replica down" in str(found.evaluate())
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("system", ["dynamodb", "keyspaces"])
 def test_a_growing_table_does_not_run_out_of_partitions(system):
     """After 10 years the peak is 6.2 times as high, 37,000 reads per second, which is within the quota."""

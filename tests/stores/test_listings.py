@@ -238,6 +238,7 @@ def test_a_node_with_more_tokens_gets_more_load(tmp_path):
     assert owned == pytest.approx([0.2, 0.8] * 3, abs=0.015)
 
 
+@pytest.mark.slow(after=5)
 @pytest.mark.parametrize("seed", range(20))
 def test_replicas_are_those_of_a_walk_around_the_ring(tmp_path, seed):
     rng = np.random.default_rng(seed)

@@ -67,6 +67,7 @@ def test_the_availability_target_limits_the_number_of_shards(rate, change, nodes
     assert found.change.change == change
 
 
+@pytest.mark.slow
 def test_designs_with_more_shards_than_the_availability_allows_are_not_offered():
     """More shards are less busy, but one of 15 is down for 0.15% of the time."""
     targets = {"utilisation": "70 %", "availability": "99.9 %"}

@@ -33,6 +33,7 @@ def saved(tmp_path, text, name="requests.csv"):
     return tmp_path / name
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize(
     "again",
     [

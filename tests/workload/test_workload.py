@@ -84,6 +84,7 @@ def test_shares_add_up(law):
     assert law.sum_of_squares() == pytest.approx(math.fsum(pmf**2), rel=1e-13)
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("law", LAWS, ids=repr)
 def test_quantile_is_a_search_in_the_cumulative_shares(law):
     head = law.head(np.arange(law.n + 1))
@@ -92,6 +93,7 @@ def test_quantile_is_a_search_in_the_cumulative_shares(law):
     np.testing.assert_array_equal(law.quantile(u), np.searchsorted(head, u, side="right") - 1)
 
 
+@pytest.mark.slow(after=7)
 @pytest.mark.parametrize("law", LAWS, ids=repr)
 def test_samples_follow_the_distribution(law):
     draws = law.sample(200_000, seed=11)
@@ -159,7 +161,7 @@ def test_shapes_follow_the_input(law):
 # ---- Zipf ------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow(after=59)
+@pytest.mark.slow(after=21)
 @pytest.mark.parametrize("alpha", ALPHAS)
 @pytest.mark.parametrize("n", [1, 2, 1023, 1024, 1025, 1026, 5000, 10**6])
 def test_zipf_equals_direct_sums(n, alpha):
@@ -189,6 +191,7 @@ def test_zipf_of_alpha_one_equals_harmonic_numbers(n):
         assert Zipf(n, near).head(n // 7) == pytest.approx(Zipf(n, 1).head(n // 7), rel=1e-11)
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("alpha", [0.5, 1, 1.7])
 def test_zipf_equals_scipy(alpha):
     law, theirs, ranks = Zipf(3000, alpha), stats.zipfian(alpha, 3000), np.arange(3000)
@@ -390,6 +393,7 @@ LOADS = [
 ]
 
 
+@pytest.mark.slow(after=6)
 @pytest.mark.parametrize("load", LOADS, ids=repr)
 def test_load_against_a_fine_grid(load):
     period = load.period or 60.0
@@ -406,6 +410,7 @@ def test_load_against_a_fine_grid(load):
         assert low * (1 - 1e-9) <= load.quantile(p) <= high * (1 + 1e-9)
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("load", LOADS, ids=repr)
 def test_expected_requests_are_the_integral_of_the_rate(load):
     period = load.period or 60.0
@@ -513,6 +518,7 @@ def test_recorded_load():
     assert load.quantile(0.99) * minutes == pytest.approx(np.quantile(counts, 0.99, method="higher"))
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize("load", LOADS, ids=repr)
 def test_arrivals_follow_the_load(load):
     duration = (load.period or 60.0) * 1.1
@@ -585,6 +591,7 @@ def test_workload_without_popularity_or_object_size():
 NAN, INF = math.nan, math.inf
 
 
+@pytest.mark.slow(after=35)
 @pytest.mark.parametrize(
     ("make", "message"),
     [
