@@ -15,6 +15,7 @@ def run(code):
     return subprocess.run([sys.executable, "-c", code], cwd=RACES, capture_output=True, text=True)
 
 
+@pytest.mark.slow
 def test_a_crash_or_a_timeout_costs_one_row():
     code = """
 import os, signal
@@ -33,6 +34,7 @@ print(run_alone(Figure("compilations", "functions", 40, lambda: 31)))
     ]
 
 
+@pytest.mark.slow
 def test_rows_fit_a_terminal():
     code = """
 import os, runpy
@@ -109,6 +111,7 @@ def test_a_partial_run_replaces_only_its_rows_and_counts_all_goals(tmp_path):
     assert table.misses_goal
 
 
+@pytest.mark.slow
 def test_a_race_is_timed_by_its_own_clock():
     code = """
 from race import Race

@@ -107,6 +107,7 @@ def test_non_scalar_values_appear_by_name():
     assert frame["got"].tolist() == [9, 9, 8, 8, 16, 16, 9, 9]
 
 
+@pytest.mark.slow
 @settings(max_examples=25, deadline=None)
 @given(
     axes=st.lists(
@@ -198,6 +199,7 @@ def test_a_dead_worker_is_explained():
     assert isinstance(failure.value.__cause__, BrokenExecutor)
 
 
+@pytest.mark.slow
 def test_the_number_of_tasks_is_bounded():
     class Counting(ThreadPoolExecutor):
         tasks = 0
@@ -341,6 +343,7 @@ def test_changed_inputs_are_noticed(tmp_path, release):
         sweep(length, {"trace": [Trace([1, 3])]}, store=tmp_path)
 
 
+@pytest.mark.slow
 def test_a_store_needs_a_manifest_it_can_read(tmp_path):
     sweep(area, {"width": [float("nan"), 1]}, seeds=None, store=tmp_path)
     sweep(area, {"width": [float("nan"), 1]}, seeds=None, store=tmp_path)  # NaN is NaN here

@@ -150,6 +150,7 @@ def test_check_gives_the_outcome_its_own_line():
     assert last == "1 failed"
 
 
+@pytest.mark.slow
 def test_the_table_of_recovery_is_one_piece_with_a_short_header():
     answer = read_plan(ROOT / "notebooks" / "orders.toml").recovery()
     _, options, table = str(answer).split("\n\n")

@@ -187,6 +187,7 @@ def test_missing_shards_lower_durability():
     assert local.annual_loss_probability > durability(LRC(4, 2, 1), afr=0.02, repair=6 * hours).annual_loss_probability
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(k=st.integers(1, 8), m=st.integers(1, 4), afr=st.floats(0.001, 2), repair=st.floats(60, 1e7))
 def test_more_parity_faster_repair_and_better_disks_are_safer(k, m, afr, repair):

@@ -56,6 +56,7 @@ def test_invalid_arguments_are_rejected(call, message):
 # --- the command ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 def test_the_command_prints_and_draws_a_curve(tmp_path):
     import json
 

@@ -311,6 +311,7 @@ def test_admission_policies_change_the_miss_ratio():
     assert guarded.misses == simulate(trace, "wtinylfu", 300, window_share=0.0, protected=0.0).misses
 
 
+@pytest.mark.slow
 def test_adaptsize_gains_where_large_objects_are_no_more_popular():
     trace = irm_trace(Zipf(20_000, 0.9), 300_000, object_size=LogNormalSize(5000, 1.5), seed=3)
     room = trace.footprint_bytes // 100

@@ -167,6 +167,7 @@ def test_requests_as_a_metric_show_the_whole_spike_at_once():
     assert asked.bad_share < busy.bad_share / 2
 
 
+@pytest.mark.slow
 def test_advice_is_the_smallest_sufficient_change():
     answer = autoscale(SALE, 100, Autoscaler(0.7, 150), timeout=20)
     assert answer.bad_share > answer.allowed

@@ -123,6 +123,7 @@ def test_best_linger_with_an_unreachable_target_or_overload():
     assert best_linger(replace(batches, rate=1e5), 0.02).title.startswith("Overloaded with any linger")
 
 
+@pytest.mark.slow
 def test_best_linger_for_full_batches_is_capped_at_the_target():
     assert best_linger(Batching(10_000, 10, 0, 0.0005, 0.00001), 0.02).best.linger == pytest.approx(
         0.02, rel=1e-15, abs=0

@@ -135,6 +135,7 @@ def test_a_latency_target_needs_more_nodes():
     assert "even idle nodes miss the p99 target of 100 µs" in never.title
 
 
+@pytest.mark.slow
 def test_nodes_for_a_latency_target_are_not_counted_as_imbalance():
     """Alike keys leave all nodes equally busy: what a p99 near that of idle nodes takes more is for the latency."""
     workload, answer = Workload(100_000, 1.0, EVEN), Exponential(1e-3)

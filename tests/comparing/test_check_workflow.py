@@ -47,6 +47,7 @@ def test_the_options_of_the_workflow_review_the_last_commit():
         assert check(*arguments, *options, path=path).exit_code == 1
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 def test_a_pull_request_gets_one_comment_and_other_comments_stay(tmp_path):
     step = STEPS["Add or update the comment"]

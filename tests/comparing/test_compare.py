@@ -77,6 +77,7 @@ def test_sized_options_have_their_fewest_nodes(tmp_path):
     assert list(comparison.checks) == list(comparison.to_frame()["name"])
 
 
+@pytest.mark.slow
 def test_files_and_varied_values(tmp_path):
     small, large = written(tmp_path, CLUSTER, "a.toml"), written(tmp_path, CLUSTER.replace("= 6", "= 12"), "b.toml")
     answer = sm.compare([read_plan(small), read_plan(large)]).to_dict()

@@ -166,6 +166,7 @@ def test_kernel_draws_follow_their_distribution(law):
         assert kernels.drawn(table, kernels.DISK, p) == pytest.approx(law.quantile(p), rel=2e-3)
 
 
+@pytest.mark.slow
 def test_results_are_identical_for_any_number_of_threads():
     group = RaftElection(5, logs=[1, 1, 1, 0, 0], **LAN)
     alone = election_downtime(group, 150_000, seed=3)

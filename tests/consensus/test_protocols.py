@@ -221,6 +221,7 @@ def seconds(protocol, client="a", operation="commit"):
     return protocol.latency(operation, client).mean()
 
 
+@pytest.mark.slow
 @quick
 @given(matrices)
 def test_more_acknowledgements_are_never_faster(numbers):
@@ -255,6 +256,7 @@ def test_latency_depends_on_the_leader_location(numbers, client):
     assert seconds(Raft(d, client), client, "index") <= seconds(ABD(d), client, "atomic")
 
 
+@pytest.mark.slow
 @quick
 @given(matrices, st.sampled_from(PLACES), st.floats(0, 1))
 def test_fast_rounds_and_conflicts(numbers, client, rate):

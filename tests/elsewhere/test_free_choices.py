@@ -27,6 +27,7 @@ def test_tables_are_sorted_with_equals_in_another_order():
     assert order[:-1].tolist() != sorted(order[:3]) + sorted(order[3:-1])
 
 
+@pytest.mark.slow
 def test_the_fault_it_was_made_for_is_found(monkeypatch):
     """What chance does to balance once hung on the order of the heaviest keys, as `np.partition` left them."""
     shares = np.random.default_rng(0).exponential(size=40_000)

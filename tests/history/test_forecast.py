@@ -82,6 +82,7 @@ def test_a_steady_growth_gives_the_months_nodes_and_costs_of_the_closed_form():
     }
 
 
+@pytest.mark.slow
 def test_an_uncertain_growth_gives_its_own_quantiles():
     answer = simple(DOUBLING | {"growth": {"p5": 0.3, "p50": 0.6, "p95": 1.2}}).forecast()
     last = answer.to_dict()["table"][-1]

@@ -128,6 +128,7 @@ def test_an_uncertain_growth_gives_the_budget_a_range_of_months():
     assert run_out_months == [f"+{round(month)}" for month in months]
 
 
+@pytest.mark.slow
 def test_a_table_has_no_nodes():
     answer = keyspaces().forecast()
     assert answer.to_frame()["nodes"].isna().all()
@@ -213,6 +214,7 @@ def test_a_system_gives_the_reason_of_a_new_machine_rather_than_of_added_nodes()
     assert (step["month"], step["reason"][-5:]) == ("+7", "of db")  # 12 ln(8.4 / 6) / ln(1.8) is 6.9
 
 
+@pytest.mark.slow
 def test_a_pool_that_runs_out_is_enlarged():
     """Five pools of 4 are 70% busy at 2,800 calls/s of 5 ms, which 2,000 calls/s reach after 5.8 months."""
     plan = Plan.of(

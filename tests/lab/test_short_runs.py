@@ -1,12 +1,14 @@
 """What the lab remarks on the high percentiles of busy queues, by a simulation of runs as short as its own."""
 
 import numpy as np
+import pytest
 from lab.nodes import WORK, at_random
 from lab.queues import LASTING
 
 from scalemodel.capacity import MG1
 
 
+@pytest.mark.slow
 def test_a_minute_shows_less_of_the_tail_than_the_long_run():
     rng, rate = np.random.default_rng(0), 0.85 / WORK.mean()
     short = []

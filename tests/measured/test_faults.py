@@ -26,6 +26,7 @@ def pages(number, start=0, every=100):
     return [(start + every * i, PAGE[i % 10], "GET /cart", "OK") for i in range(number)]
 
 
+@pytest.mark.slow
 def test_embedded_resources_are_not_counted_as_requests(tmp_path):
     rows = []
     for at, took, label, _ in pages(150):
@@ -96,6 +97,7 @@ def test_a_very_short_run(tmp_path):
     assert fit_plan(read(jmeter(tmp_path, rows))).load.rate.value == pytest.approx(2200, rel=0.05)
 
 
+@pytest.mark.slow
 def test_evenly_paced_requests_give_a_capacity_above_their_rate(tmp_path):
     rows = [(100 * i, 20, "GET /", "OK") for i in range(120)]
     found = fit_plan(read(jmeter(tmp_path, rows)))

@@ -168,6 +168,7 @@ def test_logs_without_a_clock_follow_each_other(tmp_path, header):
     assert MeasuredLoad(read(paths[2], concurrent=True)).rate.value == pytest.approx(80, rel=0.01)
 
 
+@pytest.mark.slow
 def test_commands_that_ran_for_different_times_are_mixed(tmp_path):
     (path,) = write(tmp_path, redis(50, 80_000, 7, 0.35, "SET") + redis(50, 70_000, 8, 0.9))
     fitted = fit_plan(read(path))
@@ -334,12 +335,14 @@ def test_a_slow_phase_with_more_load_is_saturation():
     assert fitted.load.notes == ()
 
 
+@pytest.mark.slow
 def test_a_slow_first_run_with_the_same_load_is_not_saturation(tmp_path):
     fitted = fit_plan(read_files(write(tmp_path, wrk(100, 1000, 10, 40), wrk(100, 1000, 10, 5))))
     assert fitted.capacity.note.startswith("at least")
     assert fitted.tables["latency"]["read"]["p50"] == pytest.approx(0.005)
 
 
+@pytest.mark.slow
 def test_an_implausible_unit_is_questioned(tmp_path):
     samples.hdr(tmp_path / "log", tmp_path / "percentiles")
     assert read(tmp_path / "log").notes == read(tmp_path / "percentiles").notes == ()

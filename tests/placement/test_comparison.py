@@ -58,6 +58,7 @@ def test_monotone_and_own_replicas_columns():
     assert table.index[table["own_replicas"]].tolist() == ["ring", "rendezvous", "ketama", "maglev", "copysets"]
 
 
+@pytest.mark.slow
 def test_table_bytes_exclude_the_caches_of_other_analyses():
     ring, table = HashRing(10, 64), PartitionTable(10, 2**10)
     rows = compare({"ring": ring, "table": table}).to_frame().set_index("scheme")
@@ -66,6 +67,7 @@ def test_table_bytes_exclude_the_caches_of_other_analyses():
     assert rows.loc["table", "table_bytes"] == pytest.approx(3 * 4 * 2**10, abs=100)
 
 
+@pytest.mark.slow
 def test_names_of_schemes_that_are_alike_share_a_label():
 
     ax = compare(["jump", "rendezvous", "ring", "copysets"]).plot()

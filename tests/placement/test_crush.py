@@ -318,6 +318,7 @@ def test_pool_imbalance_matches_random_placement():
     assert few / many == pytest.approx(4, rel=0.1)
 
 
+@pytest.mark.slow
 @given(st.integers(1, 500), st.lists(st.integers(0, 2**64 - 1), max_size=50))
 def test_groups_are_those_of_ceph_s_stable_mod(groups, hashes):
     found = stable_mod(np.array(hashes, np.uint64), groups)

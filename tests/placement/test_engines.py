@@ -363,6 +363,7 @@ def binomial_shares(n):
     return np.where(np.arange(n) < m, (1 - (n - m) * other) / m, other)
 
 
+@pytest.mark.slow
 def test_binomial_has_the_skew_of_ideal_hashes_from_32_nodes_on():
     extremes = [
         (shares.min() * n, shares.max() * n) for n in range(2, 5000) if (shares := binomial_shares(n)) is not None

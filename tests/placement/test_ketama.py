@@ -78,6 +78,7 @@ def test_the_default_port_is_no_part_of_the_name():
 # --- points -----------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.lists(st.integers(1, 10**6) | st.floats(1e-3, 1e3), min_size=1, max_size=30))
 def test_points_are_counted_in_floats(weights):

@@ -51,6 +51,7 @@ def test_tables_are_those_of_the_paper():
     assert fill(offsets[[0, 2]], skips[[0, 2]], np.full(2, 1 / 2), np.uint64(7)).tolist() == [0, 0, 0, 0, 1, 1, 1]
 
 
+@pytest.mark.slow
 @settings(max_examples=40, deadline=None)
 @given(st.data())
 def test_tables_are_the_twins(data):
@@ -216,6 +217,7 @@ def test_removing_two_of_ten_backends():
     assert (round(change.moved, 3), round(change.minimum, 3)) == (0.222, 0.2)
 
 
+@pytest.mark.slow
 def test_larger_tables_move_less():
     moved = [movement(Maglev(50, size), Maglev(50, size).remove("n7")).needless for size in (1009, 65537, 655373)]
     assert moved[0] > 2 * moved[1] > 4 * moved[2]

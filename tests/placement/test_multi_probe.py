@@ -28,6 +28,7 @@ def test_keys_go_where_go_mpchash_puts_them(nodes, probes):
     assert [placement.nodes[at] for at in placement.lookup(rows["key"])] == rows["bucket"].tolist()
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(st.data())
 def test_probes_find_the_nearest_point_after_them(data):

@@ -110,6 +110,7 @@ def test_netflixs_96_nodes_with_256_vnodes_share_with_all_of_the_other_racks():
     assert shared.quorum_loss(2) == (pytest.approx(64 / 95), 0)
 
 
+@pytest.mark.slow
 def test_every_set_is_found_and_shares_sum_to_one():
     shared = neighbours(HashRing(Topology.grid(6, zones=3), vnodes=8), 3, spread="zone")
     assert shared.exact

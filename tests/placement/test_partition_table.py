@@ -94,6 +94,7 @@ def test_targets_are_those_of_the_twin(cluster, rows):
     )
 
 
+@pytest.mark.slow
 @settings(max_examples=30, deadline=None)
 @given(clusters(), st.integers(1, 60))
 def test_no_other_targets_have_a_lower_peak_or_a_higher_low(cluster, rows):
@@ -116,6 +117,7 @@ def test_no_other_targets_have_a_lower_peak_or_a_higher_low(cluster, rows):
         assert extreme(targets / share) == pytest.approx(sign * found.fun, rel=1e-6)
 
 
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None)
 @given(clusters(most=7), st.integers(1, 40), st.randoms(use_true_random=False))
 def test_rounding_is_the_best_of_all(cluster, rows, random):

@@ -20,11 +20,17 @@ from scalemodel.streams import random_keys
 USERS = [f"user:{i}" for i in range(300)]
 HASHES = random_keys(2**16, seed=9)
 
+SLOW_VARIANTS = {"maglev of siphash", "rendezvous of murmur3", "cassandra, chosen tokens"}
+"""Variants of other rows whose own kernels take seconds to compile."""
+
 
 def those(promise):
-    return pytest.mark.parametrize(
-        "scheme", [pytest.param(row, id=name) for name, row in SCHEMES.items() if promise(row)]
-    )
+    cases = [
+        pytest.param(row, id=name, marks=[pytest.mark.slow] if name in SLOW_VARIANTS else [])
+        for name, row in SCHEMES.items()
+        if promise(row)
+    ]
+    return pytest.mark.parametrize("scheme", cases)
 
 
 each_scheme = those(lambda row: True)

@@ -22,6 +22,7 @@ def lattices(draw):
     return Topology([f"n{i}" for i in range(len(zones))], places={"zone": zones}), draw(st.integers(1, most))
 
 
+@pytest.mark.slow
 @settings(max_examples=50, deadline=None)
 @given(lattices())
 def test_overlaps_are_those_of_all_pairs_of_shards(lattice):

@@ -201,6 +201,7 @@ def test_published_limits():
     assert LIMITS["cockroachdb"].of == {"bytes": 512 * 2**20, "requests": 2500}
 
 
+@pytest.mark.slow
 def test_a_uniform_dynamodb_table_needs_what_the_arithmetic_says():
     # 60,000 reads of at most 4 KiB over 20 partitions' worth, 8 partitions' worth of writes: 20 at the least
     table = Tablets.of(Workload(68_000, 60 / 68, Uniform(200_000), object_size=900))

@@ -174,6 +174,7 @@ def test_a_primary_that_cannot_share_its_writes_needs_larger_nodes():
     assert not plan.with_values({"cluster.capacity": 2.17 * 6_000}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_cache_is_tried_where_no_number_of_readers_is_enough():
     """Each of 15 readers repeats 1,000 writes and takes 6,600 reads, and may do 6,000 of both."""
     plan = Plan.of(

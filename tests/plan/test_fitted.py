@@ -58,6 +58,7 @@ def test_the_fitted_toml_is_a_valid_plan(step, tmp_path):
     assert fit_plan(step).plan.evaluate().verdict == plan.evaluate().verdict
 
 
+@pytest.mark.slow
 def test_a_constant_load_gives_only_a_lower_bound_on_capacity():
     times = ConstantLoad(100.0).arrivals(300.0)
     found = fit_plan(Measurement(np.full(len(times), 0.002), times))

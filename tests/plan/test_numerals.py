@@ -3,6 +3,7 @@
 from contextlib import suppress
 from decimal import Decimal
 
+import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
@@ -22,6 +23,7 @@ STYLES = [
 """What stands between thousands, and before decimals."""
 
 
+@pytest.mark.slow
 @given(
     st.decimals(0, 10**12, places=2) | st.integers(0, 10**12).map(Decimal),
     st.sampled_from([*STYLES, ("", ",")]),

@@ -104,6 +104,7 @@ def test_the_change_in_json_can_be_applied(tmp_path, command):
     assert json.loads(CliRunner().invoke(main, [command, str(path), "--json"]).stdout)["change"] == {"cluster.nodes": 9}
 
 
+@pytest.mark.slow
 def test_sensitivity_varies_growth_and_the_defaults_that_the_verdict_depends_on():
     plan = Plan.of(
         system="cassandra",

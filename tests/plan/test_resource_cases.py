@@ -61,6 +61,7 @@ def test_cold_reads_exceed_the_link_to_the_volumes():
     assert fixed_nodes(answer) >= 8
 
 
+@pytest.mark.slow
 def test_cassandra_needs_room_for_compaction():
     answer = plan("cassandra", 5000, 0.5, 3_450_000_000, "1 kB", 6, "i4i.2xlarge").evaluate()
     assert used(answer)["disk space"] == pytest.approx(0.92, rel=0.01)
@@ -76,6 +77,7 @@ def test_small_keys_take_more_memory_than_their_values(system, nodes):
     assert fixed_nodes(answer) == nodes
 
 
+@pytest.mark.slow
 def test_no_number_of_members_helps_etcd_with_twenty_gigabytes():
     answer = plan("etcd", 500, 0.9, 2_000_000, "10 kB", 3, "i4i.xlarge").evaluate()
     assert (answer.holds, answer.fix) == (False, None)
@@ -222,6 +224,7 @@ def test_a_store_within_a_system_keeps_its_fill_level():
     assert system(100, ["orders"], {"disk": 0.9}, stores={"orders": keys}).holds
 
 
+@pytest.mark.slow
 def test_kafka_as_a_queue_has_the_resources_that_it_has_as_a_cluster():
     keys = {"system": "kafka", "nodes": 3, "partitions": 96, "groups": 3, "message": "10 kB", "machine": "i3en.xlarge"}
     answer = system(60_000, ["events"], queues={"events": keys | {"retention": "1 h", "consumer": "reader"}})

@@ -106,6 +106,7 @@ def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
         assert "cache" not in result.change
 
 
+@pytest.mark.slow
 def test_the_rule_applies_with_smaller_sizes_to_a_plan_that_lasts():
     plan = small_cluster(**{"cluster.nodes": 12})
     assert plan.evaluate().recommended.disruption == "none"

@@ -149,6 +149,7 @@ def test_latency_includes_round_trips_between_regions(system, lost, read, write)
     assert 1e3 * result.write_p99 == pytest.approx(write, abs=0.1)
 
 
+@pytest.mark.slow
 def test_partitions_of_dynamodb_have_their_vendors_limits():
     items = {"rate": 900, "read_fraction": 0.5, "objects": 1_000_000, "object_bytes": "1 kB"}
     assert simulate({"system": "dynamodb", "workload": items}).busiest == pytest.approx(0.45)

@@ -139,6 +139,7 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
     assert found.to_frame()["overspent"].iloc[0] == pytest.approx(found.cost - np.sort(alone)[1], rel=0.05)
 
 
+@pytest.mark.slow
 def test_a_nearly_certain_plan_has_the_ordinary_optimum():
     given = plan(
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"}, explore={"machine": MACHINES, "replicas": [3, 5]}

@@ -49,6 +49,7 @@ def test_an_unusual_random_plan(seed, tmp_path):
     assert list(violations(path, CHEAP_INVARIANTS)) == [], path.read_text()
 
 
+@pytest.mark.slow
 def test_optimize_lists_a_table_that_lasts_only_once():
     plan = read_plan(CORPUS[0].with_name("keyspaces_budget.toml"))
     assert [option.change for option in plan.optimize().options] == [{}]

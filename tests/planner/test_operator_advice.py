@@ -24,6 +24,7 @@ def test_weak_consistency_is_an_option_for_a_stated_downtime():
     assert plan.evaluate().recommended.change == {"consistency": {"reads": "ONE", "writes": "ONE"}}
 
 
+@pytest.mark.slow
 def test_a_dead_end_within_the_horizon_names_its_cause():
     """The hottest item gets 900 writes/s today and 1,170 in a year. A partition takes 1,000."""
     workload = {"rate": 9_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}

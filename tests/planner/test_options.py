@@ -103,12 +103,14 @@ def test_a_volume_that_fills_within_the_year_is_enlarged():
     assert answer.advice.startswith("Needed within a year: volumes with 1.5 TB. Cost: $9,360/year (now $8,490)")
 
 
+@pytest.mark.slow
 def test_a_volume_grows_for_a_stated_disk_target():
     """450 GB may fill half: 900 GB, and a tenth more is 990 GB."""
     plan = slow_volumes(targets={"disk": "50%"}).replace(iops=20_000)
     assert plan.evaluate().recommended.change == {"cluster.disk": 1_000_000_000_000}
 
 
+@pytest.mark.slow
 def test_only_the_machines_of_explore_are_tried():
     options = slow_volumes(explore={"machine": ["r6a.*"]}).evaluate().options
     assert [option.change.get("cluster.machine") for option in options] == [None, "r6a.4xlarge"]
@@ -220,6 +222,7 @@ def test_local_disks_replace_a_volume_only_with_their_trade_off():
     assert "a stopped machine loses the data" in option.tradeoffs[0]
 
 
+@pytest.mark.slow
 def test_the_second_shard_of_a_replica_set_is_a_redesign():
     cluster = machines(3, "r6i.2xlarge", disk="1 TB", iops=3_000)
     answer = planned("mongodb", cluster, (6_000, 2.5, 0.8), (200_000_000, "2 kB", 0.8)).evaluate()
@@ -425,6 +428,7 @@ def test_optimize_finds_a_design_where_evaluate_has_a_fix_and_recommends_the_sam
     assert best.recommended.change == plan.evaluate().recommended.change
 
 
+@pytest.mark.slow
 def test_optimize_adds_no_cache_to_save_one_percent():
     plan = planned("cassandra", machines(3, "m5.2xlarge", disk="500 GB"), (2_000, 3, 0.5), (100_000_000, "1 kB", 0.9))
     assert not any(key.startswith("cache") for key in plan.optimize().change)

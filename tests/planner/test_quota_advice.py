@@ -80,6 +80,7 @@ def test_nodes_beyond_the_quota_come_with_a_higher_one():
     assert "does not help" not in evaluation.finding
 
 
+@pytest.mark.slow
 def test_a_table_in_a_system_gets_its_quota():
     plan = Plan.of(
         requests={"put": {"rate": 48_000, "service": "api", "calls": ["db.write"]}},

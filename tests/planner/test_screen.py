@@ -43,6 +43,7 @@ def test_no_design_that_meets_the_targets_is_discarded_or_overpriced(seed, tmp_p
     assert list(differences(random_plan(seed, tmp_path, machine_count=4))) == []
 
 
+@pytest.mark.slow
 def test_few_of_all_machines_need_the_full_checks():
     cluster = {"nodes": 12, "zones": 3, "machine": "i4i.xlarge"}
     targets = {"utilisation": "70%", "tolerate": "zone"}

@@ -23,6 +23,7 @@ def cluster(growth=0.0, **more):
     )
 
 
+@pytest.mark.slow
 def test_the_fit_recovers_the_capacity_of_a_simulated_node():
     numbers = cluster().load_tests(str(LOG)).numbers
     assert numbers["capacity"] == pytest.approx(CAPACITY, rel=0.05)

@@ -32,6 +32,7 @@ def test_the_questions_about_one_plan_mark_the_same_option():
     assert "cache for the 10 hottest keys" in plan.moving_data().reasons[0]
 
 
+@pytest.mark.slow
 def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
     answer = read_plan(ORDERS).cache_size()
     recommended, cache, nodes = answer.options
@@ -77,6 +78,7 @@ def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     assert "reads may be stale" in answer.tradeoffs[0]
 
 
+@pytest.mark.slow
 def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
     answer = read_heavy().with_values({"cache.bytes": "100 MB"}).cache_size()
     assert answer.tradeoffs == ["requests fail with a cold cache"]

@@ -80,6 +80,7 @@ def test_the_unhedged_latency_differs_only_by_the_stated_assumptions():
     assert usual[0] < 0.97 * planned
 
 
+@pytest.mark.slow
 def test_a_target_missed_only_with_a_zone_down_counts_as_missed():
     """Each of the two zones left does half as much again, and its queues are longer."""
     plan = cluster("cassandra", 9_000).with_values(

@@ -72,6 +72,7 @@ def test_thresholds_that_overlap_are_accepted_and_no_others(r, w):
             QuorumSystem(choose(r, nodes), choose(w, nodes))
 
 
+@pytest.mark.slow
 @quick
 @given(expressions())
 def test_expressions_are_read_back_from_their_text(expression):

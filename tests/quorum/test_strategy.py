@@ -38,6 +38,7 @@ def test_the_best_load_is_that_of_a_program_with_all_quorums(expression, mix):
         assert all(p > 0 for _, p in chosen)
 
 
+@pytest.mark.slow
 def test_a_majority_of_a_thousand_and_a_grid_of_nine_hundred():
     n = 1001
     wide = QuorumSystem(reads=majority(named(f"n{i}" for i in range(n))))

@@ -121,6 +121,7 @@ def test_immediate_staleness_with_discontinuous_densities():
         assert row["stale_at_0ms"] == pytest.approx(stale, abs=2e-6)
 
 
+@pytest.mark.slow
 def test_asking_only_r_replicas_is_less_stale_than_waiting_for_the_fastest():
     # PBS says that it does not matter; the fastest answer comes from a replica that was asked early
     for setting, consistent in (("LNKD-SSD", 0.9751), ("LNKD-DISK", 0.4447), ("YMMR", 0.8935)):
@@ -359,6 +360,7 @@ def cassandra(**more):
     return Cassandra(PLACES, {"us": 3, "eu": 3, "ap": 3}, local="us", write=LEG, **more)
 
 
+@pytest.mark.slow
 def test_consistency_levels_wait_for_the_right_replicas():
     store = cassandra()
     near, eu = LEG + LEG + 0.5 * ms, LEG + LEG + 80 * ms

@@ -98,6 +98,7 @@ def test_broker_disk_space_limits_the_headroom():
     assert found.evaluate().finding == ("All targets met. Headroom: 54% (limit: fullest disk of events at peak).")
 
 
+@pytest.mark.slow
 def test_overload_at_peak_is_not_blamed_on_retries():
     found = tracking().recovery()
     assert "even without an outage" in found.decision
@@ -120,6 +121,7 @@ def test_the_fix_raises_the_autoscaling_limit():
     assert plan.with_values(found.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_no_replica_helps_a_queue_whose_region_is_down():
     advice = tracking(tolerate="region").evaluate().advice
     assert "replicas" not in advice

@@ -104,6 +104,7 @@ def test_calls_from_a_slower_single_worker_never_wait(seconds, waits):
     assert (laws.mean(laws.wait(app)) > 1e-5) == waits
 
 
+@pytest.mark.slow
 def test_parallel_cache_calls_miss_independently():
     """Of 5 calls at once, each a hit in 86 of 100 cases, one misses for 53% of the requests: half take much longer."""
     cache = Part("cache", "cache", nodes=2, latency=Constant(0.001), hits=0.86, calls=calls("db"), workers=4)

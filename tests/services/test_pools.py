@@ -86,6 +86,7 @@ def test_a_request_with_two_calls_to_a_store_that_is_down(app):
     assert math.isinf(SystemState(system, lost=("region",)).response("GET /").quantile(0.5))
 
 
+@pytest.mark.slow
 def test_more_application_nodes_need_smaller_pools_or_a_pooler():
     app = APP | {"pool": 18}
     assert plan_of(app).evaluate().holds

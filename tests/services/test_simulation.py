@@ -81,6 +81,7 @@ def test_fork_join_of_two_shards_matches_flatto_and_hahn():
     assert near(simulate(asked, duration=10_000).requests["GET"].mean(), 2.875 * 0.01)
 
 
+@pytest.mark.slow
 def test_threads_are_held_until_the_calls_are_answered():
     """2 x 12 threads of 42 ms are full at 571 requests/s, with the processors 14% busy."""
     web = Part("web", nodes=2, workers=4, threads=12, latency=Constant(0.002), routing="shared")
@@ -94,6 +95,7 @@ def test_threads_are_held_until_the_calls_are_answered():
     assert full.percentile("GET", 0.99)[1] == math.inf
 
 
+@pytest.mark.slow
 def test_failed_attempts_are_repeated():
     """With a share f of failures, a request makes 1 + f + f^2 calls, and f^3 of the requests fail."""
     slow = Part("slow", workers=10_000, latency=Exponential(0.1), timeout=0.1, attempts=3)
@@ -125,6 +127,7 @@ def test_the_lag_after_an_outage_drains():
     assert 120 + 187 * 0.85 < late < 120 + 187 * 1.1
 
 
+@pytest.mark.slow
 def test_retries_make_a_stable_load_unrecoverable_after_an_outage():
     """10 nodes x 100/s, 3 attempts: back up to 1000 / 3 = 333 requests/s after an outage, yet 550/s run without one."""
     retried = Part("web", "store", nodes=10, latency=Exponential(0.01), timeout=0.1, attempts=3)

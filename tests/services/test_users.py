@@ -150,6 +150,7 @@ def plan(**keys):
     return Plan.of(requests={"GET /": {"service": "web"} | keys}, services={"web": web}, workload={"peak": 2.0})
 
 
+@pytest.mark.slow
 def test_a_peak_has_more_users_and_headroom_counts_them():
     found = plan(users=40, think_time="3 s", p99="500 ms").evaluate()
     assert list(found.requests["users"]) == [40, 80]

@@ -56,6 +56,7 @@ def test_threads_that_wait_for_workers_are_not_the_limit():
     assert found.load == pytest.approx(400, rel=0.02)
 
 
+@pytest.mark.slow
 def test_retries_have_a_stable_limit_and_a_recovery_limit():
     """10 nodes do 1,000/s; after an outage every call is made three times, so 333 requests/s is the most to recover."""
     db = Part("db", "store", nodes=10, latency=Exponential(0.010), timeout=0.1, attempts=3)
@@ -131,6 +132,7 @@ def test_four_open_stations():
     assert 52.53 * 0.999 < mean(found.response("GET /")) < 52.60 * 1.001
 
 
+@pytest.mark.slow
 def test_one_thread_is_the_limit():
     """LQNS, rads-bookstore: one thread is held for 61.6 ms a request, and 2.6% of the time by somebody else."""
     held = {"long": (0.1158, 0.422), "twice": (0.027, 0.422), "short": (0.00115, 0.105), "other": (0.062, 0.020)}

@@ -92,6 +92,7 @@ def test_a_growing_table_does_not_run_out_of_partitions(system):
     ]
 
 
+@pytest.mark.slow
 def test_a_growing_table_runs_out_when_its_hottest_item_fills_a_partition():
     """10,000 x 5% = 500 of 1,000 writes per second, which double in 1.7 years at a growth of 50%."""
     shape = {"objects": 5_000_000, "object_bytes": 700, "hottest": 0.05, "growth": "50%"}

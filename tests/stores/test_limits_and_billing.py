@@ -8,6 +8,7 @@ from scalemodel.units import MiB, TiB
 NO_CAPACITY = {"capacity": None}
 
 
+@pytest.mark.slow
 def test_an_item_above_a_fixed_limit_fails_the_plan():
     answer = ask("dynamodb", 20, 0.8, None, cluster=NO_CAPACITY, workload={"object_bytes": 600_000})
     assert not answer.holds

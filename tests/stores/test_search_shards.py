@@ -90,6 +90,7 @@ def many_shards(nodes, **placement):
     )
 
 
+@pytest.mark.slow
 def test_a_node_holds_1000_shard_copies():
     answer = many_shards(2).evaluate()
     assert not answer.holds
@@ -98,10 +99,12 @@ def test_a_node_holds_1000_shard_copies():
     assert many_shards(2, max_node_shards=1200).evaluate().holds
 
 
+@pytest.mark.slow
 def test_no_search_shrinks_a_cluster_beyond_its_shard_limit():
     assert many_shards(6).optimize("nodes").design.nodes == 3
 
 
+@pytest.mark.slow
 def test_the_shard_limit_holds_in_a_system():
     answer = system_plan(1, nodes=2, capacity=10_000, partitions=1200).evaluate()
     assert not answer.holds
