@@ -92,6 +92,12 @@ def test_probability_of_missing_a_monthly_slo():
     assert miss_probability("99.9 %", 1.5, Gamma(1.0, 1200.0)) == pytest.approx(found, rel=1e-6)
 
 
+def test_a_longer_period_has_a_larger_budget():
+    # 129.6 minutes in a quarter: the fifth outage of half an hour breaks it
+    at_most_four = sum(math.exp(-1.5) * 1.5**count / math.factorial(count) for count in range(5))
+    assert miss_probability("99.9 %", 1.5, 1800.0, period=90 * days) == pytest.approx(1 - at_most_four)
+
+
 @settings(max_examples=25, deadline=None)
 @given(incidents=st.floats(0.01, 5), outage=st.floats(60, 1e4))
 def test_longer_and_more_outages_miss_more(incidents, outage):
