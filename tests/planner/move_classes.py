@@ -24,7 +24,9 @@ def class_of(plan, changed_plan, change):
         path = key.split(".")
         table = "cluster" if isinstance(plan, Plan) else ".".join(path[:2])
         names = path if isinstance(plan, Plan) else path[2:]
-        if "observed" not in names:  # these keys only record the past
+        if names == ["threads"] and path[0] != "stores":  # only those of a store are its connections
+            classes.append("redesign")
+        elif "observed" not in names:  # these keys only record the past
             classes.append(_key_class(names, plan.value(key), value, stores.get(table), changed_stores.get(table)))
     return max(classes, key=CLASSES.index)
 

@@ -86,6 +86,7 @@ def test_a_choice_of_a_cluster_has_its_class(tables, key, value, disruption):
         ("services.web.machine", "m7g.xlarge", "migrate"),
         ("services.web.capacity", 2_000, "resize"),
         ("services.web.pool", 20, "resize"),
+        ("services.web.threads", 800, "redesign"),
         ("services.web.zones", 2, "migrate"),
         ("services.web.regions", 2, "redesign"),
     ],

@@ -40,6 +40,29 @@ def test_more_replicas_name_the_stale_reads_of_a_fixed_quorum():
     assert option.tradeoffs == ["reads may be stale", "every write goes to more replicas"]
 
 
+def test_stale_reads_are_named_once_if_replicas_and_a_cache_both_cause_them():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 100, "objects": 10**6, "alpha": 1.0},
+        cluster={"nodes": 4, "capacity": 10_000},
+        consistency={"reads": 2, "writes": 2},
+    )
+    best = plan.optimize("nodes", replicas=[4], cache=[10**5])
+    assert sum("reads may be stale" in clause for clause in best.tradeoffs) == 1
+
+
+def test_a_step_of_a_forecast_says_that_a_replica_set_must_be_sharded():
+    plan = Plan.of(
+        system="mongodb",
+        workload={"rate": 5_000, "read_fraction": 0.5, "growth": 1.5},
+        cluster={"nodes": 3, "capacity": 10_000},
+        targets={"utilisation": "70%"},
+    )
+    first_step = plan.forecast().to_dict()["steps"][0]
+    assert first_step["tradeoffs"] == plan.evaluate().recommended.tradeoffs
+    assert first_step["tradeoffs"] == ["the data must be sharded, so the application needs a shard key"]
+
+
 def test_a_new_cache_says_that_requests_fail_while_it_is_cold():
     """One primary serves 10,000 operations per second, so 30,000 overload it without its cache."""
     plan = Plan.of(

@@ -26,6 +26,7 @@ from ..forecasting import wording as forecast
 from ..forecasting.calendar import duration
 from ..forecasting.outlook import Adviser, Outlook, growing, outlook_of
 from ..values.quantity import Quantiles
+from ..values.tradeoffs import tradeoffs
 from .display import wording
 from .display.wording import Wording
 from .estimates.estimates import (
@@ -267,7 +268,7 @@ class Decision(Shown, Generic[M]):
             chance=self._chance_of(fix),
             months=outlook.months_lasting(fix.model) if outlook is not None and outlook.grows else None,
             disruption=fix.disruption,
-            tradeoffs=wording.tradeoffs(fix),
+            tradeoffs=tradeoffs(fix),
             recommended=is_recommended,
             _fix=fix,
         )

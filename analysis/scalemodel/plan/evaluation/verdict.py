@@ -19,6 +19,7 @@ from ..forecasting import wording as forecast
 from ..forecasting.step_wording import key_steps, left_out, step_columns
 from ..values.note import LEFT_OUT, Note, as_notes, texts_of
 from ..values.text import joined, listed
+from ..values.tradeoffs import tradeoffs
 from .decision import Decision
 from .display import summary_wording, wording
 from .display.check_table import CheckTable
@@ -369,7 +370,7 @@ class Verdict(Decision[M]):
     def _fix_dict(fix: Fix[M] | None) -> dict[str, Any]:
         if fix is None:
             return {"change": {}, "cost": None, "tradeoffs": []}
-        return {"change": dict(fix.change), "cost": fix.model.cost, "tradeoffs": wording.tradeoffs(fix)}
+        return {"change": dict(fix.change), "cost": fix.model.cost, "tradeoffs": tradeoffs(fix)}
 
     # ---- tables and display
 

@@ -69,6 +69,11 @@ class Step(NamedTuple):
         """What the step changes besides sizes."""
         return [remedy for remedy in self.size.fix.remedies if remedy not in self.previous.fix.remedies]
 
+    @property
+    def _increment(self) -> Fix[Any]:
+        """The step as a change of the design before it, without its keys."""
+        return Fix(self.previous.model, self.size.model, {}, tuple(self.remedies))
+
 
 class Adviser(NamedTuple):
     """What a forecast takes from the evaluation of its plan.

@@ -60,11 +60,6 @@ def result(outlook: Outlook, step: Step) -> str:
     return _first_few(changes(step._replace(previous=outlook.schedule.today)))
 
 
-def tradeoffs(step: Step) -> list[str]:
-    """Return what a step gives up besides money."""
-    return [remedy.tradeoff for remedy in step.remedies if remedy.tradeoff]
-
-
 def reason(outlook: Outlook, step: Step) -> str:
     """Name what makes a step necessary: an event, a yearly spike, or else the limit that growth reaches."""
     cause = step.cause

@@ -14,13 +14,14 @@ from ..history import notes as history
 from ..history.months import first_day, month_name
 from ..history.trend import Backtest
 from ..values.text import joined, money, per_year, sentence
+from ..values.tradeoffs import tradeoffs
 from .budget import budget
 from .calendar import duration
 from .causes import RunOutCause
 from .demand import FIRST_EVENT, PEAK
 from .outlook import DEFAULT_MONTHS, EARLY_PROBABILITY, LATE_PROBABILITY, MEDIAN_PROBABILITY, Outlook, Step
 from .reservation import Reservation
-from .step_wording import changes, nodes, order, order_subject, reason, result, tradeoffs
+from .step_wording import changes, nodes, order, order_subject, reason, result
 
 
 def cost_text(outlook: Outlook, cost: float) -> str:
@@ -160,7 +161,7 @@ def _end_of_steps(outlook: Outlook) -> str:
 
 
 def _tradeoffs(outlook: Outlook) -> str:
-    clauses = dict.fromkeys(clause for step in outlook.steps for clause in tradeoffs(step))
+    clauses = dict.fromkeys(clause for step in outlook.steps for clause in tradeoffs(step._increment))
     return f"Trade-off: {'; '.join(clauses)}." if clauses else ""
 
 
@@ -382,7 +383,7 @@ def step_rows(outlook: Outlook) -> list[dict[str, Any]]:
             "change": dict(outlook.fix_of(step).change),
             "label": ", ".join(changes(step)),
             "reason": reason(outlook, step) or None,
-            "tradeoffs": tradeoffs(step),
+            "tradeoffs": tradeoffs(step._increment),
         }
         for step in outlook.steps
     ]

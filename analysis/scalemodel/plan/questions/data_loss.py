@@ -18,7 +18,7 @@ from ...units import hours
 from ..cluster_model.design.design import Design
 from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.changes import MORE_REPLICAS
+from ..cluster_model.moves.changes import replicas_move
 from ..values.text import joined, listed
 from .charts import coloured_table, label
 from .result import AnswerWithFix, DoesNotApply, Result, TitledTable
@@ -147,7 +147,8 @@ class DataLoss(AnswerWithFix):
             return candidates
         for larger_design in self._more_replicas():
             label = f"{larger_design.replicas} replicas"
-            suggestion = KeyChange(REPLICAS, label, self._keys_of(larger_design), MORE_REPLICAS.tradeoff)
+            move, tradeoff = replicas_move(design, larger_design.replicas)
+            suggestion = KeyChange(move, label, self._keys_of(larger_design), tradeoff)
             if design.placing.everywhere:
                 suggestion = KeyChange(NODES, "", suggestion.change)
             if candidate := self._countermeasure(f"Use {label} (now {design.replicas})", larger_design, suggestion):

@@ -15,7 +15,7 @@ from ...units import minutes, years
 from ..cluster_model.checks.targets import MEASURES
 from ..cluster_model.design.design import Consistency, Design, evenly
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES
+from ..cluster_model.moves.changes import OTHER_ZONES, replicas_move
 from ..cluster_model.state.key_availability import (
     counted_failovers,
     coverage_refusals,
@@ -130,8 +130,10 @@ class ReplicasAndZones(AnswerWithFix):
         change = self._keys_of(layout.design)
         zones_tradeoff = "" if layout.zones == current.zones else OTHER_ZONES.tradeoff
         if layout.replicas != current.replicas and not layout.design.placing.everywhere:
-            tradeoff = "; ".join(filter(None, [MORE_REPLICAS.tradeoff, zones_tradeoff]))
-            return KeyChange(planner_moves.REPLICAS, str(layout), change, tradeoff)
+            move, tradeoff = replicas_move(current.design, layout.replicas)
+            if zones_tradeoff and move.disruption == "resize":  # the zones are the more disruptive part
+                move = planner_moves.ZONES
+            return KeyChange(move, str(layout), change, "; ".join(filter(None, [tradeoff, zones_tradeoff])))
         if zones_tradeoff:
             return KeyChange(planner_moves.ZONES, f"{layout.zones} zones", change, zones_tradeoff)
         return KeyChange(planner_moves.NODES, "", change)

@@ -22,10 +22,11 @@ from ..cluster_model.state.state import Model, State
 from ..cluster_model.wording.notes import hit_ratio_note
 from ..cluster_model.wording.wording import first_broken
 from ..evaluation.cluster_evaluation import Evaluation
-from ..evaluation.display.wording import change_text, cost_text, tradeoffs
+from ..evaluation.display.wording import change_text, cost_text
 from ..evaluation.options import Option, Options
 from ..search.designs.search_result import keys_text
 from ..values.text import joined, listed, sentence
+from ..values.tradeoffs import tradeoffs
 from .subject_search import holds_with, horizon_clause, options_of, ranked_fixes, shared_evaluation, suggested_fix
 from .tables import ExtraTable, NotApplicable, PlottedTable, TitledTable, in_words, plain
 

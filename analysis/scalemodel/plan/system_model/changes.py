@@ -76,6 +76,8 @@ class ComponentKey(NamedTuple):
         is_size = f"{self.name}.{self.own_key}" in sizes_of(self.model.system)
         if is_size and self.setting != "partitions":
             return (moves.NODES,)
+        if self.setting == "threads" and self.part.kind != "store":
+            return (moves.SETTINGS,)
         return MOVES_BY_COMPONENT_SETTING.get(self.setting, (moves.SETTINGS,))
 
 
@@ -118,7 +120,7 @@ def _component_move(key: ComponentKey, changed_part: Part, old_value: Any, value
             return attempts_move(part)
         case "max_connections":
             return ClassedMove(limit_move(_stated_limit(changed_part) or 0), LIMIT_TRADEOFF)
-        case "threads":
+        case "threads" if part.kind == "store":  # they are its connections
             return ClassedMove(limit_move(changed_part.threads or 0), LIMIT_TRADEOFF)
         case "pooler" if part.server.pooler is None:
             return ClassedMove(moves.POOLER_MOVE, POOLER_TRADEOFF)

@@ -224,7 +224,8 @@ def lost_guarantees(current: Design, proposed: Design) -> Iterator[str]:
         yield FEWER_REPLICAS.tradeoff
     if proposed.replicas == current.replicas or _changes_consistency(current, proposed):
         return
-    if always_fresh(current) and not always_fresh(proposed):
+    adds_cache = current.cache is None and proposed.cache is not None  # which states the stale reads itself
+    if always_fresh(current) and not always_fresh(proposed) and not adds_cache:
         yield STALE_READS
     if _replicas_per_write(proposed) == 1 < _replicas_per_write(current):
         yield LOST_WRITES_TRADEOFF

@@ -16,6 +16,7 @@ from ...cluster_model.state.bill import Bill, BilledModel
 from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
 from ...values.as_toml import context_lines, toml
 from ...values.text import joined, listed, money, per_year
+from ...values.tradeoffs import tradeoffs
 
 MIN_HEADROOM_SHOWN = 0.01
 
@@ -216,18 +217,6 @@ def changes_text(words: Wording, fix: Fix[Any]) -> str:
     """Write what a fix changes: its remedies, then its sizes."""
     changes = list(filter(None, [*(remedy.label for remedy in fix.remedies), words.sizes(fix.model)]))
     return listed(changes) if changes else ""
-
-
-def tradeoffs(fix: Fix[Any]) -> list[str]:
-    """Return what a change gives up, in clauses: guarantees, the trade-offs of its moves, and tolerated failures."""
-    guarantees = list(fix.model.lost_guarantees(fix.original))
-    stated_clauses = {guarantee.tradeoff for guarantee in guarantees}
-    move_clauses = [*(remedy.tradeoff for remedy in fix.remedies), *(size.tradeoff for size in fix.sizes)]
-    clauses = [guarantee.text for guarantee in guarantees]
-    clauses += [clause for clause in dict.fromkeys(move_clauses) if clause and clause not in stated_clauses]
-    if fix.no_longer_served:
-        clauses.append(f"requests fail {listed((situation.when for situation in fix.no_longer_served), 'or')}")
-    return clauses
 
 
 def cost_text(words: Wording, model: BilledModel, cost_now: float | None = None) -> str:

@@ -233,7 +233,7 @@ class ClusterSearch:
             if not holds(model, without_cost(model)):
                 return None
             remedies = tuple(design_changes(self.space.design, design).values())
-            return Fix(self.current.planned, model, change, remedies)
+            return Fix(self.current.planned, model, change, remedies, grown_model=model)
         change = design_keys(self.plan.design, design, self.plan.value, sizes_first=False, keep_quorum=False)
         proposal = propose_for_horizon(self.plan, change)
         if proposal is None:

@@ -13,7 +13,6 @@ from ...._planner.fix import Fix
 from ...._planner.interface import Change
 from ...._planner.sizing import resize
 from ...._terminal import bullet, wrap
-from ...evaluation.display import wording
 from ...evaluation.display.option_table import options_html, options_text
 from ...evaluation.evaluate import evaluate
 from ...evaluation.observations import fix_with_context
@@ -22,6 +21,7 @@ from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
 from ...values.as_toml import toml
 from ...values.text import listed
+from ...values.tradeoffs import tradeoffs
 
 MAX_SIZING_ROUNDS = 4
 """The number of times that a changed plan is checked and resized before its design is rejected."""
@@ -64,7 +64,7 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
         if implied_remedies := model.implied_remedies(plan._model):  # the zone of a first standby, or a quota
             change = {key: value for remedy in implied_remedies for key, value in remedy.change.items()} | dict(change)
             continue
-        proposal = Fix(plan._model, verdict.planned, dict(change), grown_model=model if horizon else None)
+        proposal = Fix(plan._model, verdict.planned, dict(change), grown_model=model)
         if not proposal.is_within_budget or verdict.holds:
             return fix_with_context(proposal, plan._calibrated)
         if verdict.fix is None or not verdict.fix.only_resizes:
@@ -136,7 +136,7 @@ class SearchResult:
     @property
     def tradeoffs(self) -> list[str]:
         """The trade-offs of the best design."""
-        return [] if self._recommended is None else wording.tradeoffs(self._recommended)
+        return [] if self._recommended is None else tradeoffs(self._recommended)
 
     @property
     def options(self) -> Options:
@@ -232,4 +232,4 @@ def proposal_fields(proposal: Fix[Any] | None) -> dict[str, Any]:
     """Return the keys of a proposal, its cost per year and its trade-offs, for JSON."""
     if proposal is None:
         return {"change": {}, "cost": None, "tradeoffs": []}
-    return {"change": dict(proposal.change), "cost": proposal.sized_for.cost, "tradeoffs": wording.tradeoffs(proposal)}
+    return {"change": dict(proposal.change), "cost": proposal.sized_for.cost, "tradeoffs": tradeoffs(proposal)}
