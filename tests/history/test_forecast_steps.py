@@ -6,9 +6,10 @@ import math
 import pytest
 from click.testing import CliRunner
 from paths import ROOT
+from shared_plans import shared_plan
 
 from scalemodel.cli import main
-from scalemodel.plan import Plan, read_plan
+from scalemodel.plan import Plan
 from scalemodel.plan.report.page import summary
 
 GROWING = ROOT / "notebooks" / "growing.toml"
@@ -246,7 +247,7 @@ def test_nodes_are_not_reserved_before_they_are_added():
 
 @pytest.mark.slow
 def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
-    plan = read_plan(GROWING)
+    plan = shared_plan(GROWING)
     answer = plan.forecast()
     evaluation = plan.evaluate()
     assert answer.past_peaks[-1] > answer.numbers["limit"]

@@ -7,6 +7,7 @@ from itertools import product
 
 import pytest
 from paths import ROOT
+from shared_plans import evaluation_of, shared_plan
 
 from scalemodel.plan import read_plan
 from scalemodel.plan.questions import QUESTIONS
@@ -36,7 +37,7 @@ class Page(HTMLParser):
 
 @pytest.fixture(scope="module")
 def written(tmp_path_factory):
-    return read_plan(ORDERS).report(tmp_path_factory.mktemp("report") / "orders.html").read_text("utf-8")
+    return shared_plan(ORDERS).report(tmp_path_factory.mktemp("report") / "orders.html").read_text("utf-8")
 
 
 @pytest.fixture(scope="module")
@@ -50,7 +51,7 @@ def text_between(written, start, end):
 
 @pytest.mark.slow
 def test_the_decision_comes_first_and_then_each_question(page):
-    verdict = read_plan(ORDERS).evaluate()
+    verdict = evaluation_of(ORDERS)
     parts = [verdict.title, verdict.finding, "Recommendation:", "Options", "Actions", "Contents"]
     places = [*map(page.text.find, [*parts, "Targets in each situation"]), page.text.rfind("Appendix")]
     assert -1 not in places
@@ -60,7 +61,7 @@ def test_the_decision_comes_first_and_then_each_question(page):
 
 @pytest.mark.slow
 def test_page_1_has_the_options_of_the_evaluation_and_the_cost_of_the_recommended_one(written):
-    verdict = read_plan(ORDERS).evaluate()
+    verdict = evaluation_of(ORDERS)
     first_page = text_between(written, "<header", "</header>")
     assert f"Recommendation: Use {verdict.recommended.label}." in first_page
     rows = re.findall(r"<tr.*?</tr>", written.split('<table class="options">')[1].split("</table>")[0], re.DOTALL)[1:]
@@ -135,13 +136,13 @@ def test_the_contents_follow_page_1_and_link_every_section(written, page):
 
 @pytest.mark.slow
 def test_the_verdict_is_stated_once(page):
-    assert page.text.count(read_plan(ORDERS).evaluate().finding) == 1
+    assert page.text.count(evaluation_of(ORDERS).finding) == 1
     assert "The plan misses its targets" not in page.text
 
 
 @pytest.mark.slow
 def test_page_1_of_a_growing_plan_has_the_date_the_order_the_costs_and_one_chart():
-    plan = read_plan(ROOT / "notebooks" / "growing.toml")
+    plan = shared_plan(ROOT / "notebooks" / "growing.toml")
     first, steps = summary(plan.evaluate(), plan.description), plan.forecast().to_dict()["steps"]
     budget = "Cost of the next 12 months, with 9 nodes reserved"
     assert list(first.figures) == ["Capacity runs out", "First order", "Cost today", budget]
@@ -218,7 +219,7 @@ def test_contrast_is_enough_in_light_and_in_dark(written):
 
 
 def test_a_missing_input_affects_only_its_own_question():
-    plan = read_plan(ROOT / "data" / "designs" / "product_catalogue.toml")
+    plan = shared_plan(ROOT / "data" / "designs" / "product_catalogue.toml")
     part = question_section(QUESTIONS["failover"], plan.ask, plan.evaluate())
     assert "set placement.takeover" in part.decision
     assert part.frame is None

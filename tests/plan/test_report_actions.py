@@ -5,6 +5,7 @@ import re
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions import QUESTIONS
@@ -20,7 +21,7 @@ SYSTEMS = ROOT / "data" / "systems"
 
 @pytest.fixture(scope="module")
 def growing():
-    return read_plan(ROOT / "notebooks" / "growing.toml")
+    return shared_plan(ROOT / "notebooks" / "growing.toml")
 
 
 def small_plan(**targets):
@@ -41,7 +42,7 @@ def test_each_example_system_has_a_cost(path):
 
 @pytest.mark.slow
 def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding():
-    plan = read_plan(SYSTEMS / "shop.toml")
+    plan = shared_plan(SYSTEMS / "shop.toml")
     first_page, rest = html.unescape(page(plan, plan.ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
     assert "Fails with one node down" in first_page
     assert "(peak, 1 node down)</figcaption>" in first_page

@@ -5,6 +5,7 @@ import sys
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
 import scalemodel as sm
 from scalemodel.plan import evaluate, explore, optimize, pareto
@@ -14,7 +15,7 @@ ORDERS = ROOT / "notebooks" / "orders.toml"
 
 @pytest.fixture(scope="module")
 def plan():
-    return sm.read_plan(ORDERS)
+    return shared_plan(ORDERS)
 
 
 @pytest.mark.slow

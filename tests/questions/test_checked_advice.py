@@ -5,9 +5,10 @@ import tomllib
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
 from scalemodel._planner.moves import ZONES, KeyChange
-from scalemodel.plan import Plan, read_plan
+from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.moves.plan_keys import design_keys
 from scalemodel.plan.cluster_model.state.consistency import consistencies, waits_of
 from scalemodel.plan.questions import QUESTIONS
@@ -185,7 +186,7 @@ def test_a_cache_that_does_not_pay_is_removed():
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["headroom", "tail-latency", "recovery"])
 def test_a_whole_system_gets_the_fix_of_its_verdict(name):
-    plan = read_plan(ROOT / "data" / "systems" / "shop.toml")
+    plan = shared_plan(ROOT / "data" / "systems" / "shop.toml")
     answer = plan.ask(name)
     assert answer.change == plan.evaluate().change != {}
     assert_checked(plan, answer)

@@ -8,9 +8,10 @@ from inspect import signature
 import pytest
 from click.testing import CliRunner
 from paths import ROOT
+from shared_plans import shared_plan
 
 from scalemodel.cli import main
-from scalemodel.plan import Plan, read_plan
+from scalemodel.plan import Plan
 from scalemodel.plan.question_options import describe_options
 from scalemodel.plan.questions import QUESTIONS, Result, options_of, question_of
 from scalemodel.plan.report.sections import answer_section
@@ -21,7 +22,7 @@ each_question = pytest.mark.parametrize("name", QUESTIONS)
 
 @cache
 def answer_to(name, path):
-    return read_plan(path).ask(name)
+    return shared_plan(path).ask(name)
 
 
 @pytest.mark.slow
@@ -44,7 +45,7 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
     assert len(answer.reasons) <= 4
     assert max(map(len, str(answer).splitlines())) <= 80
     assert len(str(answer).splitlines()) <= 40
-    assert not answer.change or read_plan(path).replace(**answer.change).evaluate().holds
+    assert not answer.change or shared_plan(path).replace(**answer.change).evaluate().holds
     assert not answer.decision.endswith(".")
     assert all(re.fullmatch(r"[A-Z\d].*\.", reason) for reason in answer.reasons), answer.reasons
     assert not re.search(r"\b(nan|inf|None|True|False)\b|  ", " ".join(said)), said

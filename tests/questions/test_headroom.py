@@ -5,8 +5,9 @@ import re
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
-from scalemodel.plan import Plan, read_plan
+from scalemodel.plan import Plan
 
 PLANS = sorted((ROOT / "tests" / "questions" / "plans").glob("*.toml"))
 
@@ -26,7 +27,7 @@ def cluster(rate=50_000, **more):
 @pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_headroom_agrees_with_the_verdict(path):
-    plan = read_plan(path)
+    plan = shared_plan(path)
     answer, verdict = plan.headroom(), plan.evaluate()
     assert answer.numbers["headroom"] == pytest.approx(verdict.limit.factor - 1)
     assert answer.change == ({} if verdict.holds else verdict.change.change)
@@ -78,7 +79,7 @@ def test_a_short_spike_does_not_mention_retries():
 @pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_plan_passes_just_below_the_maximum_load_and_fails_just_above(path):
-    plan = read_plan(path).with_values({"events": {}, "cluster.nodes": read_plan(path).design.nodes})
+    plan = shared_plan(path).with_values({"events": {}, "cluster.nodes": shared_plan(path).design.nodes})
     peak, highest = plan.workload.load.peak(), plan.headroom().numbers["alert_rate"]
     for times, holds in ((0.98, True), (1.02, False)):
         rate = plan.workload.load.mean() * times * highest / peak

@@ -2,6 +2,7 @@
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.evaluation import decision
@@ -22,7 +23,7 @@ def read_heavy(**workload):
 
 @pytest.mark.slow
 def test_the_questions_about_one_plan_mark_the_same_option():
-    plan = read_plan(ORDERS)
+    plan = shared_plan(ORDERS)
     recommended = plan.evaluate().recommended
     assert recommended.change == {"cache.objects": 10, "cache.policy": "lfu"}
     for answer in (plan.hot_keys(), plan.cache_size(), plan.load_balance(), plan.load_tests(), plan.recommend()):
@@ -34,7 +35,7 @@ def test_the_questions_about_one_plan_mark_the_same_option():
 
 @pytest.mark.slow
 def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
-    answer = read_plan(ORDERS).cache_size()
+    answer = shared_plan(ORDERS).cache_size()
     recommended, cache, nodes = answer.options
     assert (cache.change, cache.cost, cache.disruption) == (answer.change, answer.cost, "redesign")
     assert cache.cost < recommended.cost < nodes.cost
@@ -46,7 +47,7 @@ def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
 @pytest.mark.slow
 def test_the_headroom_has_all_moves_of_a_cluster_and_of_a_system():
     for path in (ORDERS, ROOT / "data" / "systems" / "shop.toml"):
-        plan = read_plan(path)
+        plan = shared_plan(path)
         evaluation = plan.evaluate()
         answer = plan.headroom()
         assert (answer.options, answer.moves) == (evaluation.options, evaluation.moves)
@@ -133,12 +134,12 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
 
 @pytest.mark.slow
 def test_sizes_for_a_later_load_name_its_month():
-    answer = read_plan(ROOT / "notebooks" / "growing.toml").cache_size()
+    answer = shared_plan(ROOT / "notebooks" / "growing.toml").cache_size()
     assert answer.decision.endswith("(now 9) for the load until November 2027")
 
 
 def test_a_question_that_does_not_apply_has_no_options():
-    answer = read_plan(ROOT / "tests" / "questions" / "plans" / "redis.toml").cache_size()
+    answer = shared_plan(ROOT / "tests" / "questions" / "plans" / "redis.toml").cache_size()
     assert (answer.options, answer.recommended, answer.to_dict()["moves"]) == ([], None, [])
 
 

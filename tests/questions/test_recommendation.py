@@ -2,8 +2,9 @@
 
 import pytest
 from paths import ROOT
+from shared_plans import shared_plan
 
-from scalemodel.plan import evaluate, optimize, read_plan
+from scalemodel.plan import evaluate, optimize
 
 PLANS = sorted((ROOT / "tests" / "questions" / "plans").glob("*.toml"))
 CHANGES = {
@@ -21,13 +22,13 @@ CHANGES = {
 @pytest.mark.slow(after=1)
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_one_decision_for_each_store(path):
-    agrees(read_plan(path))
+    agrees(shared_plan(path))
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("change", CHANGES)
 def test_one_decision_for_each_cluster(change):
-    agrees(read_plan(ROOT / "notebooks" / "orders.toml").with_values(CHANGES[change]))
+    agrees(shared_plan(ROOT / "notebooks" / "orders.toml").with_values(CHANGES[change]))
 
 
 def agrees(plan):
@@ -49,7 +50,7 @@ def agrees(plan):
 
 @pytest.mark.slow
 def test_the_tradeoffs_of_the_cheapest_design_are_reported():
-    plan = read_plan(ROOT / "data" / "designs" / "session_store.toml")
+    plan = shared_plan(ROOT / "data" / "designs" / "session_store.toml")
     best = optimize(plan.savings, plan.workload, plan.promises).design
     assert (best.replicas, str(best.consistency)) == (2, "ONE")
     reason = plan.recommend().reasons[1]

@@ -8,6 +8,7 @@ import tomllib
 import pytest
 from click.testing import CliRunner
 from paths import ROOT
+from shared_plans import evaluation_of, shared_plan
 from verdicts import failure, overloaded
 
 from scalemodel.cli import main
@@ -19,7 +20,7 @@ SHOP = ROOT / "data/systems/shop.toml"
 
 @pytest.fixture(scope="module")
 def shop():
-    return read_plan(SHOP).evaluate()
+    return evaluation_of(SHOP)
 
 
 def test_the_shop_misses_its_targets_with_a_zone_down(shop):
@@ -34,7 +35,7 @@ def test_the_shop_misses_its_targets_with_a_zone_down(shop):
 
 def test_the_fix_meets_the_targets_and_is_minimal(shop):
     tables = {"services": {key.split(".")[1]: {"nodes": nodes} for key, nodes in shop.change.items()}}
-    plan = read_plan(SHOP)
+    plan = shared_plan(SHOP)
     changed = plan.with_values({f"services.{name}.nodes": each["nodes"] for name, each in tables["services"].items()})
     assert changed.evaluate().holds
     for key, nodes in shop.change.items():  # one node fewer of any is not enough
@@ -229,7 +230,7 @@ def test_a_report_shows_the_system(tmp_path):
 @pytest.mark.slow
 def test_a_report_has_formatted_values_and_labelled_cells():
     """Each value has its unit, and the name of its column for screens where a row is a card."""
-    text = written(plan := read_plan(SHOP), plan.ask)
+    text = written(plan := shared_plan(SHOP), plan.ask)
     cells = re.findall(r"<td.*?</td>", text, re.DOTALL)
     assert cells
     assert all("data-label=" in cell for cell in cells)
@@ -261,7 +262,7 @@ def test_names_fit_into_their_boxes():
 
 
 def test_failures_list_the_requests_that_need_each_component():
-    lost = read_plan(SHOP).failures().to_frame().set_index("lost")["requests_that_fail"]
+    lost = shared_plan(SHOP).failures().to_frame().set_index("lost")["requests_that_fail"]
     assert lost["web"] == "GET /product, POST /order"
     assert lost["payment"] == "POST /order"
     assert lost["mailer"] == "none"
@@ -271,7 +272,7 @@ def test_failures_list_the_requests_that_need_each_component():
 @pytest.mark.slow
 def test_tail_latency_uses_the_highest_load_that_is_served():
     """With a zone down, 1,200 reviews/s meet nodes for 1,072."""
-    found = read_plan(SHOP).tail_latency()
+    found = shared_plan(SHOP).tail_latency()
     assert (
         found.decision
         == "POST /order is the slowest endpoint, with a p99 of 720 ms at peak. Most of that time is spent in payment"
@@ -280,13 +281,13 @@ def test_tail_latency_uses_the_highest_load_that_is_served():
         "More than 1% of GET /product requests fail with one zone down: "
         'service "reviews" is overloaded at 112% of its capacity.'
     )
-    never = read_plan(SHOP).with_values({"services.web.nodes": 1, "requests.GET /product.rate": 1_160}).tail_latency()
+    never = shared_plan(SHOP).with_values({"services.web.nodes": 1, "requests.GET /product.rate": 1_160}).tail_latency()
     assert never.decision == "More than 1% of GET /product requests fail at the mean load"
     assert never.reasons[-1] == 'Service "web" is overloaded at 150% of its capacity.'
 
 
 def test_latency_returns_the_distribution_of_a_request():
-    plan = read_plan(SHOP)
+    plan = shared_plan(SHOP)
     assert plan.latency("POST /order").quantile(0.99) == pytest.approx(0.720, rel=0.01)
     assert plan.time_spent("POST /order")["payment"] == pytest.approx(0.87, abs=0.01)
     with pytest.raises(ValueError, match="did you mean 'POST /order'"):
@@ -312,7 +313,7 @@ def test_parallel_calls_are_named_together_as_the_cause():
 
 def test_an_outage_is_explained():
     """The component whose threads are full, and not the one that waits for it; with fast storage nothing is wrong."""
-    outage = read_plan(ROOT / "data/systems/slow_storage.toml")
+    outage = shared_plan(ROOT / "data/systems/slow_storage.toml")
     answer = outage.evaluate()
     assert failure(answer) == overloaded("push", "today", 1.21)
     assert answer.failure.measured.resource == "threads"
@@ -324,7 +325,7 @@ def test_an_outage_is_explained():
 @pytest.mark.parametrize(("rate", "nodes"), [(240, 3), (300, 3), (300, 4)])
 def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     """50 threads of a node are held for 604 ms each: 82.8 requests/s."""
-    outage = read_plan(ROOT / "data/systems/slow_storage.toml")
+    outage = shared_plan(ROOT / "data/systems/slow_storage.toml")
     plan = outage.with_values({"services.push.nodes": nodes, "requests.GET /destinations.rate": rate})
     found = plan.headroom().to_frame().set_index("down")
     assert found["full_first"].tolist() == ["push (threads)"] * 3
