@@ -2,6 +2,7 @@
 
 import pytest
 
+from scalemodel._planner import fix as fixes
 from scalemodel.plan import Plan
 
 
@@ -29,6 +30,14 @@ def test_a_primary_with_uncertain_inputs_gets_hardware_for_the_confidence(worklo
         assert changed.holds
         assert 0.9 <= option.chance <= changed.scenarios.kept
     assert evaluation.recommended.label in str(evaluation)
+
+
+@pytest.mark.slow
+def test_the_options_for_uncertain_inputs_are_limited_like_any_others(monkeypatch):
+    all_changes = [option.change for option in uncertain_primary().evaluate().options]
+    monkeypatch.setattr(fixes, "MAX_OPTIONS", 1)
+    assert len(all_changes) > 1
+    assert [option.change for option in uncertain_primary().evaluate().options] == all_changes[:1]
 
 
 @pytest.mark.parametrize(

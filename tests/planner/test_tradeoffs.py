@@ -1,10 +1,11 @@
 """A change has the same trade-offs, whether `evaluate` or a search finds it."""
 
 import pytest
+from paths import ROOT
 
 from scalemodel._planner import fix as fixes
 from scalemodel._planner.moves import CACHE, MoveChoice
-from scalemodel.plan import Plan
+from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.evaluation.evaluate import find_options
 
 
@@ -61,6 +62,12 @@ def test_a_step_of_a_forecast_says_that_a_replica_set_must_be_sharded():
     first_step = plan.forecast().to_dict()["steps"][0]
     assert first_step["tradeoffs"] == plan.evaluate().recommended.tradeoffs
     assert first_step["tradeoffs"] == ["the data must be sharded, so the application needs a shard key"]
+
+
+@pytest.mark.slow
+def test_a_search_of_a_system_names_the_loss_of_local_disks_once():
+    best = read_plan(ROOT / "tests" / "planner" / "corpus" / "system_observed.toml").optimize()
+    assert best.tradeoffs == ["ARM instead of x86; a stopped machine loses the data on its local disks"]
 
 
 def test_a_new_cache_says_that_requests_fail_while_it_is_cold():
