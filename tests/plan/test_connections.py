@@ -137,6 +137,15 @@ def test_default_limits(system, memory, connections):
     assert default_connection_limit(system).on(memory) == connections
 
 
+@pytest.mark.parametrize("system", ["elasticache", "elasticache valkey"])
+@pytest.mark.parametrize("hardware", [{"machine": "cache.r7g.large"}, {"capacity": 50_000}])
+def test_each_engine_of_elasticache_has_its_limit(system, hardware):
+    cluster = {"nodes": 2, **hardware}
+    plan = Plan.of(system=system, workload={"rate": 1_000}, cluster=cluster, clients={"processes": 1_000, "pool": 100})
+    assert limit_of(plan.design).connections == 65_000
+    assert not plan.evaluate().holds
+
+
 def test_the_default_of_rds_follows_the_machine():
     plan = Plan.of(system="rds", workload={"rate": 100}, cluster={"nodes": 2, "zones": 2, "machine": "db.m5.large"})
     assert limit_of(plan.design).connections == pytest.approx(856, rel=0.06)  # reported for a class with 8 GiB

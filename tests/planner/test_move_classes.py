@@ -95,6 +95,21 @@ def test_a_key_of_a_system_has_its_class(key, value, disruption):
     assert searched_option(SYSTEM, key, value).disruption == disruption
 
 
+@pytest.mark.slow
+def test_more_replicas_of_an_index_are_a_resize_in_a_question():
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 100, "objects": 10**7, "object_bytes": 1_000},
+        cluster={"nodes": 6, "zones": 3, "capacity": 5_000},
+        placement={"replicas": 2},
+    )
+    option = plan.data_loss(mistakes=0, outages=0, restore_fails=0.9).options[0]
+    assert (option.change, option.disruption, option.tradeoffs) == ({"placement.replicas": 3}, "resize", [])
+    answer = plan.replicas_and_zones()
+    layout = next(layout for layout in answer.layouts if (layout.replicas, layout.zones) == (3, 3))
+    assert answer._suggestion(layout).move.disruption == "resize"
+
+
 def test_more_partitions_of_a_log_are_not_a_repartitioning():
     option = searched_option(SYSTEM, "queues.events.partitions", 24)
     assert "keys move to other partitions, which breaks their order once" in option.tradeoffs

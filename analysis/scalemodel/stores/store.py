@@ -65,7 +65,7 @@ class Store:
     connection_limit : DefaultLimit, optional
         The connections that a node accepts by default.
     connection_limit_by_engine : mapping of str to DefaultLimit
-        The limit with each of the other engines in `machine_classes`. An engine that is not listed has no default.
+        The limit with those engines in `machine_classes` for which it differs from `connection_limit`.
     manages : tuple of str
         The stores that a managed product runs. Their plans can name its machine classes.
     keeps_rules_on_classes : bool

@@ -66,5 +66,4 @@ def default_connection_limit(system: str) -> DefaultLimit | None:
     if borrower := PRODUCTS_WITHOUT_RULES.get(system):
         return borrower.connection_limit
     store = store_of(system or "custom")
-    engine = store.engine_in(system)
-    return store.connection_limit_by_engine.get(engine) if engine else store.connection_limit
+    return store.connection_limit_by_engine.get(store.engine_in(system), store.connection_limit)
