@@ -44,6 +44,16 @@ def test_a_shard_is_copied_as_a_whole():
     assert numbers["growth_seconds"] == pytest.approx(4.325e9 / 4 / 25e6)
 
 
+@pytest.mark.parametrize(("nodes", "tokens"), [(24, 16), (12, 16), (18, 4), (9, 256)])
+def test_with_random_tokens_the_fullest_disk_is_that_of_the_verdict(nodes, tokens):
+    plan = a_store(
+        system="cassandra",
+        cluster={"nodes": nodes, "zones": 3, "capacity": 10_000, "disk": 1e12},
+        placement={"num_tokens": tokens, "allocation": "random"},
+    )
+    assert plan.moving_data().disk_now == pytest.approx(plan.evaluate().model.disk_use, rel=0.03)
+
+
 @pytest.mark.slow
 def test_the_data_of_a_failed_node_is_spread_over_its_zone():
     answer = a_store().moving_data()

@@ -15,7 +15,7 @@ from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import NODES, KeyChange
 from ...display import PALETTE, Shown, axes, format_share, format_time, plot_text
-from ...placement import DiskUse, disk_use, movement, rebalance_time
+from ...placement import DiskUse, Placement, disk_use, movement, rebalance_time
 from ...placement.rebalancing import one_more
 from ...units import GiB, minutes
 from ..cluster_model.model import ClusterModel
@@ -27,7 +27,7 @@ from ..values.text import joined
 from .answer_estimates import Gist
 from .figure import Figure
 from .result import AnswerWithFix, DoesNotApply, ExtraTable, NotApplicable, Result, question
-from .ring import fullest_region, spread_level
+from .ring import fullest_region, spread_level, typical_ring
 
 if TYPE_CHECKING:
     from ..file.descriptions.cluster_description import ClusterDescription
@@ -108,6 +108,10 @@ class MovingData(AnswerWithFix):
         return self._grows_by_shards or remaining_domains < region.replicas
 
     @cached_property
+    def _ring(self) -> Placement:
+        return typical_ring(fullest_region(self.plan.design))
+
+    @cached_property
     def disks(self) -> DiskUse | None:
         """The disk usage before and after each node failure, or None if a failed node must be replaced."""
         if self._needs_replacement:
@@ -115,7 +119,7 @@ class MovingData(AnswerWithFix):
         region = fullest_region(self.plan.design)
         mean_node_data = self.data * region.replicas / region.nodes
         disk = region.disk * region.placing.usable_share if region.disk else mean_node_data
-        return disk_use(region.placement, self.data, disk, region.replicas, spread=spread_level(region))
+        return disk_use(self._ring, self.data, disk, region.replicas, spread=spread_level(region))
 
     @cached_property
     def failure(self) -> Copying:
@@ -125,7 +129,7 @@ class MovingData(AnswerWithFix):
             return Copying(node_bytes, np.array([node_bytes, node_bytes]) / self.bandwidth)
         region = fullest_region(self.plan.design)
         failed_node = self.disks.worst_failure
-        ring = region.placement
+        ring = self._ring
         replicated_bytes = region.replicas * self.data
         data_movement = movement(ring, ring.remove(failed_node), region.replicas, spread=spread_level(region))
         transfer = rebalance_time(data_movement, replicated_bytes, self.bandwidth, dead=[failed_node])
@@ -142,7 +146,7 @@ class MovingData(AnswerWithFix):
                 new_shard_bytes * region.replicas,
                 np.append(np.full(shards, new_shard_bytes / shards), new_shard_bytes) / self.bandwidth,
             )
-        ring = region.placement
+        ring = self._ring
         data_movement = movement(ring, one_more(ring), region.replicas, spread=spread_level(region))
         transfer = rebalance_time(data_movement, region.replicas * self.data, self.bandwidth)
         return Copying(float(transfer.received.sum()), transfer.seconds)

@@ -1,6 +1,6 @@
 """The data on each node of a ring, for one region of a cluster."""
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any
@@ -9,6 +9,7 @@ import numpy as np
 
 from ..._array_cache import array_cache
 from ..._arrays import Floats
+from ...cluster.load import fullest
 from ...stores.placing import Consistency
 from ..cluster_model.design.design import Design
 
@@ -64,9 +65,22 @@ def fullest_node_ratios(design: Design) -> Floats:
         shards = design.tables.shards
         shares = np.bincount(shards.members.ravel(), np.repeat(shards.share, shards.members.shape[1]))
         return np.array([shares.max() / shares.mean()])
-    has_random_tokens = np.isfinite(design.tables.shards.tokens) and not (design.listed and design.listed.tokens)
-    rings = [
-        design.placement,
-        *(design.placement.with_seed(seed) for seed in range(1, RANDOM_RINGS if has_random_tokens else 1)),
-    ]
-    return np.array([data_per_node(design, ring).max() for ring in rings])
+    return np.array([data_per_node(design, ring).max() for ring in _possible_rings(design)])
+
+
+def typical_ring(design: Design) -> "Placement":
+    """Return the ring of a design. If its tokens are random, choose one whose fullest node is like the verdict's."""
+    if not _has_random_tokens(design):
+        return design.placement
+    typical_ratio = design.nodes * fullest(design.tables)
+    return min(_possible_rings(design), key=lambda ring: abs(data_per_node(design, ring).max() - typical_ratio))
+
+
+def _has_random_tokens(design: Design) -> bool:
+    return bool(np.isfinite(design.tables.shards.tokens)) and not (design.listed and design.listed.tokens)
+
+
+def _possible_rings(design: Design) -> Iterator["Placement"]:
+    yield design.placement
+    if _has_random_tokens(design):
+        yield from map(design.placement.with_seed, range(1, RANDOM_RINGS))
