@@ -137,6 +137,20 @@ def test_the_re_replication_time_comes_from_the_plan():
     assert unsaid.data_loss().repair == pytest.approx(3 * 10**12 / 10 / 10**8)
 
 
+def test_a_node_with_more_data_takes_longer_to_repair_and_loses_more():
+    """Two more replicas must fail during a repair, so twice the time gives four times the losses."""
+    small, large, twice_as_large = (
+        Plan.of(
+            workload={"rate": 1_000, "objects": objects, "object_bytes": 10**6},
+            cluster={"nodes": 10, "capacity": 15_000},
+        ).data_loss(mistakes=0, outages=0)
+        for objects in (10**5, 10**7, 2 * 10**7)
+    )
+    assert small.repair == 6 * hours
+    assert large.repair == pytest.approx(3e12 / 25e6)
+    assert twice_as_large.now.total == pytest.approx(4 * large.now.total, rel=0.02)
+
+
 @pytest.mark.parametrize("option", [{"mistakes": -1}, {"outages": math.nan}, {"restore_fails": 1.5}])
 def test_invalid_options_are_refused(option):
     with pytest.raises(ValueError, match=next(iter(option))):

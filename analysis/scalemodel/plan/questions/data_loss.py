@@ -24,6 +24,7 @@ from ..values.note import Note, assumed
 from ..values.text import joined
 from .charts import coloured_table, label
 from .figure import Figure
+from .moving_data import DEFAULT_BANDWIDTH
 from .result import AnswerWithFix, DoesNotApply, Result, TitledTable, question
 from .ring import with_options
 from .tables import COLUMN_LABELS, row_label
@@ -33,7 +34,7 @@ if TYPE_CHECKING:
 
 DEFAULT_FAILURES_PER_YEAR = 0.02
 DEFAULT_REPAIR = 6 * hours
-"""The default rate per year at which a node loses its data, and the default re-replication time."""
+"""The default rate per year at which a node loses its data, and the shortest default re-replication time."""
 
 OUTAGE_SHARE = 0.05
 """The assumed share of nodes that lose their data in a correlated outage. `Plan.data_loss` documents it."""
@@ -111,9 +112,12 @@ class DataLoss(AnswerWithFix):
         workload = self.plan.workload
         if design.risks.repair is not None:
             return design.risks.repair
-        if design.bandwidth is None or workload.object_size is None or workload.popularity is None:
+        if workload.object_size is None or workload.popularity is None:
             return DEFAULT_REPAIR
-        return workload.data_bytes * design.copies / design.nodes / design.bandwidth
+        node_bytes = workload.data_bytes * design.copies / design.nodes
+        if design.bandwidth is None:
+            return max(DEFAULT_REPAIR, node_bytes / DEFAULT_BANDWIDTH)
+        return node_bytes / design.bandwidth
 
     def _loss(self, design: Design, repair_factor: float = 1.0, restore_fails: float = 1.0) -> Any:
         """Return the losses of a design, with its repair time multiplied by `repair_factor`."""
