@@ -139,3 +139,13 @@ def test_an_assumed_object_size_is_priced_like_a_stated_one():
     stated = plan.with_values({"workload.object_bytes": 5000, "cache.objects": 10**6})
     price = stated.evaluate().model.costs["cache"]
     assert plan.cache_size(object_bytes=5000)._cache(10**6).price == pytest.approx(price, abs=0.01)
+
+
+@pytest.mark.slow
+def test_no_cache_lets_the_disks_fill_beyond_the_advice_of_the_vendor():
+    """3 TB would fit on 9 disks of 450 GB, but the advised usage takes 12. Estimated sizes follow that rule too."""
+    answer = a_store(
+        cluster={"nodes": 24, "zones": 3, "capacity": 10_000, "price": 1_000, "disk": "450 GB"}
+    ).cache_size()
+    nodes = [option.nodes for option in answer.curve]
+    assert nodes[-1] == min(nodes) == 12

@@ -16,7 +16,7 @@ from ..cluster_model.design.design import Cache
 from ..cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF
-from ..cluster_model.moves.sizes import hottest_key, min_valid_size, nodes_if_balanced
+from ..cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
 from ..cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits
 from ..values.price_list import memory_price
 from .result import AnswerWithFix
@@ -170,7 +170,8 @@ class CacheSearch(AnswerWithFix):
 
             sizes = range(min_nodes, math.ceil(nodes), design.step)
             nodes = min_nodes + design.step * bisect_left(sizes, True, key=within_limit)
-        nodes = max(nodes, nodes_if_balanced(design, cluster.workload, cluster.stated_targets), min_nodes)
+        balanced_nodes = nodes_if_balanced(design, cluster.workload, cluster.stated_targets)
+        nodes = max(nodes, balanced_nodes, min_nodes, min_nodes_for_advised_fill(cluster))
         return math.ceil(nodes / design.step - 1e-9) * design.step
 
     def _estimate(self, cache: Cache, workload: Workload) -> CacheOption:

@@ -37,7 +37,7 @@ def candidate_sizes(cluster: MeasuredCluster, allowed: Sequence[int] | None = No
         return ()
     if failovers_exceed_target(cluster) or (placing.everywhere and _full_copies_cannot_help(cluster)):
         return ()
-    min_nodes = max(least_nodes(design, cluster.workload, cluster.limits), _min_nodes_for_advised_fill(cluster))
+    min_nodes = max(least_nodes(design, cluster.workload, cluster.limits), min_nodes_for_advised_fill(cluster))
     max_nodes = min(placing.most_nodes or MOST_TIMES * max(min_nodes, design.nodes), max(MAX_NODES, design.nodes))
     max_nodes = min(max_nodes, placing.max_cluster_nodes or max_nodes, max_useful_nodes(design) or max_nodes)
     if placing.everywhere and placing.reads_from == "first":  # more replicas only keep a majority
@@ -115,7 +115,7 @@ def _sizes_with_quorum(cluster: MeasuredCluster, sizes: Sequence[int]) -> list[i
     return sizes_with_quorum
 
 
-def _min_nodes_for_advised_fill(cluster: MeasuredCluster) -> int:
+def min_nodes_for_advised_fill(cluster: MeasuredCluster) -> int:
     """Return the size below which a cluster must not shrink, as its disks would be fuller than the vendor advises."""
     design = cluster.design
     fill = cluster.model.fullest_disk
