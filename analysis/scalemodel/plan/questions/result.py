@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, ParamSpec, TypeVar, c
 
 from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
-from ..._planner.moves import NODES, KeyChange, Move
+from ..._planner.moves import NODES, KeyChange, Move, rank_of
 from ..._reprs import short_repr
 from ..._terminal import WIDTH
 from ...display import Answer, Shown
@@ -483,7 +483,9 @@ class AnswerWithFix(Result):
             return "The change is optional, because the plan meets its targets without it."
         if all(key in self.change and self.change[key] == value for key, value in fix.change.items()):
             return ""
-        return f"To meet the targets, the recommended option is {fix.label}."
+        if self._own_fix is not None and rank_of(fix.disruption) < rank_of(self._own_fix.disruption):
+            return f"The recommended option is {fix.label} instead, because that is less disruptive."
+        return f"The recommended option is {fix.label} instead."
 
 
 @dataclass(frozen=True, eq=False, repr=False)
