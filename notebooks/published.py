@@ -33,6 +33,7 @@ from scalemodel.workload import Zipf
 ROOT = Path(__file__).parents[1]
 DATA, GOLDEN = ROOT / "data", ROOT / "tests" / "golden"
 
+OWN_ETCD = "etcd, measured by this project"
 ELECTIONS = 40_000
 NETWORK, DISK = Uniform(0.1 * ms, 0.5 * ms), Uniform(0, 8.5 * ms)
 REQUESTS = 1_500_000
@@ -149,8 +150,8 @@ def consensus() -> Iterator[Figures]:
         options = {"pre_vote": row["pre_vote"], "down": int(row["down"]), "network": NETWORK, "disk": DISK}
         group = RaftElection.etcd(row["members"], *timers, **options)
         ours.append(election_downtime(group, ELECTIONS).quantile(0.5) / ms)
-    source, why = "etcd, measured by this project", "only 30 to 60 failovers per setting"
-    yield Figures("consensus", "etcd failover time, median", rows["leader_p50_ms"], ours, source, why)
+    why = "only 30 to 60 failovers per setting"
+    yield Figures("consensus", "etcd failover time, median", rows["leader_p50_ms"], ours, OWN_ETCD, why)
 
 
 def availability() -> Iterator[Figures]:
