@@ -3,8 +3,10 @@
 import re
 import tomllib
 from base64 import b64encode
+from concurrent.futures import ProcessPoolExecutor
 from html import escape, unescape
 from io import BytesIO
+from multiprocessing import get_context
 from pathlib import Path
 
 import jinja2
@@ -105,8 +107,22 @@ def report() -> Path:
     BUILD.mkdir(parents=True, exist_ok=True)
     for old in BUILD.glob("*.html"):
         old.unlink()
-    render = jinja2.Environment(autoescape=True).from_string
-    reports = {path.stem: write_plan_report(path) for path in PLANS}
+    with ProcessPoolExecutor(len(PLANS), get_context("spawn")) as executor:
+        titles = executor.map(write_plan_report, PLANS)
+        write_notebook_pages()
+        reports = {path.stem: title for path, title in zip(PLANS, titles, strict=True)}
+    index = BUILD / "index.html"
+    index.write_text(render(INDEX, sections=gallery(), reports=reports), encoding="utf-8")
+    return index
+
+
+def render(template: str, **values: object) -> str:
+    """Return the HTML of a page."""
+    return jinja2.Environment(autoescape=True).from_string(template).render(style=STYLE, **values)
+
+
+def write_notebook_pages() -> None:
+    """Write a page with the stored outputs of each notebook."""
     exporter = HTMLExporter(
         template_file="folded",
         extra_loaders=[jinja2.DictLoader({"folded": FOLDED})],
@@ -118,11 +134,8 @@ def report() -> Path:
         book = nbformat.read(path, as_version=4)
         body = FORMULA.sub(formula, exporter.from_notebook_node(book)[0])
         body = with_report_links(body)
-        text = render(PAGE).render(title=title_of(book), style=STYLE, body=body)
+        text = render(PAGE, title=title_of(book), body=body)
         (BUILD / f"{path.stem}.html").write_text(text, encoding="utf-8")
-    index = BUILD / "index.html"
-    index.write_text(render(INDEX).render(sections=gallery(), reports=reports, style=STYLE), encoding="utf-8")
-    return index
 
 
 def write_plan_report(path: Path) -> str:
