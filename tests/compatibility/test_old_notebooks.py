@@ -9,14 +9,37 @@ import pytest
 from compatibility.stored import RELEASES
 from paths import ROOT
 
+from scalemodel.plan import Lesson
+
 NOTEBOOKS = [path for release in RELEASES for path in sorted((release / "notebooks").glob("*.ipynb"))]
+WITH_EXAMPLES = [path for path in NOTEBOOKS if "Lesson.of(" in path.read_text(encoding="utf-8")]
 MINE = {"nodes": 12, "rate": 9_000, "peak": 1.8, "read_fraction": 0.8, "objects": 60_000_000, "alpha": 0.9}
 
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: f"{path.parts[-3]}-{path.stem}")
+def name_of(path):
+    return f"{path.parts[-3]}-{path.stem}"
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=name_of)
 def test_a_notebook_answers(path, monkeypatch):
+    assert last_output(path, monkeypatch)
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("path", WITH_EXAMPLES, ids=name_of)
+def test_a_notebook_can_fall_back_to_the_example_of_this_release(path, monkeypatch):
+    lesson_of = Lesson.of
+
+    def with_example(answer, example, ask, unless=""):
+        return lesson_of(answer, example, ask, unless or "the plan does not show the effect")
+
+    monkeypatch.setattr(Lesson, "of", with_example)
+    assert last_output(path, monkeypatch)
+
+
+def last_output(path, monkeypatch):
     has_plans = any(path.parent.glob("*.toml"))
     monkeypatch.chdir(path.parent if has_plans else ROOT / "notebooks")  # beside the data that came with it
     first, *cells = ["".join(cell["source"]) for cell in json.loads(path.read_text(encoding="utf-8"))["cells"]]
@@ -27,7 +50,7 @@ def test_a_notebook_answers(path, monkeypatch):
         names["log"] = str(ROOT / "notebooks" / names["log"])  # too large to keep twice
     with mpl.rc_context({"backend": "agg"}):
         shown = [run_cell(cell, names) for cell in cells]
-    assert [text for text in shown if text is not None][-1].strip("*- \n")
+    return [text for text in shown if text is not None][-1].strip("*- \n")
 
 
 def run_cell(source, names):

@@ -212,14 +212,16 @@ def test_faster_volumes_come_before_nodes_that_cost_more():
     assert plan.forecast().steps["label"].tolist() == ["11,000 IOPS", "12 nodes"]
 
 
-@pytest.mark.parametrize(("disk", "included_iops"), [("300 GB", 3_000), ("500 GB", 12_000)])
-def test_the_slowest_volume_that_is_tried_for_rds_is_the_one_that_its_size_includes(disk, included_iops):
+@pytest.mark.parametrize(("disk", "tried_iops"), [("300 GB", None), ("500 GB", 12_000)])
+def test_the_slowest_volume_that_is_tried_for_rds_is_the_one_that_its_size_includes(disk, tried_iops):
+    """A small volume is already limited to what it includes."""
     plan = Plan.of(
         system="rds",
         workload={"rate": 1_000, "objects": 10**8, "object_bytes": 1_000},
         cluster={"nodes": 2, "machine": "db.r6g.8xlarge", "disk": disk},
     )
-    assert _basic_volume(plan.evaluate().model).get("iops", plan.design.node.iops_limits[0]) == included_iops
+    assert _basic_volume(plan.evaluate().model).get("iops") == tried_iops
+    assert (plan.design.node.iops_limits[0] == 3_000) == (tried_iops is None)
 
 
 def test_a_resize_gives_up_the_margin_of_its_volume_to_stay_within_the_budget():
