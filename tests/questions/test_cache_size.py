@@ -143,9 +143,9 @@ def test_an_assumed_object_size_is_priced_like_a_stated_one():
 
 @pytest.mark.slow
 def test_no_cache_lets_the_disks_fill_beyond_the_advice_of_the_vendor():
-    """3 TB would fit on 9 disks of 450 GB, but the advised usage takes 12. Estimated sizes follow that rule too."""
+    """3.07 TB fill 12.4 disks of 450 GB to the advised 55%, or 15 in three zones. 9 would meet the limit of 80%."""
     answer = a_store(
         cluster={"nodes": 24, "zones": 3, "capacity": 10_000, "price": 1_000, "disk": "450 GB"}
     ).cache_size()
     nodes = [option.nodes for option in answer.curve]
-    assert nodes[-1] == min(nodes) == 12
+    assert nodes[-1] == min(nodes) == 15
