@@ -142,3 +142,14 @@ def test_speculative_reads_start_from_the_stretched_latency_of_any_shape(latency
         latency={"read": latency, "contention": 1},
     ).tail_latency()
     assert answer.speculative.seconds(1.0) == pytest.approx(idle_p99 / (1 - load), rel=0.01)
+
+
+@pytest.mark.slow
+def test_the_chart_of_speculative_reads_follows_the_model():
+    """A page is late unless all of its reads are on time."""
+    answer = Plan.of(workload={"rate": 900}, cluster={"nodes": 3, "capacity": 5000}).tail_latency(page_reads=200)
+    _, latency = answer.speculative.choice(answer.speculative.best)
+    curves = {line.get_label(): line.get_xydata()[::20] for line in answer.plot().get_lines()}
+    for label, reads in [("with speculative reads", 1), ("page with speculative reads", 200)]:
+        seconds, late_shares = curves[label].T
+        assert late_shares == pytest.approx(1 - latency.cdf(seconds) ** reads, rel=0.01)

@@ -191,7 +191,7 @@ def tabulate(distribution: Latency) -> Tabulated:
     """Return the table of any distribution."""
     bounded = distribution.support[1] < math.inf
     if distribution._has_unlisted_knots:
-        return _piecewise_linear_table(distribution)
+        return piecewise_linear_table(distribution)
     return build(
         distribution._tails,
         distribution._knots,
@@ -244,8 +244,8 @@ def spanning_times(distribution: Latency, count: int) -> Floats:
     return np.union1d(np.linspace(low, high, count), np.geomspace(shortest, high, count))
 
 
-def _piecewise_linear_table(distribution: Latency) -> Tabulated:
-    """Return the table of a distribution with too many atoms to list: straight lines between close times."""
+def piecewise_linear_table(distribution: Latency) -> Tabulated:
+    """Return straight lines between close times, for a chart or for a distribution with too many atoms to list."""
     coarse_times = spanning_times(distribution, _LINEAR_TABLE_POINTS)
     times = np.union1d(coarse_times, (coarse_times[1:] + coarse_times[:-1]) / 2)
     below, above = distribution._tails(times)

@@ -15,6 +15,7 @@ from ...capacity import LoadCurve
 from ...display import Shown, axes, format_count, format_share, format_time
 from ...errors import InputError
 from ...latency import Histogram, Latency, fan_out
+from ...latency.table import piecewise_linear_table
 from ...resilience import SpeculativeReads
 from ..cluster_model.checks.measurements import highest_rates
 from ..cluster_model.checks.targets import Targets
@@ -373,7 +374,10 @@ class TailLatency(AnswerWithFix):
             and (hedged_latency := speculative_reads.choice(speculative_reads.best)[1]) is not None
         ):
             unhedged_latency = speculative_reads.choice(1.0)[1] or self.peak.reads
-            latencies = {"single read": unhedged_latency.on_grid(), "with speculative reads": hedged_latency.on_grid()}
+            latencies = {  # tables are quick to draw, and make the reads of a page independent of each other
+                "single read": piecewise_linear_table(unhedged_latency),
+                "with speculative reads": piecewise_linear_table(hedged_latency),
+            }
         page_read_latencies = {f"page with {self.page_reads} reads": latencies["single read"]}
         if len(latencies) > 1:
             page_read_latencies["page with speculative reads"] = latencies["with speculative reads"]
