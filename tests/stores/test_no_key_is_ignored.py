@@ -56,7 +56,7 @@ def designs(plan):
 
 
 def recovery(plan):
-    return str(plan.ask("recovery"))
+    return plan.recovery().to_frame().to_csv()
 
 
 CHANGES = {
