@@ -135,6 +135,7 @@ def test_the_re_replication_time_comes_from_the_plan():
         cluster={"nodes": 10, "capacity": 15_000, "rebalance_bandwidth": 10**8},
     )
     assert unsaid.data_loss().repair == pytest.approx(3 * 10**12 / 10 / 10**8)
+    assert "rebalance_bandwidth" not in str(unsaid.data_loss())
 
 
 def test_a_node_with_more_data_takes_longer_to_repair_and_loses_more():
@@ -147,6 +148,7 @@ def test_a_node_with_more_data_takes_longer_to_repair_and_loses_more():
         for objects in (10**5, 10**7, 2 * 10**7)
     )
     assert small.repair == 6 * hours
+    assert "cluster.rebalance_bandwidth" in str(large)
     assert large.repair == pytest.approx(3e12 / 25e6)
     assert twice_as_large.now.total == pytest.approx(4 * large.now.total, rel=0.02)
 

@@ -109,15 +109,19 @@ class DataLoss(AnswerWithFix):
     def repair(self) -> float:
         """Seconds until the data of a failed node are re-replicated."""
         design = self.plan.design
-        workload = self.plan.workload
         if design.risks.repair is not None:
             return design.risks.repair
+        if self._node_bytes and design.bandwidth is not None:
+            return self._node_bytes / design.bandwidth
+        return max(DEFAULT_REPAIR, self._node_bytes / DEFAULT_BANDWIDTH)
+
+    @property
+    def _node_bytes(self) -> float:
+        """The mean data per node, or 0 if the plan does not state its data."""
+        workload = self.plan.workload
         if workload.object_size is None or workload.popularity is None:
-            return DEFAULT_REPAIR
-        node_bytes = workload.data_bytes * design.copies / design.nodes
-        if design.bandwidth is None:
-            return max(DEFAULT_REPAIR, node_bytes / DEFAULT_BANDWIDTH)
-        return node_bytes / design.bandwidth
+            return 0.0
+        return workload.data_bytes * self.plan.design.copies / self.plan.design.nodes
 
     def _loss(self, design: Design, repair_factor: float = 1.0, restore_fails: float = 1.0) -> Any:
         """Return the losses of a design, with its repair time multiplied by `repair_factor`."""
@@ -260,6 +264,10 @@ class DataLoss(AnswerWithFix):
             frequency = format_frequency(DEFAULT_FAILURES_PER_YEAR)
             repair = f"re-replication takes {format_time(self.repair)}"
             notes.append(assumed(f"a node loses its data {frequency}", "risks.failures_per_year", repair))
+        design = self.plan.design
+        if design.risks.repair is None and design.bandwidth is None and self._node_bytes and not self.provided:
+            speed = f"{DEFAULT_BANDWIDTH / 1e6:g} MB/s, and at least {format_time(DEFAULT_REPAIR)} per node"
+            notes.append(assumed("copying speed", "cluster.rebalance_bandwidth", speed))
         if self.mistakes:
             notes.append(
                 assumed(f"a destructive mistake or attack {format_frequency(self.mistakes)}", "option mistakes")
