@@ -73,11 +73,14 @@ class Measurement(NamedTuple):
         What a utilisation is a share of, such as "threads". Empty for the capacity of a node.
     failed : float
         Share of the requests that fail, where a latency is infinite for that reason.
+    is_overloaded : bool
+        Whether a utilisation is so close to 100%, or above it, that a queue grows without bound. No limit allows that.
     """
 
     value: float
     resource: str = ""
     failed: float = 0.0
+    is_overloaded: bool = False
 
 
 class Measurable(Protocol):
@@ -99,7 +102,7 @@ class Measurable(Protocol):
         """Return the value of a target's metric, or None if the plan says too little to know it."""
 
     def meets(self, target: Target, situation: Situation) -> bool | None:
-        """Return whether a target is met, or None to leave that to a comparison of `measure` with the limit."""
+        """Return whether `measure` is within the limit, if that is known without it. This only speeds up searches."""
 
     def max_load(self, target: Target, situation: Situation) -> float | None:
         """Return the highest load at which a target is met, or None to leave that to a bisection."""
@@ -110,11 +113,15 @@ class Measurable(Protocol):
 
 @dataclass(frozen=True, eq=False)
 class Check:
-    """One target in one situation. Nothing is computed until it is needed."""
+    """One target in one situation. Nothing is computed until it is needed.
+
+    A check that `is_reported` is judged by its value alone, so its mark cannot contradict the figure beside it.
+    """
 
     model: Measurable = field(repr=False)
     target: Target
     situation: Situation
+    is_reported: bool = field(default=False, repr=False)
 
     @cached_property
     def measured(self) -> Measurement | None:
@@ -129,10 +136,10 @@ class Check:
     @cached_property
     def met(self) -> bool | None:
         """Whether the value is within the limit, or None if it is unknown."""
-        verdict = self.model.meets(self.target, self.situation)
+        verdict = None if self.is_reported else self.model.meets(self.target, self.situation)
         if verdict is not None or self.measured is None:
             return verdict
-        return self.target.allows(self.measured.value)
+        return self.target.allows(self.measured.value) and not self.measured.is_overloaded
 
     @property
     def binding(self) -> bool:

@@ -97,7 +97,7 @@ class Decision(Shown, Taught, Generic[M]):
     @cached_property
     def checks(self) -> Checks:
         """Every target in every situation. `checks.to_frame()` is their table."""
-        return Checks(checks(self.planned))
+        return Checks(replace(check, is_reported=True) for check in checks(self.planned))
 
     @cached_property
     def missed(self) -> tuple[Check, ...]:

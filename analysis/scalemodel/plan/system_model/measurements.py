@@ -228,8 +228,10 @@ class MeasuredSystem:
             return Measurement(self.priced_cost)
         if target.metric == AVAILABILITY:
             return Measurement(self.available(self.requests[target.subject], self.at_mean(situation)))
-        if target.metric in TIMES or target.metric == UTILISATION:
+        if target.metric in TIMES:
             return self.home(target)._under_load(target, situation)
+        if target.metric == UTILISATION:
+            return self._judged_utilisation(target, situation)
         if target.metric == CONNECTIONS:
             use = self.connections(target.subject, situation)
             is_down = (
@@ -246,6 +248,15 @@ class MeasuredSystem:
         if measured is None or not self._limits_retained_data(target):
             return measured
         return Measurement(measured.value * situation.load / self.demand.peak)
+
+    def _judged_utilisation(self, target: Target, situation: Situation) -> Measurement:
+        """Return a utilisation. A full component is overloaded, unless only users call it, who then wait."""
+        measured = self.home(target)._under_load(target, situation)
+        if measured.value < FULL:
+            return measured
+        if target.implicit and self.state_of(target.subject, situation).is_asked_by_users(target.subject):
+            return measured._replace(value=min(measured.value, 1.0))
+        return measured._replace(is_overloaded=True)
 
     def _limits_retained_data(self, target: Target) -> bool:
         """Return whether a target limits the disks of a queue, or of a store with a retention."""
@@ -311,14 +322,12 @@ class MeasuredSystem:
         return bound >= FULL and self.utilisation(name, situation) >= FULL
 
     def meets(self, target: Target, situation: Situation) -> bool | None:
-        """Decide by a bound if possible. A full component is overloaded, unless only users call it, who then wait."""
+        """Return True if an upper bound is within the limit, and None otherwise."""
         if target.metric in TIMES and target.limit is not None:
             return self._upper_bound(target, situation) <= MAX_BOUND_SHARE * target.limit or None
         if target.metric != UTILISATION:
             return None
-        if not self.is_full(target.subject, situation):
-            return self._upper_bound(target, situation) <= min(target.limit or FULL, FULL) or None
-        return target.implicit and self.state_of(target.subject, situation).is_asked_by_users(target.subject)
+        return self._upper_bound(target, situation) < min(target.limit or FULL, FULL) or None
 
     @cached_property
     def _saturation(self) -> dict[Lost, Saturation]:
