@@ -37,7 +37,7 @@ from ..inputs.data_size import counted_bytes, history_size_warning
 from ..inputs.defaults import Assumption, assumed_price, fill_in, with_replica_defaults
 from ..inputs.editing import KEYS_REPLACED_BY_DATA, AmbiguousKey, BaseDescription, edited, with_current_names
 from ..inputs.misread_values import misreading_notes
-from ..inputs.normalise import named
+from ..inputs.normalise import counts_rf_per_region, named
 from ..inputs.stated_load import StatedLoad, assumed_retention, load_notes, stated_load
 from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note, speed_of
 from ..tables.cluster_tables import PlanTables
@@ -53,8 +53,8 @@ TABLES_WITH_REPEATED_KEYS = ("explore", "tables", "events", "observed")
 TRACE_KEY = "workload.trace"
 POPULARITY_KEYS = (TRACE_KEY, *(f"workload.{name}" for name in KEYS_REPLACED_BY_DATA[TRACE_KEY]))
 
-PER_REGION_KEYS = ("rf", "placement.rf")
-"""Names of the replicas that count them per region, as Cassandra's replication factor does."""
+RF_KEYS = ("rf", "placement.rf")
+"""Names of the replication factor, which some stores count per region."""
 
 
 @summarised("title", "description")
@@ -191,9 +191,10 @@ class ClusterDescription(BaseDescription):
     def value(self, key: str) -> Any:
         """Return the value of a key, such as ``"workload.rate"`` or ``"nodes"``; None if the plan does not set it."""
         value = super().value(key)
-        if key not in PER_REGION_KEYS or not isinstance(value, int) or len(regions := self.design.regions) < 2:
+        if key not in RF_KEYS or not isinstance(value, int) or not counts_rf_per_region(self._tables.get("system")):
             return value
-        return value if value % len(regions) else value // len(regions)
+        region_count = max(len(self.design.regions), 1)
+        return value if value % region_count else value // region_count
 
     def model_with(self, change: Change) -> ClusterModel:
         """Return the planner's model of the plan with some values changed."""
@@ -389,9 +390,9 @@ def full_key(name: str) -> str:
 def by_full_keys(tables: Mapping[str, Any], values: Mapping[str, Any], listed_regions: int = 0) -> dict[str, Any]:
     """Return a change of some tables by full names, with the total of the replicas in place of `rf`."""
     change = {full_key(name): value for name, value in values.items()}
-    factor = next((values[key] for key in PER_REGION_KEYS if key in values), None)
+    factor = next((values[key] for key in RF_KEYS if key in values), None)
     digits = str(factor).strip().removesuffix(".0")  # a row of a frame has floats
-    if not digits.isdecimal():
+    if not digits.isdecimal() or not counts_rf_per_region(change.get("system", tables.get("system"))):
         return change
     cluster_values = {key: value for key, value in change.items() if key in ("cluster", "cluster.regions")}
     cluster = named(edited({"cluster": tables.get("cluster", {})}, cluster_values), PlanTables)

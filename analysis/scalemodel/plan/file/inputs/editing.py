@@ -150,7 +150,8 @@ class BaseDescription(ABC):
         Setting the rate, peak or growth replaces a history. The other two keep the values derived from the history.
         Changing a machine scales its stated capacity with the usable vCPUs, unless the capacity is set too. Another
         `system` drops the keys that its store does not have. Less memory lowers the `hits` of a system's cache, unless
-        they are set too. With several regions, `rf` counts the replicas per region, and `replicas` all of them.
+        they are set too. `replicas` counts all regions together. `rf` counts as the store does: per region in
+        Cassandra, and in total in Kafka.
 
         Raises
         ------

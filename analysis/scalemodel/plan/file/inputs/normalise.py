@@ -13,6 +13,7 @@ from pydantic import BaseModel
 
 from ....errors import InputError
 from ....replication import LEVELS
+from ....stores import find_store
 from ....stores.dynamodb import DYNAMODB, READ_LEVELS
 from ...values import names
 from ...values.managed_machines import with_engine
@@ -32,6 +33,9 @@ DEFAULT_SCHEME_OPTIONS: Mapping[str, Mapping[str, Any]] = {
 
 DEFAULT_REPLICAS = 3
 """Default replicas per region."""
+
+STORES_WITH_RF_PER_REGION = ("cassandra", "scylladb", "dynamodb", "custom")
+"""In all other stores, one group of replicas spans the regions, and the replication factor is its size."""
 
 QUANTILES = {"p5", "p50", "p95"}
 """The keys of an uncertain number."""
@@ -61,7 +65,8 @@ def named(tables: Mapping[str, Any], model: type[StrictTable]) -> dict[str, Any]
             raise InputError(f"[{alias}] and [{canonical_name}] are the same table: merge them into one")
     tables = {names.TABLE_ALIASES.get(name, name): table for name, table in tables.items()}
     region_count = _regions(tables)
-    renamed_tables = {key: _renamed(value, key, region_count) for key, value in tables.items()}
+    tables = _with_total_rf(tables, region_count)
+    renamed_tables = {key: _renamed(value, key) for key, value in tables.items()}
     for table, key, normalise in (
         ("placement", "scheme", names.scheme_name),
         ("consistency", "reads", _level),
@@ -143,7 +148,34 @@ def _regions(tables: Mapping[str, Any]) -> int:
     return len(regions) if isinstance(regions, list | tuple | Mapping) else int(isinstance(regions, str))
 
 
-def _renamed(table: Any, name: str, regions: int) -> Any:
+def counts_rf_per_region(system: Any) -> bool:
+    """Return whether the replication factor of a store counts the replicas of one region.
+
+    Examples
+    --------
+    >>> counts_rf_per_region("ScyllaDB"), counts_rf_per_region("Kafka")
+    (True, False)
+    """
+    store = find_store(str(system or "custom"))
+    return store is None or (store.base or store).name in STORES_WITH_RF_PER_REGION
+
+
+def _with_total_rf(tables: dict[str, Any], regions: int) -> dict[str, Any]:
+    """Return the tables with `placement.rf` for all regions together. Without a store, its meaning is unknown."""
+    placement = tables.get("placement")
+    digits = str(placement.get("rf")).strip().removesuffix(".0") if isinstance(placement, Mapping) else ""
+    if regions < 2 or not digits.isdecimal() or not counts_rf_per_region(tables.get("system")):
+        return tables
+    total = regions * int(digits)
+    if tables.get("system") in (None, "custom"):
+        raise InputError(
+            f"placement.rf is {digits} with {regions} regions: write `replicas = {total}` for {digits} in "
+            f"each region, or `replicas = {digits}` for the total"
+        )
+    return tables | {"placement": {**tables["placement"], "rf": total}}
+
+
+def _renamed(table: Any, name: str) -> Any:
     """Return a table with its key aliases resolved. A single consistency level applies to reads and writes."""
     if name == "consistency" and isinstance(table, str):
         return {"reads": table, "writes": table}
@@ -155,11 +187,6 @@ def _renamed(table: Any, name: str, regions: int) -> Any:
         canonical_key = aliases.get(key, key)
         if canonical_key in renamed_table or (canonical_key != key and canonical_key in table):
             raise InputError(f"{name}.{key} and {name}.{canonical_key} are the same key: remove one")
-        if key == "rf" and regions > 1 and isinstance(value, int):
-            raise InputError(
-                f"placement.rf is {value} with {regions} regions: write `replicas = {regions * value}` for {value} in "
-                f"each region, or `replicas = {value}` for the total"
-            )
         renamed_table[canonical_key] = value
     return renamed_table
 
