@@ -1,7 +1,4 @@
-"""Write the questions of `scalemodel ask`, their options and the help of each command into reference/commands.md."""
-
-import copy
-import re
+"""Write the commands and the questions into reference/commands.md. Only the site also has their options."""
 
 import click
 from generated import DOCS, with_parts
@@ -12,20 +9,30 @@ from scalemodel.plan.questions import QUESTIONS
 
 PAGE = DOCS / "reference" / "commands.md"
 
-SHARED_OPTIONS = {"--set": "[--set KEY=VALUE]", "--json": "[--json]"}
-"""The options that the page explains once, as a usage line shows them."""
-
-METRIC_OPTIONS = ("--requests", "--where", "--reads", "--failed", "--exporter", "--busy")
-"""The options of `observe` that the page explains under `export`."""
-
-QUESTION_LIST = re.compile(rf"(^ +({'|'.join(QUESTIONS)})  .*\n)+\n", re.MULTILINE)
-"""The part of the help of `ask` that the page has as a list of links."""
-
 
 def written() -> str:
     """Return the page with its generated parts up to date."""
-    tables = {"questions": _question_list, "options": _options_table}
-    return with_parts(PAGE, lambda name: tables[name]() if name in tables else _help(name))
+    parts = {"commands": _command_table, "questions": _question_list}
+    return with_parts(PAGE, lambda name: parts[name]())
+
+
+def help_sections() -> str:
+    """Return the sections that the site appends to the page."""
+    commands = "\n".join(f"### scalemodel {name}\n\n```text\n{_help(name)}\n```\n" for name in _command_names())
+    return f"\n## Options of questions\n\n{_options_table()}\n## Options of commands\n\n{commands}"
+
+
+def _command_names() -> list[str]:
+    return [name for name in main.list_commands(click.Context(main)) if not main.commands[name].hidden]
+
+
+def _command_table() -> str:
+    text = PAGE.read_text(encoding="utf-8")
+    rows = []
+    for name in _command_names():
+        label = f"[`{name}`](#{name})" if f"\n### {name}\n" in text else f"`{name}`"
+        rows.append(f"| {label} | {main.commands[name].get_short_help_str(limit=120)} |\n")
+    return "| command | purpose |\n|---|---|\n" + "".join(rows)
 
 
 def _question_list() -> str:
@@ -43,16 +50,8 @@ def _options_table() -> str:
 
 def _help(name: str) -> str:
     parent = click.Context(main, info_name="scalemodel", terminal_width=80, **main.context_settings)
-    command = copy.copy(main.commands[name])
-    shared = [SHARED_OPTIONS[option.opts[0]] for option in command.params if option.opts[0] in SHARED_OPTIONS]
-    command.params = [option for option in command.params if option.opts[0] not in SHARED_OPTIONS]
-    if name == "observe":
-        command.params = [option for option in command.params if option.opts[0] not in METRIC_OPTIONS]
-        command.epilog = f"As for export: {', '.join(METRIC_OPTIONS)}."
-    command.add_help_option = False
-    usage, _, description = command.get_help(click.Context(command, parent, info_name=name)).partition("\n\n")
-    usage_line = " ".join([*usage.split()[1:], *shared])
-    return f"```text\n{usage_line}\n\n{QUESTION_LIST.sub('', description)}\n```\n"
+    command = main.commands[name]
+    return command.get_help(click.Context(command, parent, info_name=name))
 
 
 if __name__ == "__main__":

@@ -16,6 +16,7 @@ from website.api import TABLE_HEADER, UNDOCUMENTED, read_tasks
 from website.build import build
 
 import scalemodel
+from scalemodel.cli import main
 
 pytestmark = pytest.mark.filterwarnings("ignore::PendingDeprecationWarning", "ignore::DeprecationWarning")  # Sphinx
 
@@ -89,6 +90,15 @@ def test_the_search_index_has_a_notebook_with_the_subject_in_its_title(site, sub
     index = json.loads(script.removeprefix("Search.setIndex(").removesuffix(")"))
     pages = [page for page, title in zip(index["docnames"], index["titles"], strict=True) if subject in title.lower()]
     assert any(page.startswith("notebooks/") for page in pages)
+
+
+@pytest.mark.slow
+def test_the_site_has_the_options_of_commands_and_questions(site):
+    folder, _ = site
+    text = (folder / "reference" / "commands.html").read_text(encoding="utf-8")
+    parameters = [parameter for command in main.commands.values() for parameter in command.params]
+    flags = {option.opts[0] for option in parameters if option.param_type_name == "option" and not option.hidden}
+    assert [name for name in (*flags, "restore_fails") if name not in text] == []
 
 
 def member(name):

@@ -4,6 +4,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
+import write_commands
 from sphinx.cmd.build import build_main
 
 from . import api, gallery, pages
@@ -15,6 +16,8 @@ def build(folder: Path) -> int:
     with tempfile.TemporaryDirectory() as scratch:
         sources = Path(scratch) / "sources"
         pages.write_pages(sources)
+        with (sources / pages.site_path(write_commands.PAGE)).open("a", encoding="utf-8") as page:
+            page.write(write_commands.help_sections())
         gallery.write_gallery(sources)
         api.write_api(sources)
         options = ["--quiet", "--fail-on-warning", "--conf-dir", str(Path(__file__).parent)]
