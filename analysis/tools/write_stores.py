@@ -1,9 +1,11 @@
-"""Write the generated parts of stores.md and of the pages in stores/.
+"""Write the generated parts of stores.md and of the pages in stores/, and all defaults as stores/defaults.csv.
 
 A part lies between `<!-- NAME -->` and `<!-- end -->`. Its name is that of a store, of a file of `scalemodel.stores`
 whose docstring it shows, or of a table in `TABLES`. The text around the parts is written by hand.
 """
 
+import csv
+import io
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator
@@ -25,6 +27,17 @@ from scalemodel.stores.store import Store
 
 OVERVIEW = DOCS / "stores.md"
 PAGES = [OVERVIEW, *sorted(OVERVIEW.with_suffix("").glob("*.md"))]
+DEFAULTS_FILE = DOCS / "stores" / "defaults.csv"
+
+ONLY_IN_FILE = {
+    *("scheme", "shards", "primary", "hosted", "sequential", "in_memory", "successors"),
+    *("cpu", "operations_per_vcpu", "read", "write", "hit", "contention"),
+    *("io_per_read", "io_per_write", "write_amplification", "request_overhead"),
+}
+"""The keys that a page leaves out: the structure that its text describes, and the costs that users should measure."""
+
+IN_OVERVIEW = {"reads_from", "fresh", "consistency", "elects"}
+"""The keys that the overview shows for stores. A page lists them only for products."""
 
 URL = re.compile(r"https://\S+")
 
@@ -90,6 +103,20 @@ MAJORITY_LABELS = {
 def written(page: Path) -> str:
     """Return the text of a page with its generated parts up to date."""
     return with_parts(page, _part)
+
+
+def defaults_csv() -> str:
+    """Return every default and quota of every store and product, as a plan would state it."""
+    text = io.StringIO()
+    writer = csv.writer(text, lineterminator="\n")
+    writer.writerow(("system", "default", "reason", "source", "measured with"))
+    for name, store in all_stores().items():
+        for rule in all_rules(store):
+            writer.writerow((name, _default_text(rule).replace("`", ""), rule.why, rule.source, rule.measured))
+        for quota in store.quotas:
+            default = toml_line(f"placement.{quota.key}", quota.default)
+            writer.writerow((name, default, f"quota: {quota.remedy}", quota.source, ""))
+    return text.getvalue()
 
 
 def _part(name: str) -> str:
@@ -174,9 +201,12 @@ def _store_section(store: Store) -> str:
         sentences.append(f"Priced by {store.priced_by}.")
     if parent is None or store.fresh_reads != parent.fresh_reads:
         sentences.append(f"Cost of a strongly consistent read: {store.fresh_reads}.")
-    rules = list(all_rules(store))
+    omitted_keys = ONLY_IN_FILE if store.base else ONLY_IN_FILE | IN_OVERVIEW
+    rules = [rule for rule in all_rules(store) if rule.key.rpartition(".")[2] not in omitted_keys]
     quotas = store.quotas
-    if parent is not None:
+    if parent is None:
+        sentences.append(f"[{DEFAULTS_FILE.name}]({DEFAULTS_FILE.name}) has all defaults.")
+    else:
         sentences.append(_inheritance_text(store, parent))
         inherited = [(rule.key, rule.value) for rule in all_rules(parent)]
         rules = [rule for rule in rules if (rule.key, rule.value) not in inherited]
@@ -191,7 +221,7 @@ def _store_section(store: Store) -> str:
 def _inheritance_text(store: Store, parent: Store) -> str:
     keys = _keys(store)
     absent = ", ".join(f"`{key}`" for key in _keys(parent) if key not in keys)
-    return f"Other defaults are those of `{parent.name}`" + (f", without {absent}." if absent else ".")
+    return f"It is based on `{parent.name}`" + (f", without {absent}." if absent else ".")
 
 
 def _keys(store: Store) -> list[str]:
@@ -275,3 +305,4 @@ def _table(header: tuple[str, ...], rows: Iterable[Iterable[str]]) -> str:
 if __name__ == "__main__":
     for path in PAGES:
         path.write_text(written(path), encoding="utf-8")
+    DEFAULTS_FILE.write_text(defaults_csv(), encoding="utf-8")

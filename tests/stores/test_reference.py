@@ -3,7 +3,7 @@
 import pytest
 from generated import PART
 from pydantic import TypeAdapter
-from write_stores import PAGES, all_rules, toml_line, written
+from write_stores import DEFAULTS_FILE, PAGES, all_rules, defaults_csv, toml_line, written
 
 from scalemodel.plan.file import read_tables
 from scalemodel.plan.file.tables.cluster import TrafficPrices
@@ -13,6 +13,10 @@ from scalemodel.stores import STORES, all_stores
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: page.stem)
 def test_the_page_is_current(page):
     assert page.read_text(encoding="utf-8") == written(page), "run: ./dev refresh"
+
+
+def test_the_file_of_defaults_is_current():
+    assert DEFAULTS_FILE.read_text(encoding="utf-8") == defaults_csv(), "run: ./dev refresh"
 
 
 def test_every_store_and_product_has_one_section():
