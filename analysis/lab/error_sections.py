@@ -1,13 +1,11 @@
-"""The sections of the manual on standbys, resized caches and fitted capacities, and the summary of the lab's errors."""
+"""The sections of the manual on standbys, resized caches and fitted capacities."""
 
-import math
 from pathlib import Path
 
 import pandas as pd
 
 from scalemodel.measured.predicted import read_predicted
 
-from .latency_errors import ERRORS_FILE
 from .latency_page import markdown_table
 
 STANDBYS = """\
@@ -44,13 +42,6 @@ For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of
 and the p50 and p99 to within 5% (`tests/measured/test_real_sweeps.py`). A full pool of 10 connections to PostgreSQL
 carries the predicted rate (`tests/bench/test_real_connections.py`)."""
 
-SUMMARY = """\
-## Against real servers
-
-A positive error is an overestimate. Cassandra and Kafka were never run.
-
-{table}"""
-
 
 def sections(results: Path) -> list[str]:
     """Return the sections on standbys, resized caches and fitted capacities."""
@@ -72,32 +63,3 @@ def _cases_table(measurements: pd.DataFrame, heading: str, cell: str) -> str:
         case, _, figure = measurement["quantity"].partition(": ")
         rows.setdefault(case, {heading: case})[figure] = cell.format(**measurement).replace("-", "−")
     return markdown_table(list(rows.values())) if rows else "The experiment has no results."
-
-
-def summary(results: Path) -> str:
-    """Return the section of `docs/accuracy.md` with the range of each kind of error."""
-    errors = read_predicted(results).measured.set_index("quantity")["difference"]
-    latencies = pd.read_csv(results / ERRORS_FILE).fillna(math.inf)
-    factors = latencies.query("contention == 'default' and utilisation == 'share of saturation'")["factor"]
-
-    def span(pattern: str) -> str:
-        matches = errors.filter(regex=pattern)
-        return f"{matches.min():+.0%} to {matches.max():+.0%}".replace("-", "−")
-
-    rows = [
-        (
-            "p99 at another load",
-            "latency-under-load",
-            f"A median factor of {factors.median():.1f}, and {factors.max():.1f} at worst, given the saturation rate. "
-            "The measured CPU can predict a false overload",
-        ),
-        (
-            "CPU at a higher load",
-            "predictions-from-an-observation",
-            f"{span('CPU, from 1 to 2')} at twice the load; {span('CPU, from ¼ to 3')} from an almost idle server",
-        ),
-        ("Synchronous commits", "synchronous-standbys", f"p50 {span('standbys: p50')}; p99 {span('standbys: p99')}"),
-        ("Failover time", "stores-and-a-small-system", span(": takeover$")),
-    ]
-    cells = [{"answer": f"[{name}](accuracy/real_servers.md#{anchor})", "error": error} for name, anchor, error in rows]
-    return SUMMARY.format(table=markdown_table(cells))

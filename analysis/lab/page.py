@@ -1,4 +1,4 @@
-"""The generated sections of `docs/accuracy/real_servers.md` and `docs/accuracy.md`.
+"""The generated sections of `docs/accuracy/real_servers.md`.
 
 `python -m lab.page` rewrites them from the recorded results. `./dev measure` does the same after its experiments.
 """
@@ -18,7 +18,6 @@ from .observations import RUN_SECONDS, RUNS, STEPS, quantity_name
 
 ROOT = Path(__file__).parents[2]
 PAGE = ROOT / "docs" / "accuracy" / "real_servers.md"
-SUMMARY_PAGE = ROOT / "docs" / "accuracy.md"
 RESULTS = ROOT / "data" / "measured"
 
 HEADING = "## Stores and a small system\n"
@@ -62,6 +61,9 @@ def section(results: Path = RESULTS) -> str:
     agree = sum(row["predicted"] == row["measured"] for row in rows)
     table = numbers.measured
     near = int((table["difference"].abs() <= FAR).sum())
+    clusters = dict.fromkeys(row["store"].partition(",")[0] for row in rows if row["question"] in QUESTIONS)
+    failovers = table["difference"][table["quantity"].str.endswith(": takeover")]
+    failover_errors = f"{failovers.min():+.0%} to {failovers.max():+.0%}".replace("-", "−")
     return "\n".join(
         [
             HEADING,
@@ -70,10 +72,11 @@ def section(results: Path = RESULTS) -> str:
             "These counts leave out [latency under load](#latency-under-load). Cassandra and Kafka were never run.",
             "[Notebook 80](../../notebooks/80_why_believe_it.ipynb) shows the errors; `data/measured/` has the data.",
             "",
+            f"The clusters are {', '.join(clusters)}.",
             "The members of each cluster are 100 ms apart, and are stopped with SIGKILL. The client is next to the",
-            "leader, or next to another member. Cells are measured, with the prediction in parentheses if it differs.",
-            "",
-            *_rules([row for row in rows if row["question"] in QUESTIONS], numbers),
+            "leader, or next to another member. `data/measured/rules/` records who responds, the round trips, the lost",
+            "writes, and what is served without a member, a zone or a majority.",
+            f"The errors of the failover times range from {failover_errors}. A positive error is an overestimate.",
             "",
             "The small system has a service, a cache, a store and a queue:",
             "",
@@ -85,22 +88,6 @@ def section(results: Path = RESULTS) -> str:
             "The `remark` column in `data/measured/` explains each difference.",
         ]
     )
-
-
-def _rules(rows: list[dict[str, str]], numbers: Predicted) -> list[str]:
-    """Return the table of the stores, with one row per store."""
-    stores = dict.fromkeys(row["store"] for row in rows)
-    out = [_line("cluster", *QUESTIONS, "takeover"), _line(*["---"] * (len(QUESTIONS) + 2))]
-    for store in stores:
-        takeover = numbers.table[numbers.table["quantity"] == f"{store}: takeover"]
-        cells = {row["question"]: _cell(row["measured"], row["predicted"]) for row in rows if row["store"] == store}
-        seconds = [_cell(f"{row['measured']:.3g} s", f"{row['predicted']:.3g} s") for _, row in takeover.iterrows()]
-        out.append(_line(store, *(cells.get(question, "") for question in QUESTIONS), *(seconds or [""])))
-    return out
-
-
-def _cell(measured: str, predicted: str) -> str:
-    return measured if measured == predicted else f"{measured} ({predicted})"
 
 
 def _system(rows: list[dict[str, str]], numbers: Predicted) -> list[str]:
@@ -144,17 +131,16 @@ def exporters_section(results: Path = RESULTS) -> str:
     return f"{EXPORTERS_HEADING}\n{EXPORTERS_METHOD}The rates and the CPU differ by at most {largest_error:.1%}."
 
 
-def sections_by_page() -> dict[Path, list[str]]:
-    """Return the generated sections of each page. A section starts with its heading."""
+def generated_sections() -> list[str]:
+    """Return the generated sections of the page. A section starts with its heading."""
     sections = [section(), observed_section(), exporters_section(), latency_page.section(RESULTS)]
-    return {PAGE: sections + error_sections.sections(RESULTS), SUMMARY_PAGE: [error_sections.summary(RESULTS)]}
+    return sections + error_sections.sections(RESULTS)
 
 
 def write() -> None:
     """Predict the recorded latencies again, and replace the generated sections."""
     write_errors(RESULTS)
-    for page, sections in sections_by_page().items():
-        _replace_sections(page, sections)
+    _replace_sections(PAGE, generated_sections())
 
 
 def _replace_sections(page: Path, sections: list[str]) -> None:

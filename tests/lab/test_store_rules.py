@@ -86,9 +86,8 @@ def test_rules_that_were_measured_name_the_server_that_was():
 
 
 def test_the_page_on_accuracy_has_what_was_measured():
-    for path, sections in page.sections_by_page().items():
-        text = path.read_text(encoding="utf-8")
-        assert [section for section in sections if section not in text] == [], "run `python -m lab.page`"
+    text = page.PAGE.read_text(encoding="utf-8")
+    assert [section for section in page.generated_sections() if section not in text] == [], "run `python -m lab.page`"
 
 
 @pytest.mark.slow

@@ -66,18 +66,18 @@ def test_its_speed_figures_hold_in_the_table_of_races(race, peer):
 
 
 @pytest.mark.parametrize(
-    "figure",
+    ("claim", "measurement"),
     [
-        "by a factor of 3",
-        "2.3 percentage points",
-        "72 percentage points too low",
-        "median factor of 1.4",
-        "6.7 at worst",
+        ("by a factor of 3", "by a factor of 3"),
+        ("2.3 percentage points", "| ½ or 2× | 2.3 points |"),
+        ("72 percentage points too low", "72 percentage points too low"),
+        ("median factor of 1.4", "| default | 1.40 |"),
+        ("6.7 at worst", "| default | 1.40 | 6.7 |"),
     ],
 )
-def test_its_errors_are_those_of_the_page_on_accuracy(figure):
-    assert figure in " ".join(TEXT.split())
-    assert figure in (ROOT / "docs" / "accuracy.md").read_text(encoding="utf-8")
+def test_its_errors_are_those_of_the_page_on_accuracy(claim, measurement):
+    assert claim in " ".join(TEXT.split())
+    assert measurement in (ROOT / "docs" / "accuracy" / "defaults.md").read_text(encoding="utf-8")
 
 
 def test_ci_runs_its_test_command():
