@@ -55,7 +55,7 @@ def pytest_collection_modifyitems(items):
     """Skip the cells of a notebook whose data sets are missing."""
     for notebook in {item.parent for item in items if item.path.suffix == ".ipynb"}:
         if names := run_notebooks.missing(notebook.path):
-            reason = f"needs the data set {', '.join(names)} (see Outside data in docs/developing.md)"
+            reason = f"needs the data set {', '.join(names)} (see Outside data in tests/README.md)"
             notebook.add_marker(pytest.mark.skip(reason=reason))
 
 

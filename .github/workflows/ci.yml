@@ -1,5 +1,5 @@
 # Runs the steps of .ci/run as parallel jobs, and the README's two commands on three kinds of machine.
-# docs/developing.md says what differs between the machines. The manual of the main branch goes to GitHub Pages.
+# tests/README.md says what differs between the machines. The manual of the main branch goes to GitHub Pages.
 name: CI
 on:
   push:

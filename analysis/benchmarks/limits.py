@@ -1,4 +1,4 @@
-"""How far each kernel is from the limits of the hardware. A run rewrites its table in docs/accuracy/performance.md.
+"""How far each kernel is from the limits of the hardware. A run rewrites its table in README.md.
 
 A kernel's limit is the time that its scarcest resource alone would take on one core.
 """
@@ -12,7 +12,7 @@ os.environ.setdefault("NUMBA_NUM_THREADS", "1")
 
 import numba as nb
 import numpy as np
-from page import Table, against_limit
+from page import ROOT, Table, against_limit
 
 from scalemodel import _jit
 from scalemodel.cache import Trace, irm_trace, miss_ratio_curve, simulate
@@ -172,7 +172,7 @@ def main() -> None:
         limit = limits[resource]
         ratio = against_limit(time / limit, MAX_RATIO)
         table.add(kernel.name, resource, f"{1e9 * time:.3g} ns", f"{1e9 * limit:.3g} ns", ratio)
-    table.publish("limits")
+    table.publish("limits", page=ROOT / "analysis" / "benchmarks" / "README.md")
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import write_keys
 from jsonschema import Draft202012Validator
 from paths import ROOT
 from website.api import ROW, with_described_names
+from website.pages import OUTSIDE_DOCS
 from write_outputs import API_PAGES, FENCE, GUIDES, README, TUTORIAL, written
 
 from scalemodel.cli import main
@@ -26,7 +27,7 @@ from scalemodel.plan.questions import QUESTIONS
 from scalemodel.stores import STORES
 
 MANUAL = [ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").rglob("*.md"))]
-PAGES = [README, *MANUAL]
+PAGES = sorted({README, *MANUAL, *(ROOT / name for name in OUTSIDE_DOCS)})
 PAGES_WITHOUT_OUTPUTS = [page for page in MANUAL if page not in (TUTORIAL, *GUIDES, *API_PAGES)]
 NUMBER = re.compile(r"\d+(?:\.\d+)?")
 
@@ -72,7 +73,7 @@ def anchors(page):
 
 
 def test_the_manual_is_short():
-    assert sum(map(word_count, MANUAL)) <= 52_000
+    assert sum(map(word_count, MANUAL)) <= 43_000
     assert len([page for page in MANUAL if page.parent.name not in ("stores", "api", "methods", "accuracy")]) <= 28
 
 
@@ -82,7 +83,7 @@ def test_a_guide_is_short():
 
 def test_every_link_leads_to_a_file_and_its_heading():
     broken = []
-    for page in (*PAGES, ROOT / "data" / "ATTRIBUTION.md"):
+    for page in PAGES:
         for link in re.findall(r"\]\((?!http|<)([^)\s]+)", page.read_text(encoding="utf-8")):
             name, _, anchor = link.partition("#")
             target = page.parent / name if name else page
@@ -128,7 +129,7 @@ def test_everything_is_two_clicks_from_the_readme():
         key for key in sorted(keys_of(SystemTables) - {"promises", "survive"}) if not re.search(rf"\b{key}\b", systems)
     ] == []
     assert [name for name in (*STORES, *QUESTIONS) if f"`{name}`" not in text] == []
-    assert [name for name in main.commands if name != "tornado" and f"\n### {name}\n" not in text] == []
+    assert [name for name in main.commands if name != "tornado" and not re.search(rf"\n\| \[?`{name}`", text)] == []
 
 
 @pytest.mark.slow

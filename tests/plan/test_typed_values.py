@@ -3,14 +3,13 @@
 import datetime
 import math
 import re
-from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.file.tables.amounts import KEY_AMOUNTS, argument
+from scalemodel.plan.file.tables.amounts import argument
 from scalemodel.plan.values.names import store_name
 from scalemodel.plan.values.quantity import quantity
 from scalemodel.stores import STORES
@@ -290,19 +289,6 @@ def test_options_may_have_commas_and_units(tmp_path):
     assert [argument(miss, "--miss") for miss in ("0.3", "30", "30 %", "30,0%")] == [0.3] * 4
     nodes = next(each for each in balance.params if each.name == "nodes")
     assert [nodes.type.convert(text, nodes, None) for text in ("1000", "1,000", "1k", "1_000")] == [1000] * 4
-
-
-def test_the_documentation_lists_each_ambiguity():
-    page = (Path(__file__).parents[2] / "docs" / "reference" / "plan.md").read_text(encoding="utf-8")
-    questions = page.partition("| can be meant as |")[2].partition("\n\n")[0]
-    for key, amount in KEY_AMOUNTS.items():
-        if amount.plain != (-math.inf, math.inf):
-            names = key.replace("*_p*", "read_p50").replace("events.*", "times").replace("latency.*.*", "[latency]")
-            names = names.replace("*.*.latency.*", "[latency]")  # of a component
-            names = names.replace("latency.*", "[latency]")  # a single time
-            names = names.replace("observed.*_p99", "read_p99")
-            name = names.replace("election.*.*", "network").split(".")[-1]
-            assert f"`{name}`" in questions, key
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""A pytest plugin that sorts the tests into three tiers by two marks. docs/developing.md says what belongs where.
+"""A pytest plugin that sorts the tests into three tiers by two marks. tests/README.md says what belongs where.
 
 A mark applies to a module, a test or a single case. On a test with parameters, ``slow(after=2)`` or
 ``weekly(after=10)`` leaves out that many of the first cases. A case with both marks is weekly.

@@ -13,10 +13,19 @@ ROOT = Path(__file__).resolve().parents[3]
 DOCS = ROOT / "docs"
 README = ROOT / "README.md"
 
-CONTENTS = ("methods.md", "accuracy.md", "stores.md", "api.md")
+CONTENTS = ("methods.md", "accuracy.md", "stores.md", "api.md", "upgrading.md", "developing.md")
 """The pages that list further pages. A page belongs to the first that links to it at the start of a table row."""
 
-OUTSIDE_DOCS = ("CONTRIBUTING.md", "data/ATTRIBUTION.md")
+OUTSIDE_DOCS = (
+    "CONTRIBUTING.md",
+    "OLDER_RELEASES.md",
+    "data/ATTRIBUTION.md",
+    "analysis/README.md",
+    "analysis/benchmarks/README.md",
+    "analysis/tools/README.md",
+    "tests/README.md",
+    "tests/compatibility/README.md",
+)
 """Pages that stay beside their subject in the repository."""
 
 LINK = re.compile(r"(?<=\]\()(?![a-z]+:|#|<)[^)#\s]+")

@@ -1,4 +1,23 @@
-"""The plan keys of the AWS provider's resources. Its documentation is the source of the attributes and defaults."""
+"""The plan keys of the AWS provider's resources. Its documentation is the source of the attributes and defaults.
+
+These attributes are read:
+
+- `aws_elasticache_replication_group`: `num_node_groups` shards of 1 + `replicas_per_node_group` nodes, or of 1 + the
+  `replica_count` of `node_group_configuration`; or `num_cache_clusters` and each `aws_elasticache_cluster` that joins
+  the group; `node_type`; `engine`; zones from `preferred_cache_cluster_azs`, `node_group_configuration` or
+  `multi_az_enabled`.
+- `aws_memorydb_cluster`: `num_shards` shards of 1 + `num_replicas_per_shard` nodes; `node_type`; `engine`.
+- `aws_db_instance`: The instance, its standby with `multi_az`, and the read replicas in its region; `instance_class`;
+  the primary's `allocated_storage`, `iops` and `storage_throughput`. The baseline of gp2 or gp3 applies, unless a gp3
+  volume of 400 GiB or more has higher values.
+- `aws_rds_cluster`: Its `aws_rds_cluster_instance` resources and their `instance_class`. With
+  `db_cluster_instance_class`, it is a Multi-AZ cluster of `rds` with three nodes and its read replicas.
+- `aws_msk_cluster`: `number_of_broker_nodes`; `instance_type`; `client_subnets`; `volume_size`; `volume_throughput`.
+  Without `configuration_info`, `replicas` and `min_in_sync` are 3 and 2, or 2 and 1 in two zones. Unknown subnets are 2
+  or 3 zones, whichever is the fewest that divides the brokers. Express brokers have 3.
+- `aws_opensearch_domain`: `instance_count`; `instance_type`; zone awareness; `dedicated_master_enabled`; `volume_size`,
+  `iops` and `throughput`.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -1,4 +1,15 @@
-"""Kubernetes manifests: their objects, their quantities, and the plan keys of workloads and their autoscalers."""
+"""Kubernetes manifests: their objects, their quantities, and the plan keys of workloads and their autoscalers.
+
+These attributes are read:
+
+- `Deployment`, `StatefulSet`: `replicas`. For a store, also the CPU and memory of the first or default container, and
+  the volume claim. With a `system`, the StatefulSets of a primary and of its replicas count together, as in Bitnami's
+  charts. They are found by the labels `name`, `instance` and `component` of `app.kubernetes.io`.
+- `HorizontalPodAutoscaler`: Found by its `scaleTargetRef`. `minReplicas` replaces `replicas`; `maxReplicas` and the
+  scale-down window become `scale`.
+- `ScaledObject` (KEDA): Likewise, with `minReplicaCount` (at least 1), `maxReplicaCount` and a trigger's
+  `lagThreshold`.
+"""
 
 import re
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,16 @@
-"""The plan keys of the stores that Kubernetes operators run: Strimzi, CloudNativePG, K8ssandra and ECK."""
+"""The plan keys of the stores that Kubernetes operators run: Strimzi, CloudNativePG, K8ssandra and ECK.
+
+These attributes are read:
+
+- `Kafka` (Strimzi): The brokers, controllers, resources and storage of its node pools; `default.replication.factor`;
+  `min.insync.replicas`; `log.retention.*`.
+- `KafkaTopic` (Strimzi): Its `Kafka` cluster, with the topic's `replicas`, `min.insync.replicas` and `retention.ms`.
+  For a queue, also `partitions`. A plan that states the size of its data does not use the retention.
+- `Cluster` (CloudNativePG): `instances`; `resources`; `storage`; `postgresql.synchronous.number`; `dataDurability:
+  preferred` or `minSyncReplicas`, as semi-synchronous writes.
+- `K8ssandraCluster`: A region for each running datacenter; a zone for each rack; `resources`; `storageConfig`.
+- `Elasticsearch` (ECK): The `count`, resources and volume of the node sets with a data role; dedicated masters.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress

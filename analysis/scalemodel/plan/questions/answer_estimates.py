@@ -1,4 +1,12 @@
-"""Which guesses the answer to a question rests on: the question is answered again at the ends of their ranges."""
+"""Which guesses the answer to a question rests on: the question is answered again at the ends of their ranges.
+
+A question tries the adverse end of a guess first, unless the plan misses a target on the question's subject. Its line
+"Assumed" lists the guesses that set its figures. For example, it lists disk operations only if the disk can be the
+busiest resource, or if the answer sizes the cluster.
+
+Under another guess, `cache-size` compares its chosen size with no cache, and with caches of 0.01%, 1%, 10%, half and
+all of the objects.
+"""
 
 import math
 from collections.abc import Callable, Hashable, Iterator, Mapping
