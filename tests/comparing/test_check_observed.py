@@ -3,7 +3,10 @@
 import re
 
 import pytest
+from click.testing import CliRunner
 from repositories import PLAN, check, review, start_repository
+
+from scalemodel.cli import main
 
 CLUSTER = """system = "cassandra"
 workload = { rate = 8000, read_fraction = 0.7, data = "34 GB" }
@@ -77,3 +80,89 @@ def test_sizes_loads_and_new_observations_are_ordinary_changes(edit, old, new):
     plan = review()
     assert plan["passed"]
     assert len(plan["base"]["inputs"]) == 1
+
+
+UNMEASURED = """system = "cassandra"
+workload = { rate = 3000, read_fraction = 0.7, object_bytes = "1 kB" }
+cluster = { nodes = 3, zones = 3, machine = "i4i.xlarge" }
+targets = { utilisation = "70%", read_p99 = "30 ms" }
+"""
+CALLER = """services.web = { nodes = 3, latency = "1 ms", workers = 40 }
+requests.page = { rate = 3000, service = "web", calls = ["db"] }
+targets = { utilisation = "70%" }
+"""
+INLINE_STORE = CALLER + '[stores.db]\nsystem = "scylladb"\nnodes = 3\nmachine = "i4i.xlarge"\n'
+CACHE = CALLER + '[caches.db]\nsystem = "redis"\nnodes = 3\nmachine = "i4i.xlarge"\nhits = "100%"\n'
+
+
+def observed(text, measurements):
+    line = f'observed = {{ rate = 3000, nodes = 6, machine = "i4i.xlarge", {measurements} }}\n'
+    return text + line if measurements else text
+
+
+def against(tmp_path, old, new, *options, in_own_file=False):
+    paths = []
+    for name, text in {"old": old, "new": new}.items():
+        (tmp_path / f"{name}.toml").write_text(text, "utf-8")
+        (tmp_path / f"{name}_system.toml").write_text(f'{CALLER}stores.db = "{name}.toml"', "utf-8")
+        paths.append(str(tmp_path / (f"{name}_system.toml" if in_own_file else f"{name}.toml")))
+    return CliRunner().invoke(main, ["check", paths[1], "--base", paths[0], *options])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "deleted", "in_own_file"),
+    [
+        (UNMEASURED, 'cpu = "50%"', False),
+        (UNMEASURED, 'disk = "600 GB"', False),
+        (UNMEASURED, "iops = 50_000", False),
+        (UNMEASURED, 'network = "130 MB/s"', False),
+        (UNMEASURED, 'read_p99 = "40 ms"', False),
+        (UNMEASURED, 'cpu = "60%"', True),
+        (INLINE_STORE, 'cpu = "50%"', False),
+    ],
+    ids=["cpu", "disk", "iops", "network", "latency", "own file", "in a system"],
+)
+@pytest.mark.parametrize(
+    "rest",
+    ["", pytest.param('write_p99 = "5 ms"', marks=pytest.mark.weekly), 'write_p99 = "6 ms"'],
+    ids=["deleted", "kept", "new"],
+)
+def test_a_deleted_measurement_still_judges_the_plan(tmp_path, text, deleted, in_own_file, rest):
+    old = observed(text, f'{deleted}, write_p99 = "5 ms"').replace("nodes = 3, zones", "nodes = 6, zones")
+    new = observed(text, rest)
+    assert against(tmp_path, new, new, in_own_file=in_own_file).exit_code == 0
+    result = against(tmp_path, old, new, in_own_file=in_own_file)
+    assert result.exit_code == 1
+    assert re.search(rf"deletes\s+\S*observed\.{deleted.split()[0]}", result.stdout)
+
+
+@pytest.mark.slow
+def test_the_deleted_measurements_of_a_cache_still_judge_the_plan(tmp_path):
+    cached = UNMEASURED.replace("0.7,", "1.0, objects = 100_000, alpha = 0.9,") + 'cache.bytes = "1 GB"\n'
+    cached = cached.replace("zones = 3,", "zones = 3, capacity = 1500,")
+    for text, measurement in ((CACHE, 'cpu = "50%"'), (cached, 'hits = "20%", cache.bytes = "1 GB"')):
+        assert against(tmp_path, text, text).exit_code == 0
+        assert against(tmp_path, observed(text, measurement), text).exit_code == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "new",
+    [
+        UNMEASURED.replace("zones = 3", "zones = 3, capacity = 20_000"),
+        UNMEASURED.replace("zones = 3", 'zones = 3, cpu = { read = "0.2 ms", write = "0.2 ms" }'),
+        UNMEASURED.replace("cassandra", "scylladb"),
+        observed(UNMEASURED, 'cpu = "20%"'),
+    ],
+    ids=["capacity", "CPU times", "another store", "measured again"],
+)
+def test_a_replaced_measurement_no_longer_applies(tmp_path, new):
+    old = observed(UNMEASURED, 'cpu = "50%", write_p99 = "5 ms"')
+    assert against(tmp_path, old, new).exit_code == 0
+
+
+def test_a_harmless_deletion_is_a_warning(tmp_path):
+    result = against(tmp_path, observed(UNMEASURED, 'cpu = "25%"'), UNMEASURED, "--output-format", "github")
+    assert result.exit_code == 0
+    assert re.search(r"^::warning.*deletes observed\.cpu", result.stdout, re.MULTILINE)

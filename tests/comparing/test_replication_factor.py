@@ -266,3 +266,50 @@ def test_a_level_lists_each_kind_of_drawback():
     drawbacks = plan_of("cassandra", replicas=2).consistency().to_frame().set_index("consistency")["drawback"]
     assert drawbacks["LOCAL_ONE"] == "a node failure can lose acknowledged writes; reads may be stale"
     assert "lose their quorum" in drawbacks["reads LOCAL_QUORUM, writes LOCAL_ONE"]
+
+
+@pytest.mark.filterwarnings("ignore:rf = 3 is read per region")
+@pytest.mark.parametrize(
+    ("system", "total"),
+    [("Cassandra", 9), ("scylladb", 9), ("kafka", 3), ("cockroachdb", 3), ("YugabyteDB", 3), ("mongodb", 3)],
+)
+def test_rf_counts_as_the_store_does(system, total):
+    cluster = {"nodes": 9, "capacity": 5000, "regions": ["us-east-1", "us-east-2", "us-west-2"]}
+    tables = {"workload": {"rate": 100}, "cluster": cluster}
+    for plan in (
+        Plan.of(system=system, placement={"rf": 3}, **tables),
+        Plan.of(system=system, **tables).replace(rf=3),
+        Plan.of(system="cassandra", **tables).replace(system=system, rf=3),
+    ):
+        assert (plan.design.replicas, plan.value("rf")) == (total, 3)
+
+
+@pytest.mark.slow
+def test_a_comparison_of_an_index_has_the_words_of_its_store():
+    comparison = Plan.of(
+        title="Jobs",
+        system="opensearch",
+        workload={"rate": 900, "read_fraction": 0.9, "object_bytes": "4 kB"},
+        cluster={"nodes": 3, "zones": 3, "machine": "m6i.2xlarge"},
+        targets={"tolerate": "zone"},
+    ).compare(replicas=[1, 2, 3])
+    assert comparison.title.startswith('"replicas 2" (number_of_replicas: 1) is')
+    assert "no data loss if 2 nodes fail" in comparison.reasons[0]
+    ax = comparison.plot()
+    failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_legend().texts)
+    assert ax.get_title(loc="left").startswith("Jobs")
+    assert failing.endswith("lose their quorum with one node down")
+    assert (best, other) == ("replicas 2 (best)", "replicas 3")
+
+
+@pytest.mark.slow
+def test_a_failure_at_every_size_quotes_the_figure_of_the_table():
+    comparison = Plan.of(
+        system="redis",
+        workload={"rate": 90_000},
+        cluster={"nodes": 12, "zones": 3, "capacity": 20_000},
+        targets={"availability": "99.99%"},
+    ).compare(replicas=[2], sized=True)
+    availability = comparison.in_words.set_index("option").loc["availability", "replicas 2"]
+    assert comparison.options[0].has_no_size
+    assert f"is {availability} (target" in comparison.decision

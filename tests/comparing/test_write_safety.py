@@ -159,3 +159,103 @@ def test_no_recommendation_for_a_starter_loses_writes_that_a_listed_option_keeps
         if safe_labels:
             assert safe_labels[0] == next(iter(options)), change
             assert compare({"current": plan, **options}).best in ("current", *safe_labels), change
+
+
+def system_with(store, **tables):
+    return Plan.of(
+        requests={"pay": {"rate": 500, "service": "api", "calls": ["db.write"]}},
+        services={"api": {"nodes": 6, "capacity": 2000, "latency": "2 ms", "price": 100}},
+        stores={"db": {"capacity": 5000, "price": 1000, **store}},
+        **tables,
+    )
+
+
+RING = """
+system = "cassandra"
+workload = { rate = 9000, read_fraction = 0.8 }
+cluster = { nodes = 18, zones = 3, capacity = 5000, price = 1000 }
+consistency = { reads = "QUORUM", writes = "QUORUM" }
+targets = { utilisation = "70%" }
+"""
+WITH_WEAK_TABLE = RING + 'tables.clicks = { share = 0.1, consistency = { reads = "ONE", writes = "ONE" } }\n'
+WITH_TWO_TABLES = WITH_WEAK_TABLE + 'tables.cards = { share = 0.1, consistency = { reads = "ONE", writes = "ALL" } }\n'
+REGIONS = ["us-east-1", "us-east-2", "us-west-2"]
+
+
+@pytest.mark.parametrize(
+    ("text", "change", "tables"),
+    [
+        (WITH_WEAK_TABLE, "consistency.writes=ONE", ["the main table"]),
+        (WITH_TWO_TABLES, "tables.cards.consistency.writes=ONE", ["table cards"]),
+        (WITH_WEAK_TABLE, "tables.views={share=0.1,replicas=1}", ["table views"]),
+        (RING, "tables.views={share=0.1,replicas=1}", ["table views"]),
+        (WITH_WEAK_TABLE, "tables.views={share=0.1}", []),
+        (WITH_WEAK_TABLE, "nodes=21", []),
+    ],
+    ids=["main", "other", "second weak table", "first weak table", "safe table", "nodes"],
+)
+def test_a_review_protects_each_table(tmp_path, text, change, tables):
+    result = review(tmp_path, text, change, "--output-format", "json")
+    targets = json.loads(result.stdout)[0]["base"]["targets"]
+    assert [target["name"] for target in targets] == [f"acknowledged writes to {table}" for table in tables]
+    assert result.exit_code == len(tables)
+
+
+def test_a_weak_table_does_not_make_one_replica_the_best():
+    comparison = plan_from(WITH_WEAK_TABLE).compare(replicas=[1, 3], sized=True)
+    assert comparison.best == "replicas 3"
+    assert "can lose acknowledged writes (in the main table)" in comparison.reasons[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("tolerate", "level", "status"), [("region", "QUORUM", 1), ("zone", "LOCAL_QUORUM", 0)])
+def test_only_a_plan_that_must_survive_a_region_keeps_its_writes_through_one(tmp_path, tolerate, level, status):
+    text = RING.replace("nodes = 18", f"nodes = 36, regions = {REGIONS}").replace('"70%"', f'"70%", {tolerate = }')
+    assert review(tmp_path, text, "consistency=LOCAL_QUORUM").exit_code == status
+    assert plan_from(text).compare(consistency=["LOCAL_QUORUM", "QUORUM"], sized=True).best == f"consistency {level}"
+    store = {"system": "cassandra", "nodes": 18, "consistency": "QUORUM"}
+    system = system_with(store, regions=REGIONS, targets={"tolerate": tolerate})
+    cheaper = system.with_values({"db.consistency": "LOCAL_QUORUM", "db.nodes": 9})
+    assert compare({"QUORUM": system, "LOCAL_QUORUM": cheaper}).best == level
+
+
+SYNCHRONOUS = {"system": "postgresql", "nodes": 3, "consistency": {"writes": "sync"}}
+
+
+@pytest.mark.slow
+def test_the_fix_and_the_optimum_give_a_fourth_server_its_own_zone():
+    cluster = plan_from(LEDGER, tolerate="2 nodes")
+    system = system_with(SYNCHRONOUS, targets={"tolerate": "2 nodes"})
+    for plan, table in ((cluster, "cluster"), (system, "stores.db")):
+        for change in (plan.evaluate().fix.change, plan.optimize().change):
+            assert change[f"{table}.nodes"] == change[f"{table}.zones"] == 4
+        assert "does not help" not in plan.evaluate().finding
+
+
+@pytest.mark.slow
+def test_no_smaller_size_removes_the_standby():
+    plan = Plan.of(system="rds", workload={"rate": 100}, cluster={"nodes": 3, "capacity": 5000, "price": 1000})
+    assert plan.evaluate().fix.change == plan.optimize().change == {"cluster.nodes": 2}
+    assert plan.replace(nodes=2).evaluate().fix is None
+    assert plan.replace(nodes=2).optimize().change == {}
+    assert system_with({"system": "rds", "nodes": 3, "zones": 1}).optimize().change["stores.db.nodes"] == 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("rate", [9000, {"p5": 7000, "p50": 9000, "p95": 12_000}], ids=["known", "uncertain"])
+def test_a_search_passes_over_cheaper_designs_that_lose_writes(rate):
+    plan = plan_from(RING + "explore = { replicas = [1, 3] }", rate=rate)
+    for result in (plan.optimize(), plan.explore()):
+        assert result.change.keys() == {"cluster.nodes"}
+        assert "A cheaper design can lose acknowledged writes" in str(result)
+        assert "Cheapest" not in result.title
+    assert plan.with_values({"consistency": "ONE"}).optimize().change["placement.replicas"] == 1
+    assert plan.with_values({"explore.replicas": [1]}).optimize().change["placement.replicas"] == 1
+
+
+@pytest.mark.slow
+def test_the_search_of_a_system_passes_over_them_too():
+    plan = system_with({"system": "cassandra", "nodes": 6, "capacity": 300}, explore={"db.replicas": [1, 3]})
+    optimum = plan.optimize()
+    assert optimum.change["stores.db.replicas"] == 3
+    assert "Cheapest" not in str(optimum)

@@ -220,7 +220,7 @@ def all_commands_recommend_the_same_fix(answers):
 
 
 def optimize_finds_the_cheapest(answers):
-    """10. `optimize` finds a design if any command does, and none of its moves is cheaper."""
+    """10. `optimize` finds a design if any command does, and none of its moves is cheaper and as safe for writes."""
     optimum = answers.optimum
     if not answers.optimum_json["found"]:
         if answers.options:
@@ -233,8 +233,13 @@ def optimize_finds_the_cheapest(answers):
     best_cost = answers.at_horizon(best_plan).evaluate().cost
     changes = [option.change for option in answers.options]
     changes += [search.change for search in answers.searches.values() if _is_open_to_optimize(answers, search.change)]
+    best_loss = best_plan._model._write_safety_lost(answers.plan._model)
     for change in changes:
         plan = answers.applied(change)
+        if (loss := plan._model._write_safety_lost(answers.plan._model)) != best_loss:
+            if loss < best_loss and not answers.plan.space.choices and answers.lasts(plan):
+                yield f"{optimum.change} of optimize can lose writes that {change} keeps"
+            continue
         cost = answers.at_horizon(plan).evaluate().cost
         margin = 0.95 if any("cache" in key for key in change) else 1 - 1e-6
         if None not in (cost, best_cost) and cost < margin * best_cost and answers.lasts(plan):

@@ -168,7 +168,7 @@ class Search(NamedTuple, Generic[M]):
     Attributes
     ----------
     fix : Fix, optional
-        The change of the nodes alone if that is enough, otherwise the recommended change.
+        The change of the nodes alone if that is enough and as safe for writes, otherwise the recommended change.
     alternatives : tuple of Fix
         The other options that change something.
     over_budget : Fix, optional
@@ -272,9 +272,14 @@ def alternative_remedies(model: M, fixed: M) -> list[Remedy[M]]:
     return [as_remedy(fix) for fix in options if fix.remedies and expense(fix.model) < expense(fixed)]
 
 
+def _risks_more_writes(fix: Fix[M], other: Fix[M]) -> bool:
+    return fix is not other and fix._write_safety_lost > other._write_safety_lost
+
+
 def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
     """Return the result of a search with some options, the recommended one first."""
-    fix = next((option for option in options if option.only_resizes and option.change), options[0])
+    resizes = (option for option in options if option.only_resizes and option.change)
+    fix = next((resize for resize in resizes if not _risks_more_writes(resize, options[0])), options[0])
     if not options[0].change:
         return Search(options=tuple(options), cheapest=cheapest or fix)
     alternatives = tuple(option for option in options if option is not fix and option.change)

@@ -159,7 +159,7 @@ class CapacityModel(Measurable, Protocol):
         """Return whether the model lacks a guarantee of the original: failures survived, writes kept, fresh reads."""
 
     def _write_safety_lost(self, original: Self) -> int:
-        """Count the failures of one node or zone that can lose acknowledged writes which the original keeps."""
+        """Count the single failures that can lose acknowledged writes which the original keeps."""
 
     def _write_safeguards(self, original: Self) -> Sequence[Remedy[Self]]:
         """Propose the remedies that together keep those writes."""

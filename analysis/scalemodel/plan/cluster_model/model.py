@@ -282,7 +282,7 @@ class ClusterModel(MeasuredCluster):
     @property
     def _guarantees(self) -> dict[str, Guarantees]:
         """The guarantees of each store. A cluster is one store without a name."""
-        return {"": guarantees_of(self.design)}
+        return {"": guarantees_of(self.design).tolerating(self.demand.tolerated)}
 
     def _is_weaker_than(self, original: Self) -> bool:
         return bool(lost_clauses(original._guarantees, self._guarantees))

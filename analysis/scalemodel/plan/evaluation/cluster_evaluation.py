@@ -187,19 +187,20 @@ class Evaluation(Verdict[ClusterModel]):
 
     @cached_property
     def _downsizing(self) -> Fix[ClusterModel] | None:
-        """Fewer nodes that meet all targets until the horizon."""
+        """Fewer nodes that meet all targets until the horizon, and keep the writes that the plan keeps."""
         if not self._may_shrink or self.model.design.placing.partition:
             return None
         smaller = self._at_horizon.minimal()
+        smaller = smaller and smaller._with_guarantees_of(self.planned)
         if smaller is None or smaller.design.nodes >= self.model.design.nodes:
             return None
         ahead = None if self._at_horizon is self.planned else self._grown
         fix = confirmed(self.planned, smaller, rebuild=self._rebuild, ahead=ahead)
-        return fix if fix is not None and fix.is_within_budget else None
+        return fix if fix is not None and fix.is_within_budget and not fix._write_safety_lost else None
 
     @property
     def fix(self) -> Fix[ClusterModel] | None:
-        """The nodes alone if they are enough, else the recommended change. For a cluster that lasts, fewer nodes."""
+        """The nodes alone if they are enough and safe, else the recommended change. If the plan lasts, fewer nodes."""
         return super().fix or self._downsizing
 
     @property

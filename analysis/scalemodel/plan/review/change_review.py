@@ -4,11 +4,12 @@ import math
 from collections.abc import Iterator, Sequence
 
 from ..._planner.situations import LEVELS
-from ..cluster_model.state.guarantees import PROTECTED_LEVELS, Guarantees, lost_clauses, write_safety_lost
+from ..cluster_model.state.guarantees import Guarantees, lost_clauses, write_losses
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
 from ..evaluation.figures import headroom_text, percent_text
 from ..values.text import joined, money
 from .code_review import unchecked_figures
+from .deleted_measurements import review_deleted_measurements
 from .inputs import changed_inputs
 from .observations import moved_corrections, review_observations
 from .result import SIZE_KEYS, Policy, Problem, Review
@@ -31,6 +32,7 @@ def compare(review: Review, old: Version, new: Version, policy: Policy) -> None:
     judged = review_shards(review, old, new, policy)
     judged = review_observations(review, old, judged, policy)
     review.problems += moved_corrections(old, judged)
+    judged = review_deleted_measurements(review, old, judged, policy)
     judged = review_speeds(review, old, judged, policy)
     review.inputs += unchecked_figures(old, judged, {changed.name for changed in review.inputs})
     review.targets += _weakened_writes(before.planned._guarantees, after.planned._guarantees, review.inputs)
@@ -67,22 +69,24 @@ def _changed_results(old: Version, new: Version) -> list[ChangedValue]:
 def _weakened_writes(
     before: dict[str, Guarantees], after: dict[str, Guarantees], inputs: Sequence[ChangedValue]
 ) -> Iterator[ChangedValue]:
-    """Yield a weakened target for each store in which one failure can now lose acknowledged writes."""
+    """Yield a weakened target for each table in which one failure can now lose acknowledged writes."""
     keys = sorted((changed.name for changed in inputs), key=lambda key: not key.endswith(REPLICATION_KEYS))
     for name, store in before.items():
-        if write_safety_lost({name: store}, after):
+        losses = write_losses(store, after[name]) if name in after else {}
+        for table in filter(losses.get, losses):
+            protected_levels = after[name].protected_levels
             yield ChangedValue(
-                name=joined("acknowledged writes", name and f"of {name}"),
-                old=_write_safety_text(store),
-                new=_write_safety_text(after[name]),
+                name=joined("acknowledged writes", table and f"to {table}", name and f"of {name}"),
+                old=_write_safety_text(store.of_table(table), protected_levels),
+                new=_write_safety_text(after[name].of_table(table), protected_levels),
                 weaker=True,
                 keys=tuple(keys),
             )
 
 
-def _write_safety_text(store: Guarantees) -> str:
-    levels, lagging_levels = store._write_safety
-    risks = [f"a {LEVELS[levels]} fails"] if levels < PROTECTED_LEVELS else []
+def _write_safety_text(table: Guarantees, protected_levels: int) -> str:
+    levels, lagging_levels = table.write_safety(protected_levels)
+    risks = [f"a {LEVELS[levels]} fails"] if levels < protected_levels else []
     if lagging_levels < levels:
         risks.append(f"a {LEVELS[lagging_levels]} fails while replicas lag")
     return f"at risk if {' or if '.join(risks)}" if risks else "safe"

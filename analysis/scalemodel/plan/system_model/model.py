@@ -420,8 +420,11 @@ class SystemModel(MeasuredSystem):
     @cached_property
     def _guarantees(self) -> dict[str, Guarantees]:
         """The guarantees of each component whose replication is known."""
-        parts = self.system.parts
-        return {name: guarantees for name, part in parts.items() if (guarantees := component_guarantees(part))}
+        return {
+            name: guarantees.tolerating(self.demand.tolerated)
+            for name, part in self.system.parts.items()
+            if (guarantees := component_guarantees(part))
+        }
 
     def _is_weaker_than(self, original: Self) -> bool:
         return bool(lost_clauses(original._guarantees, self._guarantees))

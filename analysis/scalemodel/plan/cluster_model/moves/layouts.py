@@ -32,6 +32,11 @@ MAX_ZONES = 5
 """The most zones that are tried together with a number of replicas. Few cloud regions have more."""
 
 
+def own_replica_setting(design: Design, replicas: int) -> str:
+    """Write the store's own setting in parentheses if it does not count the primary. Otherwise return nothing."""
+    return f"(number_of_replicas: {replicas - 1})" if design.placing.reads_from == "all_shards" else ""
+
+
 def majority_spans_regions(design: Design) -> bool:
     """Return whether the replicas of all regions form one group, whose majority elects its leader."""
     return len(design.regions) > 1 and design.placing.elects == "members"

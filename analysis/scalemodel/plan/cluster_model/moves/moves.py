@@ -16,7 +16,7 @@ from ....errors import InputError
 from ....stores.placing import Consistency
 from ....units import GB, MB, TB
 from ....workload import Workload
-from ...values.text import listed
+from ...values.text import joined, listed
 from ..checks.targets import MEASURES, Targets
 from ..design.design import Cache, Design
 from ..design.machine_families import generation_of
@@ -42,6 +42,7 @@ from .layouts import (
     can_gain_from_zones,
     is_synchronous_pair,
     other_replica_counts,
+    own_replica_setting,
     survives_growth,
     with_leader_in,
     zones_needed,
@@ -499,9 +500,7 @@ def _replicas(design: Design) -> Iterator[Remedy[Design]]:
         move, tradeoff = replicas_move(design, total)
         if not design.replicas_in:
             apply = partial(choose, replicas=total)
-            summary = f"{total} replicas"
-            if placing.searched_shards:  # the store's own setting does not count the primary
-                summary += f" (number_of_replicas: {total - 1})"
+            summary = joined(f"{total} replicas", own_replica_setting(design, total))
             yield design_remedy(move, summary, {"placement.replicas": total}, apply, tradeoff)
             continue
         replicas_by_region = dict(zip(design.held, counts, strict=True))

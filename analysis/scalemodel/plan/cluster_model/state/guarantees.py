@@ -1,14 +1,14 @@
 """What a design guarantees at any load: the failures that it survives, its acknowledged writes, and fresh reads."""
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from typing import NamedTuple, Self
 
 import numpy as np
 
-from ...._planner.situations import LEVELS, Level
+from ...._planner.situations import LEVELS, Level, Lost
 from ....cluster.survival import domain_sizes, failures_survived
 from ....cluster.tables import Cluster, Route
 from ....stores import store_of
@@ -25,8 +25,7 @@ FRESH = 2
 STALE_READS = "reads may be stale"
 LOST_WRITES = "a node failure can lose acknowledged writes"
 
-PROTECTED_LEVELS = 2
-"""Writes that a plan keeps when a node or a zone fails count as a target. Those kept without a region do not."""
+MAIN_TABLE = "the main table"
 
 
 class Guarantees(NamedTuple):
@@ -46,6 +45,10 @@ class Guarantees(NamedTuple):
         The same while replicas are down or lag.
     freshness : int
         `STALE`, `FRESH_IN_REGION` or `FRESH`.
+    tables : tuple
+        The name and the guarantees of each table, if there are several.
+    protected_levels : int
+        For how many of node, zone and region it counts as a target to keep the acknowledged writes.
     """
 
     nodes: int
@@ -56,6 +59,8 @@ class Guarantees(NamedTuple):
     durable_levels: int
     min_durable_levels: int
     freshness: int
+    tables: "tuple[tuple[str, Guarantees], ...]" = ()
+    protected_levels: int = 2
 
     @property
     def survived(self) -> dict[Level, int]:
@@ -75,10 +80,18 @@ class Guarantees(NamedTuple):
             nodes = f"{self.min_write_copies}–{nodes}"
         return f"{nodes} or a zone" if 1 in (self.durable_levels, self.min_durable_levels) else nodes
 
-    @property
-    def _write_safety(self) -> tuple[int, int]:
-        """The protected levels whose failure loses no acknowledged write: usually, and while replicas lag."""
-        return min(self.durable_levels, PROTECTED_LEVELS), min(self.min_durable_levels, PROTECTED_LEVELS)
+    def write_safety(self, protected_levels: int) -> tuple[int, int]:
+        """Count the protected levels whose failure loses no acknowledged write: usually, and while replicas lag."""
+        return min(self.durable_levels, protected_levels), min(self.min_durable_levels, protected_levels)
+
+    def tolerating(self, failures: Iterable[Lost]) -> Self:
+        """Return the guarantees within a plan. One that must survive a region must keep its writes through one."""
+        return self._replace(protected_levels=len(LEVELS)) if any("region" in lost for lost in failures) else self
+
+    def of_table(self, name: str) -> "Guarantees":
+        """Return the guarantees of a table. The requests to one that is not listed belong to the main table."""
+        tables = dict(self.tables)
+        return tables.get(name, tables.get(MAIN_TABLE, self))
 
     def ignoring(self, levels: Iterable[Level]) -> Self:
         """Return the guarantees without the failures survived at some levels, which another clause covers."""
@@ -93,7 +106,9 @@ class Guarantees(NamedTuple):
         essentials = self.write_copies > 1, self.min_write_copies > 1, self.nodes > 0, self.freshness > STALE
         across_regions = self.regions > 0, self.freshness, self.regions
         durability = self.durable_levels, self.min_durable_levels
-        return *essentials, *across_regions, self.zones, *durability, self.nodes, self.min_write_copies
+        copies = self.min_write_copies, self.write_copies
+        main_table = self.of_table(MAIN_TABLE).strength if self.tables else ()
+        return *essentials, *across_regions, self.zones, *durability, self.nodes, *copies, *main_table
 
 
 class Advantage(NamedTuple):
@@ -113,8 +128,12 @@ def guarantees_of(design: Design) -> Guarantees:
     >>> five.survived, five.write_copies
     ({'node': 2, 'zone': 1, 'region': 0}, 3)
     """
-    by_table = (_table_guarantees(table_design) for _, table_design, _ in design.parts)
-    return Guarantees(*map(min, zip(*by_table, strict=True)))
+    tables = [_table_guarantees(table_design) for _, table_design, _ in design.parts]
+    if not design.others:
+        return tables[0]
+    names = MAIN_TABLE, *(f"table {table.name}" for table in design.others)
+    weakest = Guarantees(*map(min, zip(*tables, strict=True)))
+    return weakest._replace(tables=tuple(zip(names, tables, strict=True)))
 
 
 def _table_guarantees(design: Design) -> Guarantees:
@@ -236,8 +255,31 @@ def advantages(one: Guarantees, other: Guarantees) -> list[Advantage]:
     return [*write_advantages(one, other), *read_advantages(one, other), *survival_advantages(one, other)]
 
 
+def _table_names(one: Guarantees, other: Guarantees) -> list[str]:
+    """Return the tables that either of two designs has. The only table has no name."""
+    return list(dict(one.tables + other.tables)) or [""]
+
+
+def _by_table(
+    advantages_of: Callable[[Guarantees, Guarantees], Iterator[Advantage]], one: Guarantees, other: Guarantees
+) -> Iterator[Advantage]:
+    """Yield each advantage of a table once, with the names of the tables that have it unless all do."""
+    all_names = _table_names(one, other)
+    names_by_advantage: dict[Advantage, list[str]] = {}
+    for name in all_names:
+        for advantage in advantages_of(one.of_table(name), other.of_table(name)):
+            names_by_advantage.setdefault(advantage, []).append(name)
+    for advantage, names in names_by_advantage.items():
+        suffix = "" if names == all_names else f" (in {listed(names)})"
+        yield Advantage(advantage.gain + suffix, advantage.loss + suffix)
+
+
 def write_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
-    """Yield the smallest failure after which only one of two designs still has every acknowledged write."""
+    """Yield the smallest failure after which only one of two designs still has every acknowledged write of a table."""
+    return _by_table(_safer_writes, one, other)
+
+
+def _safer_writes(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
     if one.durable_levels > other.durable_levels:
         loses_both = other.writes_lost_with == "zone" and one.writes_lost_with is None
         level = "zone or region" if loses_both else other.writes_lost_with
@@ -248,7 +290,8 @@ def write_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
         yield Advantage(
             f"{gain} while replicas lag", f"a {level} failure can lose acknowledged writes while replicas lag"
         )
-    elif one.min_write_copies > (copies := other.min_write_copies):
+    elif (one.min_write_copies, one.write_copies) > (other.min_write_copies, other.write_copies):
+        copies = other.min_write_copies if one.min_write_copies > other.min_write_copies else other.write_copies
         yield Advantage(f"no data loss if {copies} nodes fail", f"{copies} node failures can lose acknowledged writes")
 
 
@@ -266,6 +309,10 @@ def _failed(count: int, level: Level) -> str:
 
 def read_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
     """Yield the fresher reads of one of two designs."""
+    return _by_table(_fresher_reads, one, other)
+
+
+def _fresher_reads(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
     if one.freshness > other.freshness:
         gain = "reads that are never stale" if one.freshness == FRESH else "fresh reads within a region"
         loss = STALE_READS if other.freshness == STALE else "reads may miss recent writes from another region"
@@ -287,18 +334,24 @@ def lost_clauses(before: dict[str, Guarantees], after: dict[str, Guarantees]) ->
     return [advantage.loss for advantage in store_advantages(before, after)]
 
 
-def write_safety_lost(before: dict[str, Guarantees], after: dict[str, Guarantees]) -> int:
-    """Count the single failures that can lose acknowledged writes only after a change.
+def write_losses(before: Guarantees, after: Guarantees) -> dict[str, int]:
+    """Count for each table the single failures that can lose acknowledged writes only after a change.
 
-    Each store has four: a node and a zone, each with and without lagging replicas.
+    Each protected level counts twice: with and without lagging replicas.
     """
-    return sum(
-        max(old_levels - new_levels, 0)
-        for name in before.keys() & after.keys()
-        for old_levels, new_levels in zip(before[name]._write_safety, after[name]._write_safety, strict=True)
-    )
+    losses = {}
+    for name in _table_names(before, after):
+        old_safety = before.of_table(name).write_safety(after.protected_levels)
+        new_safety = after.of_table(name).write_safety(after.protected_levels)
+        losses[name] = sum(max(old - new, 0) for old, new in zip(old_safety, new_safety, strict=True))
+    return losses
+
+
+def write_safety_lost(before: dict[str, Guarantees], after: dict[str, Guarantees]) -> int:
+    """Add up the `write_losses` of all stores."""
+    return sum(sum(write_losses(before[name], after[name]).values()) for name in before.keys() & after.keys())
 
 
 def loses_writes(current: Design, proposed: Design) -> bool:
     """Return whether one failed node or zone can lose acknowledged writes that the current design keeps."""
-    return write_safety_lost({"": guarantees_of(current)}, {"": guarantees_of(proposed)}) > 0
+    return any(write_losses(guarantees_of(current), guarantees_of(proposed)).values())

@@ -108,8 +108,8 @@ def headroom_text(words: Wording, limit: LoadLimit, data_factor: float = math.in
 
 def failure_text(words: Wording, failure: Check, search: Search[Any]) -> str:
     """Say what fails first and why, and why nodes do not help if they do not."""
-    change = search.fix or search.over_budget
-    nodes_help = failure.met is None or (change is not None and change.only_resizes)
+    changes = filter(None, (search.fix or search.over_budget, *search.alternatives))
+    nodes_help = failure.met is None or any(change.only_resizes for change in changes)
     fixed = search.recommended and search.recommended.model
     return joined(words.failure(failure), "" if nodes_help else words.about_nodes(failure, fixed))
 

@@ -31,7 +31,7 @@ from ...values.note import Note, NoteTexts, as_notes, assumed
 from ...values.quantity import Quantiles
 from ...values.round_trips import assumed_round_trips
 from ...values.text import counted
-from ..inputs.code_links import CodeLink, link_cluster
+from ..inputs.code_links import CodeLink, link_cluster, unlinked
 from ..inputs.code_wording import code_notes, drift_notes
 from ..inputs.data_size import counted_bytes, history_size_warning
 from ..inputs.defaults import Assumption, assumed_price, fill_in, with_replica_defaults
@@ -174,6 +174,10 @@ class ClusterDescription(BaseDescription):
         calibration = self.design.node.calibration
         if calibration is not None and tables.get("observed") is not None:
             tables = {**tables, "observed": renewed(calibration, tables["observed"])}
+        return type(self).of(**tables)._with_shards_of(self)
+
+    def _with_calibrations(self, calibrations: Mapping[str, Calibration]) -> Self:
+        tables = unlinked(self._tables, self._links) | {"observed": calibrations[""]}
         return type(self).of(**tables)._with_shards_of(self)
 
     def _with_shards_of(self, earlier: Self) -> Self:

@@ -41,7 +41,7 @@ from ...values.managed_machines import component_system, system_machine
 from ...values.names import as_typed, canonical_key
 from ...values.note import Note, NoteTexts, as_notes, assumed
 from ...values.round_trips import assumed_round_trips, default_round_trips
-from ..inputs.code_links import CodeLink, link_cluster, link_components
+from ..inputs.code_links import CodeLink, link_cluster, link_components, unlinked
 from ..inputs.code_wording import code_notes, drift_notes
 from ..inputs.component_speeds import component_speeds
 from ..inputs.editing import AmbiguousKey, BaseDescription, edited, path_of
@@ -237,6 +237,12 @@ class SystemDescription(BaseDescription):
     def _of_tables(self, tables: Mapping[str, Any]) -> Self:
         calibrations = {component.table: component.calibration for component in self._calibrated}
         return type(self)._read(tables, self._store, calibrations, self.system.parts)
+
+    def _with_calibrations(self, calibrations: Mapping[str, Calibration]) -> Self:
+        observations = {f"{table}.observed": calibration.observation for table, calibration in calibrations.items()}
+        tables = edited(unlinked(self._tables, self._links), observations)
+        own_calibrations = {component.table: component.calibration for component in self._calibrated}
+        return type(self)._read(tables, self._store, {**own_calibrations, **calibrations}, self.system.parts)
 
     def _with_shards_of(self, earlier: Self) -> Self:
         """Return the plan with the shards of an earlier version, where it states none."""

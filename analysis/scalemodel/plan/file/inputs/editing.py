@@ -11,6 +11,7 @@ from .... import _check
 from ...._mapping import FrozenMapping
 from ...._progress import watch_members
 from ....errors import InputError
+from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.moves.plan_keys import WholeTable
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...values.names import as_typed, canonical_key
@@ -117,6 +118,10 @@ class BaseDescription(ABC):
     @abstractmethod
     def _of_tables(self, tables: Mapping[str, Any]) -> Self:
         """Return a plan of the same kind with other tables."""
+
+    @abstractmethod
+    def _with_calibrations(self, calibrations: Mapping[str, Calibration]) -> Self:
+        """Return the plan with the observations of another version, by the tables of their components."""
 
     @abstractmethod
     def full_key(self, name: str) -> str:

@@ -184,6 +184,10 @@ class ComparedOption:
         check = next(filter(is_outage, verdict.missed), None)
         if check is None and self.has_no_size:
             check = remaining_failure(verdict.planned)
+            if check is not None and self._fits_load and not is_outage(check):  # quote the size that the table shows
+                check = next(
+                    (missed for missed in verdict.missed if missed.target == check.target), verdict.failure or check
+                )
         check = check or verdict.failure
         if check is None:
             return None

@@ -85,6 +85,7 @@ class Comparison(Shown, Taught):
     _first_inputs: Mapping[str, KeyValue]
     _skipped_notes: tuple[str, ...] = ()
     _first_guarantees: dict[str, Guarantees] = field(default_factory=dict)
+    _plan_name: str = ""
 
     _taught = ("decision", "reasons", "best", "options", "checks", "notes", "plot", "to_frame", "to_dict")
 
@@ -111,7 +112,8 @@ class Comparison(Shown, Taught):
     def best(self) -> str | None:
         """The name of the cheapest option that meets all targets, or None. At equal cost, the safer one.
 
-        It keeps the acknowledged writes that the first plan keeps when a node or a zone fails, if any of them does.
+        It keeps the acknowledged writes that the first plan keeps when a node, a zone or a tolerated region fails,
+        if any of them does.
         """
         return self._passing[0].name if self._passing else None
 
@@ -290,7 +292,7 @@ class Comparison(Shown, Taught):
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw cost against downtime if both differ. Otherwise draw what does, such as the headroom and the months."""
         weaker_options = list(filter(self._write_safety_lost, self._passing))
-        return comparison_chart(self.options, weaker_options, ax)
+        return comparison_chart(self.options, weaker_options, self.best, self._plan_name, ax)
 
     def _table(self) -> str:
         """Format the table for a terminal. Options that do not fit even with narrow labels continue below."""
@@ -375,6 +377,7 @@ def comparison_of(
     options = options_of_plans(candidates)
     skipped_notes = list[str]()
     first_plan = options[0].plan
+    plan_names = {_name_of(option.plan) for option in options}
     if vary:
         options, skipped_notes = with_varied_values(options, vary, is_typed=is_typed, is_sized=sized)
     elif len(options) == 1 and not isinstance(candidates, Mapping):
@@ -390,7 +393,15 @@ def comparison_of(
         _first_inputs=inputs_of(first_plan),
         _skipped_notes=tuple(skipped_notes),
         _first_guarantees=first_plan._model._guarantees,
+        _plan_name=plan_names.pop() if len(plan_names) == 1 else "",
     )
+
+
+def _name_of(plan: BaseDescription) -> str:
+    """Return the title of a plan, or else the name of its file or its store."""
+    if plan.value("title"):
+        return plan.title
+    return plan.file.stem if plan.file else str(plan.value("system") or "")
 
 
 def _paragraph(text: str) -> str:

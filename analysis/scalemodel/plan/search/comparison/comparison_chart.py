@@ -3,7 +3,7 @@
 import math
 import textwrap
 from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ...._lazy import Axes
 from ...._toml import printable
@@ -14,11 +14,17 @@ from ...evaluation.figures import headroom_text
 from ...values.text import money
 from .alternatives import ComparedOption
 from .comparison_rows import latency_text
+from .comparison_wording import failure_clause
 
 MARKERS = "osD^vPX*"
 """One for each option. More options are drawn as bars."""
 
 MAX_PANELS = 3
+MIN_LEGEND_LINES = 11
+
+MAX_LABEL_WIDTH = 28
+MAX_TITLE_WIDTH = 40
+"""Characters in a line. The title starts to the right of the labels."""
 
 MIN_RELATIVE_SPREAD = 0.02
 """Share by which the values of a figure must differ for it to be drawn."""
@@ -45,20 +51,35 @@ class OptionStyle(NamedTuple):
     colour: str
     fill: str
     hatch: str
+    is_best: bool = False
 
 
-def comparison_chart(options: Sequence[ComparedOption], weaker: Sequence[ComparedOption], ax: "Axes | None") -> "Axes":
+def comparison_chart(
+    options: Sequence[ComparedOption],
+    weaker: Sequence[ComparedOption],
+    best: str | None,
+    plan_name: str,
+    ax: "Axes | None",
+) -> "Axes":
     """Draw the figures that differ, and return the first axes. Given axes get the one with most distinct values."""
-    styles = [_style_of(option, can_lose_writes=option in weaker) for option in options]
+    styles = [_style_of(option, can_lose_writes=option in weaker, is_best=option.name == best) for option in options]
     expense = _expense(options)
     downtime = PlottedFigure("downtime per year", [option.figures.downtime for option in options], format_time)
     has_all_points = None not in expense.values and all(downtime.values) and len(options) <= len(MARKERS)
     if has_all_points and expense.differs and downtime.differs:
-        return _scatter(options, styles, expense, downtime, ax)
+        subject = "size against downtime" if expense.label == "nodes" else "cost against downtime"
+        return _titled(_scatter(options, styles, expense, downtime, ax), plan_name, subject)
     panels = [panel for panel in (expense, downtime, *_capacity_panels(options)) if panel.differs] or [expense]
     if ax is not None:
         panels = [max(panels, key=lambda panel: len(set(panel.values)))]
-    return _bars(styles, panels[:MAX_PANELS], ax)
+    return _titled(_bars(styles, panels[:MAX_PANELS], ax), plan_name, "the options side by side")
+
+
+def _titled(ax: "Axes", plan_name: str, subject: str) -> "Axes":
+    title = f"{printable(plan_name)}: {subject}" if plan_name else subject.capitalize()
+    with style():
+        ax.set_title(plot_text(textwrap.fill(title, MAX_TITLE_WIDTH)))
+    return ax
 
 
 def _expense(options: Sequence[ComparedOption]) -> PlottedFigure:
@@ -84,13 +105,24 @@ def _capacity_panels(options: Sequence[ComparedOption]) -> list[PlottedFigure]:
     return panels
 
 
-def _style_of(option: ComparedOption, *, can_lose_writes: bool) -> OptionStyle:
-    name = plot_text("\n".join(textwrap.wrap(printable(option.name), 22, max_lines=3)))
+def _label(*texts: str) -> str:
+    return plot_text("\n".join(textwrap.fill(printable(text), MAX_LABEL_WIDTH, max_lines=4) for text in texts))
+
+
+def _style_of(option: ComparedOption, *, can_lose_writes: bool, is_best: bool) -> OptionStyle:
     if not option.holds:
-        return OptionStyle(name=f"{name} (fails)", colour=COLOURS[MISSED_MARK], fill="none", hatch="//")
+        label = _label(f"{option.name} fails:", failure_clause(option))
+        return OptionStyle(name=label, colour=COLOURS[MISSED_MARK], fill="none", hatch="//")
+    name = f"{option.name} (best)" if is_best else option.name
     if can_lose_writes:
-        return OptionStyle(name=f"{name}\n(can lose writes)", colour=PALETTE[1], fill=f"{PALETTE[1]}55", hatch="..")
-    return OptionStyle(name=name, colour=COLOURS[MET_MARK], fill=COLOURS[MET_MARK], hatch="")
+        label = _label(name, "(can lose writes)")
+        return OptionStyle(name=label, colour=PALETTE[1], fill=f"{PALETTE[1]}55", hatch="..", is_best=is_best)
+    return OptionStyle(name=_label(name), colour=COLOURS[MET_MARK], fill=COLOURS[MET_MARK], hatch="", is_best=is_best)
+
+
+def _height_for(line_count: int) -> float:
+    """Return the inches of a chart whose labels have some lines in all."""
+    return 1.5 + 0.25 * line_count
 
 
 def _scatter(
@@ -100,7 +132,7 @@ def _scatter(
     downtime: PlottedFigure,
     ax: "Axes | None",
 ) -> "Axes":
-    ax = axes(ax)
+    ax = axes(ax, height=_height_for(max(sum(len(look.name.splitlines()) for look in styles), MIN_LEGEND_LINES)))
     with style():
         points = []
         for look, marker, x, seconds in zip(styles, MARKERS, expense.values, downtime.values, strict=False):
@@ -108,27 +140,43 @@ def _scatter(
             points.append(
                 ax.scatter(x or 0.0, minutes, 90, marker=marker, facecolor=look.fill, edgecolor=look.colour, lw=1.8)
             )
+            if look.is_best:
+                points[-1].set(edgecolor="black", zorder=3)
+                ax.annotate(
+                    "best",
+                    (x or 0.0, minutes),
+                    (0, -9),
+                    textcoords="offset points",
+                    ha="center",
+                    va="top",
+                    weight="bold",
+                )
         targets = {option._availability_target for option in options}
         if len(targets) == 1 and (target := targets.pop()) and target < 1:
             allowed_minutes = (1 - target) * years / 60
             ax.axhline(allowed_minutes, color="black", linestyle=":", linewidth=1.2)
             ax.text(0.01, allowed_minutes, "target", va="bottom", transform=ax.get_yaxis_transform())
         ax.set(xlabel=expense.label, ylabel="downtime per year (minutes)", yscale="log")
-        ax.set_title("Size against downtime" if expense.label == "nodes" else "Cost against downtime")
         ax.margins(0.12)
         low, high = ax.get_ylim()
         ax.set_ylim(10.0 ** math.floor(math.log10(low)), 10.0 ** math.ceil(math.log10(high)))
-        ax.set_xlim(left=0)
+        ax.set_xlim(0, 1.05 * ax.get_xlim()[1])
         ax.minorticks_off()
         ax.locator_params(axis="x", nbins=4)
         ax.xaxis.set_major_formatter("{x:,.0f}")
         ax.yaxis.set_major_formatter("{x:,g}")
-        ax.legend(points, [look.name for look in styles], loc="upper left", bbox_to_anchor=(1, 1))
+        legend = ax.legend(points, [look.name for look in styles], loc="upper left", bbox_to_anchor=(1, 1))
+        _emphasise_best(styles, legend.get_texts())
     return ax
 
 
+def _emphasise_best(styles: Sequence[OptionStyle], labels: Sequence[Any]) -> None:
+    for look, label in zip(styles, labels, strict=True):
+        label.set_fontweight("bold" if look.is_best else "normal")
+
+
 def _bars(styles: Sequence[OptionStyle], panels: Sequence[PlottedFigure], ax: "Axes | None") -> "Axes":
-    ax = axes(ax, height=1.5 + sum(0.275 * max(len(look.name.splitlines()), 2) for look in styles))
+    ax = axes(ax, height=_height_for(len(styles) * max(2, *(len(look.name.splitlines()) for look in styles))))
     with style():
         panel_axes = [ax]
         if len(panels) > 1:
@@ -139,8 +187,8 @@ def _bars(styles: Sequence[OptionStyle], panels: Sequence[PlottedFigure], ax: "A
             _draw_panel(styles, panel, panel_ax)
             panel_ax.tick_params(labelleft=panel_ax is ax)
         ax.set_yticks(range(len(styles)), [look.name for look in styles])
+        _emphasise_best(styles, ax.get_yticklabels())
         ax.invert_yaxis()
-        ax.set_title("The options side by side")
     return ax
 
 

@@ -11,6 +11,7 @@ from ...cluster_model.checks.measurements import SURVIVAL_TARGET
 from ...cluster_model.checks.targets import availability_text
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.layouts import own_replica_setting
 from ...cluster_model.state.guarantees import (
     LOST_WRITES,
     Advantage,
@@ -62,17 +63,25 @@ def title_text(passing: Sequence[ComparedOption], skipped_count: int) -> str:
     if not passing:
         return f"No option meets all targets{skipped}"
     best = passing[0]
+    name = joined(f'"{best.name}"', _own_settings(best))
     pays_for_safety = any(_saves_by_risking_writes(option, best) for option in passing)
     if best.cost is None or any(option.cost is None for option in passing):
         claim = "is the best" if pays_for_safety else "has the fewest nodes"
-        return f'"{best.name}" {claim} of the options that meet all targets (a cost is unknown){skipped}'
+        return f"{name} {claim} of the options that meet all targets (a cost is unknown){skipped}"
     rank = "cheapest option that meets" if len(passing) > 1 else "only option that meets"
     if pays_for_safety:
         rank = "best option that meets"
     elif any(costs_the_same(option, best) and _advantages(best, option) for option in passing):
         rank = "safest of the cheapest options that meet"
     cost = with_caveats(per_year(best.cost, best.evaluation.words.currency), best.bill)
-    return f'"{best.name}" is the {rank} all targets, at {cost}{skipped}'
+    return f"{name} is the {rank} all targets, at {cost}{skipped}"
+
+
+def _own_settings(option: ComparedOption) -> str:
+    """Name the changed replicas of an option as its stores count them, where that differs."""
+    keys = {name: f"stores.{name}.replicas" if name else "placement.replicas" for name in option.figures.stores}
+    designs = [design for name, design in option.figures.stores.items() if keys[name] in option.changes]
+    return joined(*(own_replica_setting(design, design.replicas) for design in designs))
 
 
 def failure_text(option: ComparedOption) -> str:
@@ -88,14 +97,18 @@ def short_failure_text(option: ComparedOption) -> str:
     """Name the missed target of an option in one sentence."""
     if option._failure is None:
         return failure_text(option)
+    return f'"{option.name}" fails: {failure_clause(option)}.'
+
+
+def failure_clause(option: ComparedOption) -> str:
+    """Say what is the case where an option misses a target."""
+    if option._failure is None:
+        return "it misses its targets"
     words, check = option._failure
     if check.target == SURVIVAL_TARGET and option.figures.nodes == 1:
-        return f'"{option.name}" fails: a single node tolerates no failure.'
+        return "a single node tolerates no failure"
     is_system_outage = is_outage(check) and not isinstance(words, ClusterWording)
-    breach = (
-        f"{check.target.subject} is unavailable {check.situation.when}" if is_system_outage else words.breach(check)
-    )
-    return f'"{option.name}" fails: {breach}.'
+    return f"{check.target.subject} is unavailable {check.situation.when}" if is_system_outage else words.breach(check)
 
 
 def failure_details(option: ComparedOption) -> str:
@@ -123,7 +136,8 @@ def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[
     """Say that the options differ in their replicas, although no write waits for one."""
     designs = [design for option in passing if (design := option.figures.stores.get(""))]
     records = [*plan_guarantees.values(), *map(guarantees_of, designs)]
-    if len({design.replicas for design in designs}) < 2 or any(record.write_copies > 1 for record in records):
+    tables = [*records, *(table for record in records for _, table in record.tables)]
+    if len({design.replicas for design in designs}) < 2 or any(table.write_copies > 1 for table in tables):
         return ""
     return f"With any of them, {LOST_WRITES}."
 

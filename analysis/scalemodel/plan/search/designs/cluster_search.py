@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any, Self
 
@@ -16,11 +16,11 @@ from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.design import Cache, Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel, at_fewest
-from ...cluster_model.moves.changes import MOVES_BY_SETTING, design_changes
+from ...cluster_model.moves.changes import MOVES_BY_SETTING, design_changes, size_with_guarantees
 from ...cluster_model.moves.machines import safe_choices
 from ...cluster_model.moves.plan_keys import design_keys
 from ...cluster_model.moves.screen import Objective, Screen, ScreenedDesign
-from ...cluster_model.moves.sizes import least_nodes
+from ...cluster_model.moves.sizes import least_nodes, min_valid_size
 from ...cluster_model.state.cache_hits import cached_objects, rests_on_assumed_hits
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import hit_ratio_variations
@@ -79,6 +79,7 @@ class ClusterSearch:
 
     `is_default` says that neither the plan nor the caller has chosen the space. `listed_space` also has the
     smaller caches that `space` leaves out as unsafe, because tables and stored sweeps have a row for each choice.
+    `proposals` collects the designs that have passed the checks.
     """
 
     space: Space
@@ -87,6 +88,7 @@ class ClusterSearch:
     plan: ClusterDescription | None = None
     is_default: bool = False
     listed_space: Space | None = None
+    proposals: list[Fix[Any]] = field(default_factory=list, repr=False)
 
     @classmethod
     def of(
@@ -148,9 +150,22 @@ class ClusterSearch:
         machines = [space.design.on_machine(name, space.prices) for name in space.machine or [space.design.machine]]
         return Screen(machines, self.workload, self.targets, layouts=layouts, objective=objective, allowed=space.nodes)
 
-    def rank(self, design: Design, value: float, *tie_breakers: float, is_over_budget: bool = False) -> DesignRank:
+    def rank(
+        self,
+        design: Design,
+        value: float,
+        *tie_breakers: float,
+        is_over_budget: bool = False,
+        write_safety_lost: int = 0,
+    ) -> DesignRank:
         """Return the rank of a design whose objective has some value."""
-        return design_rank(value, *tie_breakers, is_over_budget=is_over_budget, adds_cache=self.adds_cache(design))
+        return design_rank(
+            value,
+            *tie_breakers,
+            is_over_budget=is_over_budget,
+            write_safety_lost=write_safety_lost,
+            adds_cache=self.adds_cache(design),
+        )
 
     def adds_cache(self, design: Design) -> bool:
         """Return whether a design has a cache that neither the plan nor the caller has asked for."""
@@ -165,37 +180,46 @@ class ClusterSearch:
         best = None
         best_rank = LAST_RANK
         rejections = 0
+        least_losses: dict[int, int] = {}  # by layout, so that a risky one is not sized on every machine
 
         def max_bound() -> float:
-            return math.inf if best_rank.is_over_budget and objective == "nodes" else best_rank.objective
+            may_pay_more = best_rank.write_safety_lost or (best_rank.is_over_budget and objective == "nodes")
+            return math.inf if may_pay_more else best_rank.objective
 
         for screened in candidates(screen, max_bound):
             design = screened.design
             choices = {name: choice_value(design, name) for name in self.space.choices}
             tie_breakers = changed_choices(choices, self.space), screened.layout, screened.machine
-            if self.rank(design, screened.bound, *tie_breakers) > best_rank:
+            least_rank = partial(self.rank, design, write_safety_lost=least_losses.get(screened.layout, 0))
+            if least_rank(screened.bound, *tie_breakers) > best_rank:
                 continue
             # A total does not give the nodes of each region.
             if sizes is None or design not in sizes or len(design.nodes_in) > 1:
                 sized_design = self.smallest(design)
             else:
                 sized_design = None if math.isnan(sizes[design]) else replace(design, nodes=int(sizes[design]))
-            if (
-                sized_design is None
-                or self.rank(design, self.objective(sized_design, objective), *tie_breakers) > best_rank
-            ):
+            if sized_design is None or least_rank(self.objective(sized_design, objective), *tie_breakers) > best_rank:
                 continue
             if (proposal := self.propose(sized_design)) is None:
                 rejections += 1
             else:
                 value = self.objective(proposal.sized_for.design, objective)
-                rank = self.rank(design, value, *tie_breakers, is_over_budget=not proposal.is_within_budget)
+                if loss := proposal._write_safety_lost:
+                    least_losses[screened.layout] = min(loss, self._least_write_loss(design))
+                rank = self.rank(
+                    design, value, *tie_breakers, is_over_budget=not proposal.is_within_budget, write_safety_lost=loss
+                )
                 if rank < best_rank:
                     best = proposal
                     best_rank = rank
             if rejections >= MAX_PROPOSALS:
                 break
         return best
+
+    def _least_write_loss(self, design: Design) -> int:
+        """Return the write safety that a design loses at today's size or at its smallest, which spreads copies best."""
+        models = map(self.model(design).with_nodes, {design.nodes, min_valid_size(design)})
+        return min(model._write_safety_lost(self.current.planned) for model in models)
 
     def best_of_all(
         self, objective: str, advice: PlanAdvice | None, sizes: Mapping[Design, float] | None = None
@@ -247,7 +271,19 @@ class ClusterSearch:
         return self.evaluation(self.space.design, "The current cluster")
 
     def propose(self, design: Design) -> Fix[Any] | None:
-        """Return a sized design as a proposal, or None if it does not pass the checks with an allowed node count."""
+        """Return a sized design as a proposal, or None if it does not pass the checks with an allowed node count.
+
+        A cluster that shrinks keeps the copies that its acknowledged writes need.
+        """
+        if design.nodes < self.space.design.nodes:
+            nodes = size_with_guarantees(self.space.design, design)
+            if nodes != design.nodes and (self.space.nodes is None or nodes in self.space.nodes):
+                design = replace(design, nodes=nodes)
+        if (proposal := self._checked(design)) is not None:
+            self.proposals.append(proposal)
+        return proposal
+
+    def _checked(self, design: Design) -> Fix[Any] | None:
         if self.plan is None:
             model = self.model(design)
             change = design_keys(self.space.design, design, lambda _: None, sizes_first=False, keep_quorum=False)
@@ -273,7 +309,7 @@ class ClusterSearch:
     ) -> SearchSummary:
         """Return a proposal with the horizon, and with the defaults that it and `shown_designs` depend on."""
         if self.plan is None or advice is None:
-            return SearchSummary(proposal, notes=notes)
+            return SearchSummary(proposal, notes=notes, rivals=tuple(self.proposals))
         caches = [design.cache for design in shown_designs]
         hit_guesses = hit_ratio_variations(
             (self.plan._model if proposal is None else proposal.model).model, self.plan.value
@@ -295,6 +331,7 @@ class ClusterSearch:
             notes=(*notes, *filter(None, default_notes), *notes_on_billing),
             find_options=partial(advice.options, for_medians=medians),
             load=load_of(self.plan, lasts_horizon=advice.lasts_horizon(proposal)),
+            rivals=tuple(self.proposals),
         )
 
 

@@ -175,7 +175,7 @@ class Exploration(PricedSearchResult, Shown):
     def _decision(self) -> str:
         if (proposal := self._recommended) is not None and self._best_row is None:
             label = ", ".join(filter(None, [proposal.label, cost_with_scope(proposal.sized_for.cost, self.current)]))
-            return f"Cheapest design that meets all targets (not in the table): {label}"
+            return f"{self._superlative} design that meets all targets (not in the table): {label}"
         if not self._ranked_rows:
             causes = Counter(row["broken"] for row in self.rows)
             commonest_cause = min(cause for cause, count in causes.items() if count == max(causes.values()))
@@ -393,13 +393,15 @@ def _confirm_best(
     unsafe_designs = set() if search.listed_space is None else set(designs) - set(search.space)
 
     def weighed_rank(index: int) -> DesignRank:
-        return _rank(rows[index], search.space, adds_cache=search.adds_cache(designs[index]))
+        rank = _rank(rows[index], search.space, adds_cache=search.adds_cache(designs[index]))
+        proposal = proposals.get(index)
+        return rank if proposal is None else rank._replace(write_safety_lost=proposal._write_safety_lost)
 
     while True:
         passing_indices = [
             index for index, row in enumerate(rows) if row["broken"] == "" and designs[index] not in unsafe_designs
         ]
-        if len(proposals) >= MAX_PROPOSALS:
+        if list(proposals.values()).count(None) >= MAX_PROPOSALS:
             passing_indices = [index for index in passing_indices if index in proposals]
         best_index = min(passing_indices, key=weighed_rank, default=None)
         if best_index is None:

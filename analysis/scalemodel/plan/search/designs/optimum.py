@@ -146,7 +146,7 @@ class Optimum(PricedSearchResult, Shown):
     @property
     def _advice_text(self) -> list[str]:
         """The change and its trade-offs, or else an option outside the space that is cheaper than today's design."""
-        if self.change or (option := self._cheaper_option) is None:
+        if self.change or (option := self._cheaper_option) is None or option._fix._write_safety_lost:
             return super()._advice_text
         return [f"Outside these designs, a change to {option.label} is cheaper: set {keys_text(option.change)}."]
 
@@ -253,7 +253,8 @@ def optimize(
     """Find the cheapest design of a search space that meets all targets.
 
     Designs are sized in the order of a lower bound of their cost, until that exceeds the best found. For a plan without
-    [explore], the options of `evaluate` compete too, and a new cache must save 5%.
+    [explore], the options of `evaluate` compete too, and a new cache must save 5%. A design that can lose acknowledged
+    writes which the current one keeps is chosen only if no other passes.
 
     Parameters
     ----------

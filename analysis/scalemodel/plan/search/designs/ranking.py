@@ -10,18 +10,23 @@ OBJECTIVE_DIGITS = 6
 
 
 class DesignRank(NamedTuple):
-    """The position of a design: one within the cost target first, then by the objective. Lower is better."""
+    """The position of a design: by the cost target, the writes that it risks, and the objective. Lower is better."""
 
     is_over_budget: bool
+    write_safety_lost: float
     objective: float
     tie_breakers: tuple[float, ...] = ()
 
 
-LAST_RANK = DesignRank(is_over_budget=True, objective=math.inf)
+LAST_RANK = DesignRank(is_over_budget=True, write_safety_lost=math.inf, objective=math.inf)
 
 
 def design_rank(
-    objective: float, *tie_breakers: float, is_over_budget: bool = False, adds_cache: bool = False
+    objective: float,
+    *tie_breakers: float,
+    is_over_budget: bool = False,
+    write_safety_lost: int = 0,
+    adds_cache: bool = False,
 ) -> DesignRank:
     """Return the rank of a design. A cache that nobody asked for must save the rule's margin: it is another service.
 
@@ -31,4 +36,9 @@ def design_rank(
     True
     """
     weighed_objective = objective / (1 - MIN_SHARE_SAVED) if adds_cache else objective
-    return DesignRank(is_over_budget, round(weighed_objective, OBJECTIVE_DIGITS), tie_breakers)
+    return DesignRank(
+        is_over_budget=is_over_budget,
+        write_safety_lost=write_safety_lost,
+        objective=round(weighed_objective, OBJECTIVE_DIGITS),
+        tie_breakers=tie_breakers,
+    )

@@ -30,6 +30,7 @@ def proposal_rank(proposal: Fix[Any] | None) -> DesignRank:
     return design_rank(
         proposal.sized_for.node_count if cost is None else cost,
         is_over_budget=not proposal.is_within_budget,
+        write_safety_lost=proposal._write_safety_lost,
         adds_cache=adds_cache(proposal.original, proposal.model),
     )
 
@@ -72,7 +73,7 @@ class PlanAdvice:
         return list({id(fix): fix for fix in (*search.options, search.cheapest) if fix is not None}.values())
 
     def cheapest(self, proposal: Fix[Any] | None) -> Fix[Any] | None:
-        """Return the best design of the search, or a change of the verdict if that is cheaper or alone in passing."""
+        """Return the best design of the search, or a change of the verdict if that is safer, cheaper or alone."""
         return min([proposal, *self.fixes], key=proposal_rank)
 
     def is_fix(self, proposal: Fix[Any] | None) -> bool:

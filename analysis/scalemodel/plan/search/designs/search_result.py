@@ -24,6 +24,7 @@ from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
 from ...values.text import joined, listed
 from ...values.tradeoffs import tradeoffs
+from .search_options import proposal_rank
 
 MAX_SIZING_ROUNDS = 4
 """The number of times that a changed plan is checked and resized before its design is rejected."""
@@ -35,6 +36,8 @@ SHORT_LIVED_TEXT = "No design lasts until the horizon. "
 """The start of a title whose design is the one that lasts longest."""
 
 MORE_NOTES = "`scalemodel evaluate` on the changed plan shows more notes."
+
+RISKY_SAVING_NOTE = "A cheaper design can lose acknowledged writes that the plan keeps, so it is not chosen."
 
 OPTIONS_HEADING = "Options (> marks the recommended one):"
 
@@ -104,6 +107,8 @@ class SearchSummary:
         Returns the options, given the best design. A search without a plan has none.
     load : str
         The later load that all costs and figures are for: "the load in 12 months". Empty for today's load.
+    rivals : tuple of Fix
+        The proposals that the best design was chosen from.
     """
 
     proposal: Fix[Any] | None = None
@@ -111,6 +116,16 @@ class SearchSummary:
     notes: tuple[str, ...] = ()
     find_options: Callable[[Fix[Any] | None], Options] | None = None
     load: str = ""
+    rivals: tuple[Fix[Any], ...] = ()
+
+    @property
+    def pays_for_safety(self) -> bool:
+        """Whether a cheaper design was passed over because it can lose acknowledged writes."""
+        best = proposal_rank(self.proposal)
+        ranks = map(proposal_rank, self.rivals)
+        return any(
+            rank.write_safety_lost > best.write_safety_lost and rank.objective < best.objective for rank in ranks
+        )
 
     @cached_property
     def options(self) -> Options:
@@ -193,7 +208,7 @@ class SearchResult:
     @property
     def _superlative(self) -> str:
         """The word for the best design by cost. It is not "Cheapest" above a cheaper option."""
-        return "Cheapest" if self._cheaper_option is None else "Best"
+        return "Cheapest" if self._cheaper_option is None and not self._search_summary.pays_for_safety else "Best"
 
     @property
     def _cost_basis(self) -> str:
@@ -219,7 +234,8 @@ class SearchResult:
         """The change and its trade-offs."""
         change = f"{self._change_heading}: {keys_text(self.change)}." if self.change else ""
         tradeoffs = f"Trade-off: {'; '.join(self.tradeoffs)}." if self.tradeoffs else ""
-        return list(filter(None, [change, tradeoffs]))
+        risky_saving = RISKY_SAVING_NOTE if self._search_summary.pays_for_safety else ""
+        return list(filter(None, [change, tradeoffs, risky_saving]))
 
     @property
     def _remarks(self) -> list[str]:

@@ -286,14 +286,14 @@ def optimum(search: SystemSearch, objective: str = "cost") -> SystemOptimum:
     system = replace(best.sized_for.system, title=search.system.title)
     cost = best.sized_for.cost
     price = "" if cost is None else f", {per_year(cost, search.current.words.currency)}"
-    criterion = (
-        "Cheapest design that meets" if objective == "cost" and best.sized_for.priced else "Smallest design that meets"
-    )
+    summary = search.summary(best, objective)
+    superlative = "Cheapest" if objective == "cost" and best.sized_for.priced else "Smallest"
+    criterion = f"{'Best' if summary.pays_for_safety else superlative} design that meets"
     decision = f"{criterion} {_targets_met(best)}: {nodes_of(system):,} nodes (now {nodes_of(search.system):,}){price}."
     return SystemOptimum(
         system,
         (decision, f"Node counts: {_sizes_text(system, search.system)}"),
-        _search_summary=search.summary(best, objective),
+        _search_summary=summary,
         _stated=search.plan.value,
     )
 

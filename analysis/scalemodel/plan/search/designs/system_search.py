@@ -97,12 +97,15 @@ class SystemSearch:
         Lists of values by key. Without any, those of the plan's [explore].
     progress : bool
         Whether to show a progress bar.
+    proposals : list of Fix
+        Collects the designs that `best` has checked.
     """
 
     plan: SystemDescription
     stated_choices: Mapping[str, Any] = field(default_factory=dict)
     progress: bool = False
     sizes: SystemSizer = field(default_factory=SystemSizer)
+    proposals: list[Fix[Any]] = field(default_factory=list, repr=False)
 
     def __post_init__(self) -> None:
         if all(combination.system is None for combination in self.combinations):
@@ -174,7 +177,10 @@ class SystemSearch:
         if combination.system is None:
             return None
         size_system = self.sizes.cheapest if objective == "cost" else self.sizes.fewest_nodes
-        return size_system(combination.system, combination.differences)
+        system = size_system(combination.system, combination.differences)
+        if system is None or not (model := SystemModel(system))._write_safety_lost(self.current.planned):
+            return system
+        return model._with_guarantees_of(self.current.planned).system
 
     def propose(self, combination: Combination, sized_system: System) -> Fix[Any] | None:
         """Return a sized combination as a proposal, or None if it does not pass the checks."""
@@ -211,7 +217,14 @@ class SystemSearch:
         advice = self._advice_by_objective[objective]
         notes = () if advice.lasts_horizon(proposal) else (f"{SHORT_LIVED_TEXT}This one lasts longest.",)
         load = load_of(self.plan, lasts_horizon=advice.lasts_horizon(proposal))
-        return SearchSummary(proposal=proposal, horizon=horizon, notes=notes, find_options=advice.options, load=load)
+        return SearchSummary(
+            proposal=proposal,
+            horizon=horizon,
+            notes=notes,
+            find_options=advice.options,
+            load=load,
+            rivals=tuple(self.proposals),
+        )
 
     def best(self, objective: str = "cost") -> Fix[Any] | None:
         """Return the best design within the cost target, or else the best that meets the other targets.
@@ -237,7 +250,14 @@ class SystemSearch:
         proposals = (
             self.propose(combination, model.system) for combination, model in sorted(feasible_models, key=rank)
         )
-        return self._advice_by_objective[objective].cheapest(next(filter(None, proposals), None))
+        rivals = []
+        for proposal in filter(None, proposals):
+            rivals.append(proposal)
+            if not proposal._write_safety_lost:
+                break
+        self.proposals.extend(rivals)
+        best = min(rivals, key=lambda rival: (not rival.is_within_budget, rival._write_safety_lost), default=None)
+        return self._advice_by_objective[objective].cheapest(best)
 
     def meets_targets(self, system: System) -> bool:
         """Return whether a system meets the targets of the plan, whichever targets it was sized for."""

@@ -376,8 +376,9 @@ class _RobustSearch:
         The scenarios interpolate, so the planner may correct the node count or rule the design out.
         """
         sizes = self.sizes
+        write_losses = np.zeros(len(self.nodes))
         while True:
-            index = int(np.round(self.costs, COST_DECIMALS).argmin())
+            index = int(np.lexsort((np.round(self.costs, COST_DECIMALS), write_losses, np.isinf(self.nodes)))[0])
             if index in self.proposals or math.isinf(self.nodes[index]):
                 return index
             if not sizes.is_exact[index]:
@@ -385,8 +386,10 @@ class _RobustSearch:
                 self.nodes[changed] = self._at_rank(sizes.nodes[changed])
                 continue
             design = replace(sizes.designs[index], nodes=int(self.nodes[index]))
-            proposal = self.search.propose(design) if len(self.proposals) < MAX_PROPOSALS else None
+            may_propose = len(self.proposals) - np.count_nonzero(write_losses) < MAX_PROPOSALS
+            proposal = self.search.propose(design) if may_propose else None
             self.proposals[index] = proposal
+            write_losses[index] = 0 if proposal is None else proposal._write_safety_lost
             if proposal is None:
                 self.nodes[index] = sizes.nodes[index] = math.inf
             elif proposal.sized_for.design.nodes > design.nodes and not design.splits:
