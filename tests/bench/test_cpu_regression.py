@@ -35,7 +35,9 @@ def test_the_estimates_are_those_of_least_squares():
     cores, reads, writes = node(noise=0.05, base=0.3)
     result = fit_cpu(cores, reads, writes)
     expected = np.linalg.lstsq(np.column_stack([reads, writes, np.ones(len(reads))]), cores)[0]
-    assert [result.cpu.read.value, result.cpu.write.value, result.base_load] == pytest.approx(expected)
+    assert result.fitted == pytest.approx(expected[0] * reads + expected[1] * writes + expected[2])
+    assert result.base_load == pytest.approx(expected[2])
+    assert result.cpu.read.value / result.cpu.write.value == pytest.approx(expected[0] / expected[1])
     assert not result.combined
     assert len(result.plot().lines[0].get_xdata()) == len(cores)
 
@@ -48,11 +50,11 @@ def test_the_interval_covers_the_true_cost_although_errors_persist(monkeypatch):
     assert 0.78 < np.mean(covered) < 0.98
 
 
-def test_the_upper_end_explains_all_cpu_use_at_peak():
+def test_the_estimate_explains_all_cpu_use_at_peak():
     cores, reads, writes = node(base=0.5)
     cpu, peak = fit_cpu(cores, reads, writes).cpu, cores.argmax()
-    assert cpu.read.value == pytest.approx(READ)
-    assert cpu.read.high * reads[peak] + cpu.write.high * writes[peak] == pytest.approx(cores[peak])
+    assert cpu.read.low == pytest.approx(READ)
+    assert cpu.read.value * reads[peak] + cpu.write.value * writes[peak] == pytest.approx(cores[peak])
 
 
 def test_rates_that_move_together_give_one_cost():
@@ -60,7 +62,9 @@ def test_rates_that_move_together_give_one_cost():
     result = fit_cpu(cores, reads, writes)
     assert result.combined
     assert result.cpu.read == result.cpu.write
-    assert result.cpu.read.value == pytest.approx(stats.linregress(reads + writes, cores).slope)
+    line = stats.linregress(reads + writes, cores)
+    assert result.fitted == pytest.approx(line.intercept + line.slope * (reads + writes))
+    assert result.cpu.read.value == pytest.approx(result.fitted.max() / (reads + writes).max(), rel=0.03)
     assert "one combined cost. It is valid only near 80% reads" in result.notes[0]
 
 
@@ -69,7 +73,7 @@ def test_the_cost_of_a_steady_rate_is_unknown(rate):
     _, reads, _ = node()
     result = fit_cpu(READ * reads + WRITE * rate, reads, np.full(len(reads), rate))
     assert list(result.cpu.table) == ["read", "per_kb"]
-    assert result.cpu.read.value == pytest.approx(READ)
+    assert result.cpu.read.value == pytest.approx(READ + WRITE * rate / reads.max())
     assert result.base_load == pytest.approx(WRITE * rate, abs=1e-9)
 
 

@@ -260,7 +260,7 @@ def test_a_latency_below_the_round_trip_is_refused():
     [
         (POSTGRESQL, {"observed": {"iops": 120}}, "observed.iops is 1/2"),
         (POSTGRESQL, {"observed": {"rate": 200}, "workload": {"rate": 200}}, "observed.cpu is 176 times"),
-        (CASSANDRA, {"observed": {"cpu": "4%", "rate": 2000}}, "overstates the cost"),
+        (CASSANDRA, {"observed": {"cpu": "4%", "rate": 2000}}, "does not show the cost"),
         (CASSANDRA, {"observed": {"cpu": "95%"}}, "held back"),
     ],
 )

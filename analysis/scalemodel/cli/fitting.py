@@ -120,7 +120,8 @@ def fitted_cpu(paths: Sequence[Path], kind: str, options: dict[str, Any]) -> str
     """
     from dataclasses import replace
 
-    from ..measured import PrometheusServer, fit_cpu
+    from ..measured import PrometheusServer
+    from ..measured.cpu_regression import fit_cores
     from ..measured.cpu_samples import Sources, has_cpu_samples, query_cpu_samples, read_cpu_table
     from ..measured.files import File
     from ..plan.file.tables.amounts import argument
@@ -157,7 +158,7 @@ def fitted_cpu(paths: Sequence[Path], kind: str, options: dict[str, Any]) -> str
             return None
         samples = read_cpu_table(files, sources)
         file_notes = [note for file in files for note in file.notes]
-    fit = fit_cpu(*samples)
+    fit = fit_cores(*samples)
     return replace(
         fit, notes=(*file_notes, *fit.notes, *(f"Prometheus warned: {warning}" for warning in warnings))
     ).to_toml()

@@ -1,15 +1,17 @@
 """The CPU time of reads and writes from a node in production: a regression of its CPU use on its request rates."""
 
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
-from numpy.typing import ArrayLike
+from numpy.typing import ArrayLike, NDArray
 
 from .. import _check
 from .._arrays import Floats
 from .._lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_time
 from ..errors import InputError
+from .aligned_series import aligned, busiest, names_percent
 from .cpu_cost import REMOVE_CAPACITY_ADVICE, SET_CORES_ADVICE, CpuCost, toml_comment
 from .load import Estimate
 
@@ -29,6 +31,18 @@ MAX_INTERVAL_RATIO = 4.0
 MIN_EXPLAINED_VARIANCE = 0.5
 """Share of the variance of the CPU use. A fit that explains less gets a warning."""
 
+ORDINARY_SHARE = 0.8
+"""At least this share of the samples is taken to have no other work, such as a backup."""
+
+TRIMMING_ROUNDS = 3
+
+MIN_OUTLIER_DEVIATIONS = 8.0
+MIN_OUTLIER_SHARE = 0.1
+"""Other work lifts a sample above the line by so many median deviations, and by this share of the peak."""
+
+MAX_USUAL_CORES = 16
+"""A CPU use without a unit that peaks between this and 100 is more likely a percentage."""
+
 
 @dataclass(frozen=True, eq=False, repr=False)
 class CpuFit(Shown):
@@ -37,7 +51,7 @@ class CpuFit(Shown):
     Attributes
     ----------
     cpu : CpuCost
-        Includes the cost of the bytes of the measured objects, so `per_kb` is 0.
+        For the key `cluster.cpu`. Includes the base load, and the bytes of the measured objects, so `per_kb` is 0.
     base_load : float
         Cores that are busy without requests.
     combined : bool
@@ -45,7 +59,7 @@ class CpuFit(Shown):
     read_fraction : float
         The share of reads over all samples.
     measured, fitted : array
-        CPU use of each sample, in cores.
+        CPU use of each sample that was used, in cores.
     notes : tuple of str
         What limits the result.
     """
@@ -72,7 +86,7 @@ class CpuFit(Shown):
     def title(self) -> str:
         """The result in one line."""
         costs = (f"{format_time(cost.value, digits=3)} per {name}" for name, cost in self._costs.items())
-        return "CPU time of " + " and ".join(costs)
+        return f"CPU time of {' and '.join(costs)}, including a base load of {self.base_load:.2f} cores"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return each cost with its 90% interval."""
@@ -90,8 +104,8 @@ class CpuFit(Shown):
         if self.explained < MIN_EXPLAINED_VARIANCE:
             notes.append("The fit is poor: check for other work on the node, such as compaction or backups.")
         notes += [
-            f"A base load of {self.base_load:.2f} cores ({self.base_load / self.fitted.max():.0%} of peak usage) is "
-            "included only in p95: leave room for it in targets.utilisation.",
+            f"The base load is {self.base_load / self.fitted.max():.0%} of peak usage. It is spread over the requests "
+            "at peak, except in p5.",
             "per_kb is 0 because the costs include the current object size.",
             REMOVE_CAPACITY_ADVICE,
             SET_CORES_ADVICE,
@@ -112,13 +126,14 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     """Fit ``cores = base load + reads x read cost + writes x write cost`` by non-negative least squares.
 
     The intervals come from a bootstrap of blocks of consecutive samples, because errors of monitoring data persist.
-    A plan has no base load, and a part of it may really be caused by requests. So the upper end of each interval is at
-    least the cost with the base load spread over the requests at peak.
+    A plan has no base load, so the costs are scaled up until they explain all CPU use at the highest load. Only the
+    lower end of each interval is without the base load.
 
     Parameters
     ----------
     cores : array
-        CPU seconds per second of one node, in time order. Samples with a NaN are left out.
+        CPU seconds per second of one node, in time order: a percentage times the vCPUs, divided by 100.
+        Series are matched by their times. Samples with a NaN are left out, and so are off-peak outliers.
     reads, writes : array
         Operations per second on that node, including those that it serves as a replica.
     seed : int
@@ -132,9 +147,28 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     --------
     >>> reads, writes = np.random.default_rng(0).uniform(0, 5000, (2, 100))
     >>> fit_cpu(0.1 + 80e-6 * reads + 200e-6 * writes, reads, writes)
-    <CPU time of 80 µs per read and 200 µs per write>
+    <CPU time of 85.8 µs per read and 215 µs per write, including a base load of 0.10 cores>
     """
-    columns = [_check.floats(values, name) for name, values in (("cores", cores), ("reads", reads), ("writes", writes))]
+    inputs: dict[str, Any] = {"cores": cores, "reads": reads, "writes": writes}
+    columns = {name: _check.floats(values, name) for name, values in inputs.items()}
+    indexes = [values.index for values in inputs.values() if _check.is_series(values)]
+    has_zones = [index.tz is not None for index in indexes if isinstance(index, pd.DatetimeIndex)]
+    if len(has_zones) == len(inputs) and len(set(has_zones)) == 1:
+        frame = aligned({name: pd.Series(column, inputs[name].index) for name, column in columns.items()})
+        columns = {name: frame[name].to_numpy() for name in columns}
+    fit = fit_cores(*columns.values(), seed=seed)
+    label = str(getattr(cores, "name", ""))
+    if names_percent(label) or ("core" not in label.lower() and MAX_USUAL_CORES < fit.measured.max() <= 100):
+        _check.warn(
+            f"the CPU use is read as up to {fit.measured.max():.3g} cores, but may be a percentage: pass "
+            '(x * VCPUS / 100).rename("cores"), or a Series named "cores" if it is in cores already'
+        )
+    return fit
+
+
+def fit_cores(cores: Floats, reads: Floats, writes: Floats, *, seed: int = 0) -> CpuFit:
+    """Return the result of `fit_cpu` for simultaneous samples whose unit is known."""
+    columns = [cores, reads, writes]
     if len({column.shape for column in columns}) > 1 or columns[0].ndim != 1:
         raise InputError("cores, reads and writes must be sequences of the same length")
     samples = np.column_stack(columns)
@@ -143,8 +177,9 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
         raise InputError(f"the regression needs at least {MIN_SAMPLES} complete samples (got {len(samples)})")
     if (samples < 0).any():
         raise InputError(f"CPU usage and request rates must be 0 or more (got {samples.min():g})")
-    cpu_usage = samples[:, 0]
-    rates = samples[:, 1:]
+    has_other_work = _has_other_work(samples[:, 0], samples[:, 1:])
+    cpu_usage = samples[~has_other_work, 0]
+    rates = samples[~has_other_work, 1:]
     rate_varies = rates.std(axis=0) > MIN_VARIATION * rates.mean(axis=0)
     if not rate_varies.any():
         raise InputError("the request rates hardly vary: use a period that includes both low and peak load")
@@ -153,10 +188,12 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     notes = []
     if skipped_count := len(columns[0]) - len(samples):
         notes.append(f"Samples ignored because of a missing value: {skipped_count:,}.")
+    if has_other_work.any():
+        notes.append(f"Off-peak samples ignored because of other work, such as a backup: {has_other_work.sum():,}.")
 
     def build_fit(read: Estimate | None, write: Estimate | None, base_load: float, fitted: Floats) -> CpuFit:
-        base_load_factor = float(fitted.max() / (fitted.max() - base_load))
-        costs = [cost and cost._replace(high=max(cost.high, cost.value * base_load_factor)) for cost in (read, write)]
+        factor = _peak_factor(cpu_usage, fitted, base_load)
+        costs = [cost and cost.times(factor)._replace(low=cost.low) for cost in (read, write)]
         cpu = CpuCost(costs[0], costs[1], zero_per_kb)
         return CpuFit(
             cpu=cpu,
@@ -173,7 +210,7 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
         (cost,), base_load, fitted = _regress(cpu_usage, rates[:, [index]], seed)
         _require_determined(cost)
         other_operation = ("write", "read")[index]
-        reason = "is steady, so its cost is part of the base load" if rates[:, 1 - index].any() else "is 0"
+        reason = "is steady, so it is in the base load and may count twice" if rates[:, 1 - index].any() else "is 0"
         notes.append(f"The cost of a {other_operation} is not known: the {other_operation} rate {reason}.")
         return build_fit(cost, None, base_load, fitted) if index == 0 else build_fit(None, cost, base_load, fitted)
 
@@ -187,6 +224,29 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     _require_determined(cost)
     notes.append(f"{reason}, so this is one combined cost. It is valid only near {read_fraction:.0%} reads.")
     return build_fit(cost, cost, base_load, fitted)
+
+
+def _has_other_work(cpu_usage: Floats, rates: Floats) -> NDArray[np.bool_]:
+    """Return which off-peak samples lie far above the line through the others. Work at peak is part of the peak."""
+    design = np.column_stack([rates, np.ones(len(rates))])
+    is_ordinary = np.full(len(rates), True)
+    if len(rates) < 2 * MIN_SAMPLES:
+        return ~is_ordinary
+    for _ in range(TRIMMING_ROUNDS):
+        fitted = design @ np.linalg.lstsq(design[is_ordinary], cpu_usage[is_ordinary], rcond=None)[0]
+        excess = cpu_usage - fitted
+        max_excess = MIN_OUTLIER_SHARE * fitted.max()
+        is_ordinary = excess <= max(np.quantile(excess, ORDINARY_SHARE), max_excess)
+    is_outlier = ~is_ordinary & (excess > MIN_OUTLIER_DEVIATIONS * np.median(np.abs(excess)))
+    return np.asarray(is_outlier & (fitted < np.quantile(fitted, ORDINARY_SHARE)))
+
+
+def _peak_factor(measured: Floats, fitted: Floats, base_load: float) -> float:
+    """Return the CPU use at the highest load, as a multiple of what the fitted costs explain without the base load."""
+    peak = busiest(fitted)
+    # The CPU use may follow a curve, so the busiest samples correct the end of the line.
+    peak_usage = fitted.max() + np.median((measured - fitted)[peak])
+    return max(float(peak_usage / (fitted.max() - base_load)), 1.0)
 
 
 def _is_determined(cost: Estimate) -> bool:

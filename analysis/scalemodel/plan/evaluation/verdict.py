@@ -17,9 +17,11 @@ from ..._terminal import WIDTH, bullet, table_text, wrap
 from ...display import html_text
 from ..cluster_model.state.uncertain_defaults import Variation
 from ..cluster_model.wording.calibration_notes import (
+    CalibratedComponent,
     calibration_warnings,
     dropped_warning,
     observed_design_note,
+    samples_text,
 )
 from ..file.inputs.code_wording import edits_text, origins
 from ..forecasting import wording as forecast
@@ -248,15 +250,25 @@ class Verdict(Decision[M]):
 
     @property
     def files_read(self) -> list[str]:
-        """One line for each history: the column that was read, its unit, and the resulting load or size."""
-        return [reading.text for reading in self._timeline.readings]
+        """One line for each history, and for each observation from Series: what was read, and the result."""
+        histories = [reading.text for reading in self._timeline.readings]
+        return [*histories, *filter(None, map(samples_text, self._calibrated))]
 
     @cached_property
     def file_warnings(self) -> list[str]:
         """Warnings about histories that may be partial, and about a load that is implausible for the plan."""
+        return file_warnings(self._timeline, self.missed, lambda: self.limit, self._highest_rates, self._peak_share)
+
+    @property
+    def _highest_rates(self) -> list[tuple[CalibratedComponent, float]]:
         model: Any = self.planned  # of a cluster or of a system
-        rates = [(part, model.highest_rate(part.name, model.demand.at_peak)) for part in self._calibrated]
-        return file_warnings(self._timeline, self.missed, lambda: self.limit, rates)
+        return [(part, model.highest_rate(part.name, model.demand.at_peak)) for part in self._calibrated]
+
+    @property
+    def _peak_share(self) -> float:
+        """Today's peak as a share of the highest load, which may be that of an event."""
+        demand = self.planned.demand
+        return demand.peak / max(situation.load for situation in demand.situations if situation.binding)
 
     @property
     def paragraphs(self) -> list[str]:
@@ -322,10 +334,7 @@ class Verdict(Decision[M]):
     @cached_property
     def _calibration_warnings(self) -> list[str]:
         """The warnings about the observations."""
-        model: Any = self.planned
-        demand = model.demand
-        peak_share = demand.peak / max(situation.load for situation in demand.situations if situation.binding)
-        peaks = [(part, peak_share * model.highest_rate(part.name, demand.at_peak)) for part in self._calibrated]
+        peaks = [(part, self._peak_share * rate) for part, rate in self._highest_rates]
         return [warning for part, rate in peaks for warning in calibration_warnings(part, rate)]
 
     def _assumptions(self, named: Sequence[Estimate] = (), extra: Sequence[Variation[M]] = ()) -> list[Note]:

@@ -4,7 +4,8 @@ import time
 from dataclasses import replace
 
 from ...errors import InputError
-from ...measured import CpuFit, PrometheusServer, fit_cpu
+from ...measured import CpuFit, PrometheusServer
+from ...measured.cpu_regression import fit_cores
 from ...measured.cpu_samples import Sources, query_cpu_samples
 from ...stores import STORES
 from ..values.names import system_name
@@ -51,7 +52,7 @@ def fit_store_cpu(server: PrometheusServer, system: str | None, where: str, last
     if not exporter.cpu and not exporter.core_percent:
         notes.append("The CPU time is that of the whole pod or machine.")
     samples, warnings = query_cpu_samples(server, Sources(cpu, reads, writes), stop - first_time, step)
-    fit = fit_cpu(*samples)
+    fit = fit_cores(*samples)
     return replace(fit, notes=(*notes, *fit.notes, *(f"Prometheus warned: {warning}" for warning in warnings)))
 
 

@@ -275,7 +275,13 @@ class FittedNode(Shown):
 
     @cached_property
     def _percentiles(self) -> Mapping[str, Mapping[str, float]]:
-        return self._idle_percentiles(self._contention or 0.0)
+        by_side = self._idle_percentiles(self._contention or 0.0)
+        return {side: _of_one_replica(percentiles, side, self._replicas) for side, percentiles in by_side.items()}
+
+    @property
+    def _replicas(self) -> int:
+        """The replicas of the plan. With one operation per request, more would add work that the capacity omits."""
+        return 1 if self.operations <= 1 else min(self.nodes, DEFAULT_REPLICAS)
 
     @cached_property
     def _measured_percentiles(self) -> Mapping[str, Mapping[str, float]]:
@@ -294,8 +300,8 @@ class FittedNode(Shown):
         for key, value in values.items():
             table, _, name = key.partition(".")
             tables.setdefault(table, {})[name] = int(value) if name in ("nodes", "objects") else value
-        if self.nodes < DEFAULT_REPLICAS:
-            tables["placement"] = {"replicas": self.nodes}
+        if self._replicas < DEFAULT_REPLICAS:
+            tables["placement"] = {"replicas": self._replicas}
         if latencies:
             tables["latency"] = {side: dict(percentiles) for side, percentiles in latencies.items()} | tables.pop(
                 "latency", {}
@@ -306,6 +312,8 @@ class FittedNode(Shown):
         """Return the plan file, with the source of each number as a comment."""
         notes = {fitted_value.key: fitted_value.note for fitted_value in self.known}
         notes["placement.replicas"] = "limited by the number of nodes tested"
+        if self.nodes > 1 and self._replicas == 1:
+            notes["placement.replicas"] = "if the test had more replicas, state its --operations"
         lines = [*comment(f"from {self.load.counted}"), *(line for note in self.load.notes for line in comment(note))]
         lines += self._run_lines()
         for side, sample in self.samples.items():
@@ -391,6 +399,16 @@ class FittedNode(Shown):
 
 def _law_of(percentiles: Mapping[str, float]) -> Latency:
     return from_percentiles({PERCENTILES[name]: seconds for name, seconds in percentiles.items()})
+
+
+def _of_one_replica(percentiles: Mapping[str, float], side: str, replicas: int) -> Mapping[str, float]:
+    """Return the percentiles of a replica, given those of requests that wait for a quorum of up to three replicas."""
+    if replicas == 1:
+        return percentiles
+    shares = np.array([PERCENTILES[name] for name in percentiles])
+    waits_for_two_of_three = side == "write" and replicas == DEFAULT_REPLICAS  # other requests ask only two
+    request_shares = 3 * shares**2 - 2 * shares**3 if waits_for_two_of_three else shares**2
+    return dict(zip(percentiles, np.asarray(_law_of(percentiles).quantile(request_shares)).tolist(), strict=True))
 
 
 def plan_percentiles(sample: Measurement) -> dict[str, float]:

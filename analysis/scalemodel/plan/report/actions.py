@@ -91,7 +91,9 @@ def _deadline(verdict: Verdict[Any]) -> str:
 def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[Action]:
     """Yield the actions of a verdict. `remaining` is the verdict after the recommended change."""
     for warning in verdict.file_warnings:
-        yield _warning(Urgency.INPUT, "Check the history." if verdict.files_read else "Check the peak.", warning)
+        yield _warning(
+            Urgency.INPUT, "Check the history." if verdict._timeline.readings else "Check the peak.", warning
+        )
     if verdict._advice_has_dates and verdict.outlook is not None:
         step = verdict.outlook.steps[0]
         cause = step_wording.reason(verdict.outlook, step)

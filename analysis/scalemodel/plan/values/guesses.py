@@ -89,8 +89,8 @@ GUESSES: Mapping[GuessName, Guess] = {
         key="observed.cpu",
         default="that of the store",
         range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}. Once it is observed: {FAMILY_SPEED_RANGE[0]} to "
-        f"{FAMILY_SPEED_RANGE[1]} times the speed on another family of machines, and a quarter of the load may still "
-        "take half the CPU",
+        f"{FAMILY_SPEED_RANGE[1]} times the speed on another family of machines, a quarter of the load may still "
+        "take half the CPU, and at r > 2 times the observed CPU a request may cost √r times as much",
         measure="Read the CPU of the busiest node into [observed], or set cluster.cpu or cluster.capacity from "
         "`scalemodel bench`.",
         questions=("hot-keys", "recovery"),

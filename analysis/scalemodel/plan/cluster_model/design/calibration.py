@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, Self
 
 from ....cache.observed_hits import ObservedHits
 from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
@@ -13,6 +13,31 @@ CorrectionKind = Literal["factor", "surplus", "value"]
 
 MAX_SERVED_USE = 0.99
 """The highest utilisation that the model gives a resource under a load that was served."""
+
+
+class SampledValue(float):
+    """A value of [observed] that was taken from a Series. It is a plain number, except that an answer can explain it.
+
+    Attributes
+    ----------
+    source : str
+        The samples that it stands for.
+    text : str
+        The value with its unit, if an answer shows it.
+    warning : str
+    """
+
+    source: str
+    text: str
+    warning: str
+
+    def __new__(cls, value: float, source: str = "", text: str = "", warning: str = "") -> Self:
+        """Return the number with its explanation."""
+        number = super().__new__(cls, value)
+        number.source = source
+        number.text = text
+        number.warning = warning
+        return number
 
 
 class Correction(NamedTuple):

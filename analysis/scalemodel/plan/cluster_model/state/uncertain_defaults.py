@@ -99,6 +99,8 @@ class Variation(Generic[T]):
         False for a guess about writes alone.
     affects_timeouts : bool
         Whether the guess moves the availability, because slow requests time out.
+    remedy : str
+        How to settle the guess, if its key is set already.
     """
 
     name: GuessName
@@ -113,6 +115,7 @@ class Variation(Generic[T]):
     warning: str = ""
     affects_reads: bool = True
     affects_timeouts: bool = False
+    remedy: str = ""
 
     def __post_init__(self) -> None:
         for name in ("subject", "label", "key"):

@@ -8,7 +8,7 @@ from ....display import format_count, format_share
 from ....stores import store_of
 from ...values.catalogue import MachineType
 from ...values.text import counted, joined, listed
-from ..design.calibration import Calibration, Correction
+from ..design.calibration import Calibration, Correction, SampledValue
 from ..state.state import Model
 
 MAX_PLAUSIBLE_FACTOR = 10.0
@@ -67,6 +67,11 @@ class CalibratedComponent(NamedTuple):
         """The words that attach a figure to the component; empty for a cluster."""
         return f" of {self.name}" if self.name else ""
 
+    @property
+    def sampled(self) -> dict[str, SampledValue]:
+        """The values of the observation that were taken from Series, by key."""
+        return {key: value for key, value in self.calibration.observation.items() if isinstance(value, SampledValue)}
+
     def rows(self) -> list[dict[str, Any]]:
         """Return each measurement with the model's figure before the correction, for JSON."""
         return [
@@ -95,6 +100,15 @@ def observed_design_note(component: CalibratedComponent) -> str:
     return f"Observed design{component.of_name}: {'; '.join(parts)}."
 
 
+def samples_text(component: CalibratedComponent) -> str:
+    """Say which samples of its Series an observation uses. Empty if it was stated in numbers."""
+    keys_by_source: dict[str, list[str]] = {}
+    for key, value in component.sampled.items():
+        keys_by_source.setdefault(value.source, []).append(joined(key, value.text and f"({value.text})"))
+    clauses = "; ".join(f"{listed(keys)} as {source}" for source, keys in keys_by_source.items())
+    return clauses and f"Observation{component.of_name}: read {clauses}."
+
+
 def dropped_warning(component: CalibratedComponent) -> str:
     """Say which measurements a change of the plan has made useless. Empty if all of them are used."""
     calibration = component.calibration
@@ -116,7 +130,7 @@ def calibration_warnings(component: CalibratedComponent, peak_rate: float) -> It
     min_cpu = 0.0 if calibration.design.rate >= MIN_SHARE_OF_PEAK * peak_rate else RELIABLE_CPU_RANGE[0]
     if cpu is not None and not min_cpu <= cpu.observed <= RELIABLE_CPU_RANGE[1]:
         consequence = (
-            "which overstates the cost of a request. Observe at the daily peak."
+            "which does not show the cost of a request. Observe at the daily peak."
             if cpu.observed < RELIABLE_CPU_RANGE[0]
             else "so requests may have been held back. Observe at a lower load."
         )

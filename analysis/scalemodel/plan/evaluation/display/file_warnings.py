@@ -1,29 +1,34 @@
 """Warnings about the files behind a verdict: what may be missing from them, and a load that does not fit the plan."""
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 
 from ...._planner.checks import Check
 from ...._planner.headroom import LoadLimit
-from ....display import format_count
+from ....display import format_count, format_share
 from ....units import days
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...file.tables.timeline import Timeline
+from ...values.text import listed
 
 MAX_OBSERVED_OVER_PLANNED = 1.25
 """The factor by which an observed rate may exceed every planned load without a warning."""
+
+MIN_OBSERVED_OVER_PEAK = 0.7
+"""The share of today's peak below which an observed CPU draws a warning."""
 
 
 def file_warnings(
     timeline: Timeline,
     missed: Sequence[Check],
     limit: Callable[[], LoadLimit],
-    highest_rates: Iterable[tuple[CalibratedComponent, float]],
+    highest_rates: Sequence[tuple[CalibratedComponent, float]],
+    peak_share: float,
 ) -> list[str]:
-    """Return the warnings about a plan's histories, and about a peak that may be too low.
+    """Return the warnings about a plan's histories, and about observations that do not fit its peak.
 
     `limit` is called only for a plan that misses no target. `highest_rates` has the highest planned load of each
-    observed component.
+    observed component, of which today's peak is `peak_share`.
     """
     warnings = [warning for reading in timeline.readings for warning in reading.warnings]
     history = timeline.load.history if timeline.load else None
@@ -33,11 +38,25 @@ def file_warnings(
             "workload.history.burst to the peak over the mean."
         )
     for component, planned_rate in highest_rates:
+        warnings += [value.warning for value in component.sampled.values() if value.warning]
         if (rate := component.calibration.design.rate) > MAX_OBSERVED_OVER_PLANNED * planned_rate:
             warnings.append(
                 f"Warning: the highest planned load{component.of_name} is {format_count(planned_rate)} requests/s, but "
                 f"{format_count(rate)} were observed. Unless that was a load test, plan for a higher peak."
             )
+    quiet_shares = {
+        component.name: component.calibration.design.rate / (peak_share * rate)
+        for component, rate in highest_rates
+        if component.calibration.of("cpu")
+        and component.calibration.design.rate < MIN_OBSERVED_OVER_PEAK * peak_share * rate
+    }
+    if quiet_shares:
+        names = listed(list(quiet_shares))
+        shares = listed(list(dict.fromkeys(map(format_share, quiet_shares.values()))))
+        warnings.append(
+            f"Warning: the CPU{names and f' of {names}'} was observed at only {shares} of the planned peak, so the "
+            "CPU at peak can be far off. Observe at a higher load."
+        )
     reading = None if history is None else history.reading
     if reading is None:
         return warnings

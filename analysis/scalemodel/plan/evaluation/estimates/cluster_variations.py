@@ -8,7 +8,15 @@ from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.sizes import min_valid_size
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation, store_variations, with_speed
-from .observed_speed import family_variation, lower_load_variation, peak_operations, slowdown
+from .observed_speed import (
+    busy_slowdown,
+    family_variation,
+    higher_load_variation,
+    lower_load_variation,
+    peak_cpu,
+    peak_operations,
+    slowdown,
+)
 
 
 def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[ClusterModel]]:
@@ -19,7 +27,7 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
         return variations
     is_other_family = node.calibration.on_other_family(node.machine)
     family = family_variation(_on_other_family, is_in_use=is_other_family)
-    return [family, lower_load_variation(_at_lower_load), *variations]
+    return [family, lower_load_variation(_at_lower_load), higher_load_variation(_at_higher_load), *variations]
 
 
 def _cluster_end(end: End[Model]) -> End[ClusterModel]:
@@ -39,7 +47,14 @@ def _on_other_family(cluster: ClusterModel, speed: float) -> ClusterModel:
 
 
 def _at_lower_load(cluster: ClusterModel) -> ClusterModel:
-    factor = slowdown(cluster.design.node.calibration, peak_operations(cluster))
+    return _slowed(cluster, slowdown(cluster.design.node.calibration, peak_operations(cluster)))
+
+
+def _at_higher_load(cluster: ClusterModel) -> ClusterModel:
+    return _slowed(cluster, busy_slowdown(cluster.design.node.calibration, peak_cpu(cluster)))
+
+
+def _slowed(cluster: ClusterModel, factor: float) -> ClusterModel:
     return cluster if factor == 1 else replace(cluster, model=with_speed(cluster.model, 1 / factor))
 
 

@@ -50,7 +50,8 @@ def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) 
     for estimate in shown:
         ends_by_outcome.setdefault(estimate.outcome, []).append(estimate.end.label)
     outcomes = (f"with {listed(ends, 'or')}, {outcome}" for outcome, ends in ends_by_outcome.items())
-    return f"{result} depends on {guesses}: {'; '.join(outcomes)}."
+    remedies = (variation.remedy for variation in variations)
+    return joined(f"{result} depends on {guesses}: {'; '.join(outcomes)}.", *remedies)
 
 
 def subject_of(estimate: Estimate) -> str:

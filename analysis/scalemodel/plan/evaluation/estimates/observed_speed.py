@@ -1,4 +1,4 @@
-"""What an observed CPU leaves open: the speed on another machine family, and the cost of a request at a lower load."""
+"""What an observed CPU leaves open: the speed on another machine family, and the cost of a request at another load."""
 
 import math
 from collections.abc import Callable
@@ -14,6 +14,9 @@ from ...values.guesses import FAMILY_SPEED_RANGE
 MIN_LOAD_DROP = 0.01
 """Share by which the load per node must be below the observed one to count as lower."""
 
+MAX_CERTAIN_CPU_RISE = 2.0
+"""Multiple of the observed CPU up to which the cost of a request counts as measured."""
+
 
 def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variation[M]:
     """Return the variation of the speed on another family, given the function that multiplies it by `speed`."""
@@ -28,6 +31,18 @@ def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
     end = End("a CPU use that falls only with the square root of the load", slowed)
     return Variation("cpu", None, end, subject="the CPU cost below the observed load")
+
+
+def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
+    """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
+    end = End("a cost that rises with the square root of the load", slowed)
+    remedy = "Observe the CPU in a load test."
+    return Variation("cpu", None, end, subject="the CPU cost far above the observed load", remedy=remedy)
+
+
+def peak_cpu(cluster: MeasuredCluster) -> float:
+    """Return the CPU utilisation of the busiest node, in the hardest situation to which targets apply."""
+    return max(state.cpu.utilisation.median for _, state in cluster.binding_states)
 
 
 def peak_operations(cluster: MeasuredCluster) -> float:
@@ -52,3 +67,13 @@ def slowdown(calibration: Calibration | None, operations: float) -> float:
     observed_operations = calibration.design.operations
     is_lower = 0 < operations < (1 - MIN_LOAD_DROP) * observed_operations
     return math.sqrt(observed_operations / operations) if is_lower else 1.0
+
+
+def busy_slowdown(calibration: Calibration | None, planned_cpu: float) -> float:
+    """Return how many times more CPU an operation may cost far above the observed CPU utilisation; otherwise 1.
+
+    On real servers with hyperthreads, the CPU rose with the load to a power of up to 1.5.
+    """
+    cpu = None if calibration is None else calibration.of("cpu")
+    rise = 1.0 if cpu is None else round(planned_cpu / cpu.observed, 9)  # exactly twice the load is a common plan
+    return math.sqrt(rise) if MAX_CERTAIN_CPU_RISE < rise < math.inf else 1.0

@@ -39,7 +39,15 @@ from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules, store_cluster
 from ...values.guesses import DOWNTIME_UNCERTAINTY, FAMILY_SPEED_RANGE, GUESSES
-from .observed_speed import family_variation, lower_load_variation, peak_operations, slowdown
+from .observed_speed import (
+    busy_slowdown,
+    family_variation,
+    higher_load_variation,
+    lower_load_variation,
+    peak_cpu,
+    peak_operations,
+    slowdown,
+)
 
 
 def system_variations(
@@ -197,7 +205,8 @@ def _observed_variations(system: System, observed: Sequence[CalibratedComponent]
     moved_keys = {name: keys[name] for name in _of_other_family(components, system, max(FAMILY_SPEED_RANGE))}
     family = family_variation(partial(_on_other_family, components), is_in_use=bool(moved_keys))
     yield replace(family, components=moved_keys | keys)
-    yield replace(lower_load_variation(partial(_at_lower_load, components)), components=keys)
+    yield replace(lower_load_variation(partial(_slowed, _slowdown, components)), components=keys)
+    yield replace(higher_load_variation(partial(_slowed, _busy_slowdown, components)), components=keys)
 
 
 def _of_other_family(components: Sequence[CalibratedComponent], system: System, speed: float) -> Iterator[str]:
@@ -214,8 +223,12 @@ def _on_other_family(components: Sequence[CalibratedComponent], model: SystemMod
     return _varied({name: partial(_faster, speed) for name in names}, model)
 
 
-def _at_lower_load(components: Sequence[CalibratedComponent], model: SystemModel) -> SystemModel:
-    factors = {component.name: _slowdown(model, component.name, component.calibration) for component in components}
+def _slowed(
+    factor_of: Callable[[SystemModel, str, Calibration], float],
+    components: Sequence[CalibratedComponent],
+    model: SystemModel,
+) -> SystemModel:
+    factors = {component.name: factor_of(model, component.name, component.calibration) for component in components}
     return _varied({name: partial(_faster, 1 / factor) for name, factor in factors.items() if factor > 1}, model)
 
 
@@ -224,6 +237,13 @@ def _slowdown(model: SystemModel, name: str, calibration: Calibration) -> float:
         return slowdown(calibration, peak_operations(store_cluster(model.system, name)))
     states = (model.state_of(name, situation) for situation in model.demand.situations if situation.binding)
     return slowdown(calibration, max(state.rate(name) / max(state.nodes[name], 1) for state in states))
+
+
+def _busy_slowdown(model: SystemModel, name: str, calibration: Calibration) -> float:
+    if name in model.stores:
+        return busy_slowdown(calibration, peak_cpu(store_cluster(model.system, name)))
+    states = (model.state_of(name, situation) for situation in model.demand.situations if situation.binding)
+    return busy_slowdown(calibration, max(state.utilisation(name) for state in states))
 
 
 def store_values(name: str, stated: Stated) -> Stated:

@@ -68,8 +68,9 @@ class Odds(Shown):
     def title(self) -> str:
         """The probability of meeting all targets, and the nodes for 95%."""
         needed_nodes = self.nodes_for()
+        nodes_are = "node is" if needed_nodes == 1 else "nodes are"
         nodes_clause = (
-            "no node count is enough" if math.isinf(needed_nodes) else f"{needed_nodes:,.0f} nodes are enough"
+            "no node count is enough" if math.isinf(needed_nodes) else f"{needed_nodes:,.0f} {nodes_are} enough"
         )
         met_share = format_share(self.kept)
         count = len(self._needed)

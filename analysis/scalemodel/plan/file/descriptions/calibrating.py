@@ -36,8 +36,6 @@ from ..inputs.editing import edited
 from ..inputs.stated_load import requests_per_stated_request
 from ..tables.observed import MEASUREMENTS, ObservedTable
 from .observed_design import (
-    check_cache_context,
-    check_context,
     observed_tables,
     percentages_of,
     read_observation,
@@ -95,14 +93,11 @@ class Calibrator(NamedTuple):
         raise InputError(f"the design that [observed] describes is not valid, because {reason}")
 
     def _calibration(self, tables: Mapping[str, Any], observed: Mapping[str, Any]) -> Calibration:
-        observation, context = read_observation(observed, self.full_key)
-        check_context(tables, context)
+        observation, context = read_observation(observed, tables, self.full_key)
         design_tables = observed_tables(tables, context)
         for key in observation.measurements:
             if rival_keys := rivals_of(key, tables) or rivals_of(key, design_tables):
                 raise InputError(self._conflict_message(key, rival_keys, design_tables, observation))
-        if observation.hits is not None:
-            check_cache_context(tables, context)
         if percentages := percentages_of(observed):
             key, percentage = next(iter(percentages.items()))
             trial_values = _trial_values(design_tables, {"disk": 1e12, **observation.measurements})

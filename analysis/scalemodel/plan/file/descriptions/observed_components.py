@@ -5,7 +5,6 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-from ...._toml import toml
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....errors import InputError, prefixed
 from ....services.components import System
@@ -28,7 +27,7 @@ from ..tables.observed import MEASUREMENTS, ObservedCacheTable, ObservedCpuTable
 from ..tables.values import StrictTable, Whole
 from .calibrating import with_trial_values
 from .cluster_description import renewed
-from .observed_design import is_not_set, validated_observation
+from .observed_design import is_not_set, refuse_missing, validated_observation
 from .system_defaults import overrides_of
 
 StoreReader = Callable[[Any], tuple[Design, Workload]]
@@ -119,6 +118,10 @@ def _measured_pool(kind: str, table: Mapping[str, Any], observed: Any, partition
         if key in observed and key not in model.model_fields:
             owner = "a cache" if key == "hits" else "a store that names its system"
             raise InputError(f"observed.{key} is only for {owner}: remove it")
+    if isinstance(observed, Mapping) and observed.keys() <= model.model_fields.keys():  # a misspelt key comes first
+        keys = [key for key, field in model.model_fields.items() if field.is_required()]
+        keys += ["machine"] if table.get("machine") is not None else []
+        refuse_missing({key: table.get(key) for key in keys if key not in observed})
     observation = validated_observation(model, observed)
     shares = partitions or observation.nodes
     rate_per_node = observation.rate * math.ceil(shares / observation.nodes) / shares
@@ -137,11 +140,6 @@ def _measured_pool(kind: str, table: Mapping[str, Any], observed: Any, partition
         corrections.append(Correction("hits", hits.hit_ratio, None, "value", hits.filled))
     if not corrections:
         raise InputError("observed has no measurement: add cpu or hits")
-    if table.get("machine") is not None and "machine" not in observed:
-        raise InputError(
-            "observed.machine is missing: set the value at the time of the measurement, such as "
-            f"machine = {toml(table['machine'])}"
-        )
     machine = None if is_not_set(observation.machine) else machine_of(table, observation.machine)
     design = ObservedDesign(rate=observation.rate, nodes=observation.nodes, machine=machine, operations=rate_per_node)
     return Calibration(design, tuple(corrections), observation=observed, plan_tables=table, _hits=hits)

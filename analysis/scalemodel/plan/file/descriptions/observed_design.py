@@ -16,6 +16,7 @@ from ....stores.spelling import squashed
 from ....stores.systems import listed_rules
 from ....units import GB
 from ...values.names import canonical_key
+from ...values.text import listed
 from ..inputs.differences import flattened
 from ..inputs.editing import AmbiguousKey, edited, path_of
 from ..inputs.normalise import named, with_base_units
@@ -63,7 +64,9 @@ MISTAKEN_KEYS = {
 """Names that dashboards have for a measurement, each with what to write instead."""
 
 
-def read_observation(table: Any, full_key: Callable[[str], str]) -> tuple[ObservedTable, dict[str, Any]]:
+def read_observation(
+    table: Any, tables: Mapping[str, Any], full_key: Callable[[str], str]
+) -> tuple[ObservedTable, dict[str, Any]]:
     """Return the validated table, and its context except the rate, by the full names of the plan's keys.
 
     Raises
@@ -84,14 +87,14 @@ def read_observation(table: Any, full_key: Callable[[str], str]) -> tuple[Observ
             fields[short_names[key]] = value
         else:
             context[key] = value if is_not_set(value) else _in_base_units(key, value)
-    if "rate" not in fields:
-        raise InputError("observed.rate is missing: set the requests per second at the time of the measurement")
+    context |= {key: fields[name] for name, key in SHORT_CONTEXT.items() if name in fields and name != "rate"}
+    missing = ({} if "rate" in fields else {"rate": None}) | _missing_context(tables, context)
+    refuse_missing(missing if fields.get("hits") is None else missing | _missing_cache_context(tables, context))
     observation = validated_observation(
         ObservedTable, {name: value for name, value in fields.items() if name not in percentages_of(fields)}
     )
     if not observation.measurements and not percentages_of(fields):
         raise InputError(f"[observed] has no measurement: add one of {', '.join(MEASUREMENTS)}")
-    context |= {key: fields[name] for name, key in SHORT_CONTEXT.items() if name in fields and name != "rate"}
     return observation, context
 
 
@@ -146,30 +149,40 @@ def is_not_set(value: Any) -> bool:
     return value is None or (isinstance(value, str) and squashed(value) == squashed(NOT_SET))
 
 
-def check_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> None:
-    """Refuse a context that leaves the size or the machine to the plan, because each edit would calibrate again."""
+def refuse_missing(examples: Mapping[str, Any]) -> None:
+    """Name all keys that an observation lacks, given the value of each in the plan, or None."""
+    if not examples:
+        return
+    keys = listed([f"observed.{name}" for name in examples])
+    advice = "are missing: set the values" if len(examples) > 1 else "is missing: set the value"
+    lines = ", ".join(f"{name} = {toml(value)}" for name, value in examples.items() if value is not None)
+    raise InputError(f"{keys} {advice} at the time of the measurement{lines and f', such as {lines}'}")
+
+
+def _missing_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the size and the machine if a context leaves them to the plan. Each edit would then calibrate again."""
+    missing = {}
     has_sizes = any(isinstance(value_of(tables, f"cluster.{place}"), Mapping) for place in ("zones", "regions"))
     for name, key in SHORT_CONTEXT.items():
         value = value_of(tables, key)
         is_set = value is not None or (name == "nodes" and has_sizes)
         if name == "rate" or key in context or not is_set or (name == "nodes" and _has_listing(tables)):
             continue
-        example = "" if value is None else f", such as {name} = {toml(value)}"
-        raise InputError(f"observed.{name} is missing: set the value at the time of the measurement{example}")
+        missing[name] = value
+    return missing
 
 
-def check_cache_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> None:
-    """Refuse a hit ratio whose context leaves the size or the TTL of the cache to the plan."""
+def _missing_cache_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the size and the TTL of the cache if the context of a hit ratio leaves them to the plan."""
+    missing = {}
     for keys in (CACHE_SIZE_KEYS, ("cache.ttl",)):
         planned_key = next((key for key in keys if value_of(tables, key) is not None), None)
         if planned_key is not None and context.keys().isdisjoint(("cache", *keys)):
             value = value_of(tables, planned_key)
             if isinstance(value, int | float):
                 value = {"cache.bytes": f"{value / GB:g} GB", "cache.ttl": f"{value:g} s"}.get(planned_key, value)
-            raise InputError(
-                f"observed.{planned_key} is missing: set the value at the time of the measurement, such as "
-                f"{planned_key} = {toml(value)}"
-            )
+            missing[planned_key] = value
+    return missing
 
 
 def _has_listing(tables: Mapping[str, Any]) -> bool:

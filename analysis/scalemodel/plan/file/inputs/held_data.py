@@ -8,6 +8,7 @@ import io
 import json
 from collections.abc import Mapping
 from copy import deepcopy
+from dataclasses import is_dataclass
 from operator import is_
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +24,8 @@ from ....latency import Latency
 from ....latency.data import latency_of
 from ....topology import Topology
 from ....workload.traced import Recording, first_rows
+from ..tables.observed import SAMPLED_KINDS
+from .normalise import QUANTILES
 from .origin import SortedLog, flat_keys
 
 if TYPE_CHECKING:
@@ -41,8 +44,15 @@ DATA_ADVICE = {
 
 def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
     """Return some tables, or the value of a key, with copies of the frames, columns and models in them."""
+    if path[-1:] == ("cpu",) and is_dataclass(value):
+        return _cpu_table(value)
+    if path[-1:] == ("observed",) and _check.is_frame(value):
+        from ..tables.observed_series import frame_as_table  # imported on use: it needs pandas
+
+        value = frame_as_table(value, ".".join(path))
     is_trace = path[-1:] == ("trace",) and (path[0] in ("workload", "trace") or len(path) > 2)
     if isinstance(value, Mapping) and not (is_trace and _is_data(value.get("file"))):
+        value = _with_readings(value, path)
         items = {name: with_held_data(item, (*path, *str(name).split("."))) for name, item in value.items()}
         return value if all(items[name] is item for name, item in value.items()) else items
     if isinstance(value, list | tuple) and not is_trace:
@@ -53,6 +63,30 @@ def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
     if not (_is_data(value) or is_key_list or isinstance(value, Mapping)):
         return value
     return _held_value(value, path)
+
+
+def _with_readings(values: Mapping[str, Any], path: tuple[str, ...]) -> Mapping[str, Any]:
+    """Return a table or a change with one reading in place of the Series of each observation."""
+    keys_by_table: dict[str, dict[str, str]] = {}
+    for key, value in values.items():
+        *table, name = (*path, *str(key).split("."))
+        is_sampled = table[-1:] == ["observed"] and table[0] != "explore" and name in SAMPLED_KINDS and _is_data(value)
+        if is_sampled and not (_check.is_series(value) and set(value.index[:4]) == QUANTILES):
+            keys_by_table.setdefault(".".join(table), {})[name] = key
+    for table_key, keys in keys_by_table.items():
+        from ..tables.observed_series import one_reading  # imported on use: it needs pandas
+
+        reading = one_reading({name: values[key] for name, key in keys.items()}, table_key)
+        values = {**values, **{key: reading[name] for name, key in keys.items()}}
+    return values
+
+
+def _cpu_table(value: Any) -> Any:
+    """Return a measured CPU cost, or a result that has one, as the table of a file."""
+    from ....measured import CpuCost  # imported on use: most plans state their costs
+
+    cost = getattr(value, "cpu", value)
+    return cost.table if isinstance(cost, CpuCost) else value
 
 
 def _is_data(value: Any) -> bool:

@@ -7,6 +7,7 @@ from pydantic import ConfigDict
 
 from .... import _check
 from ....errors import InputError
+from ...values.quantity import Kind
 from .values import KEY_PLACEHOLDER, Amount, Bandwidth, Cores, Positive, StrictTable, Whole
 
 NOT_SET = "not set"
@@ -14,6 +15,19 @@ NOT_SET = "not set"
 
 MEASUREMENTS = ("cpu", "iops", "disk_bandwidth", "network", "disk", "connections", "read_p99", "write_p99", "hits")
 """The keys that are measurements. All others are context."""
+
+SAMPLED_KINDS: Mapping[str, Kind] = {
+    **dict.fromkeys(("rate", "iops"), "rate"),
+    **dict.fromkeys(("cpu", "hits", "read_fraction"), "share"),
+    **dict.fromkeys(("disk", "disk_bandwidth", "network"), "bytes"),
+    **dict.fromkeys(("nodes", "connections"), "count"),
+    **dict.fromkeys(("read_p99", "write_p99"), "seconds"),
+}
+"""The keys that take a Series, each with its kind of quantity."""
+
+
+def _percent_hint(share: float, value: Any) -> str:
+    return f'; did you mean "{share:g}%"?' if 1 < share <= 100 and "%" not in str(value) else ""
 
 
 class CpuShare(Amount):
@@ -24,7 +38,7 @@ class CpuShare(Amount):
         share = self._number(value)
         if not 0 < share <= 1:
             allowed = 'above 0% and at most 100% of the cores that the node can use, such as "45%"'
-            raise InputError(_check.must_be(KEY_PLACEHOLDER, allowed, value))
+            raise InputError(_check.must_be(KEY_PLACEHOLDER, allowed, value) + _percent_hint(share, value))
         return share
 
 
@@ -35,7 +49,8 @@ class HitShare(Amount):
         """Return the hit ratio as a share."""
         share = self._number(value)
         if not 0 < 1 - share < 1:
-            raise InputError(_check.must_be(KEY_PLACEHOLDER, 'above 0% and below 100%, such as "87%"', value))
+            allowed = 'above 0% and below 100%, such as "87%"'
+            raise InputError(_check.must_be(KEY_PLACEHOLDER, allowed, value) + _percent_hint(share, value))
         return share
 
 

@@ -1,0 +1,141 @@
+"""Reduce the Series of an observation to one reading: their medians over the samples with the highest rate."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+
+from .... import _check
+from ...._lazy import pd
+from ...._tables.column_units import LATENCY_UNITS, split_unit, unit_in_name
+from ....display import format_bytes, format_count, format_share
+from ....errors import InputError, InputTypeError
+from ....measured.aligned_series import aligned, busiest, names_percent
+from ...cluster_model.design.calibration import SampledValue
+from .observed import SAMPLED_KINDS
+from .values import Amount, Bandwidth
+
+MIN_DISTINCT_TIMES = 0.75
+"""Share of the rows. A change of the clocks repeats a few times, and a row for each node repeats all of them."""
+
+USUAL_HIGH_QUANTILE = 0.85
+"""The quantile of the CPU that a nightly job of up to three hours does not set."""
+
+MIN_SHARE_OF_USUAL_HIGH = 0.9
+"""A lower CPU at the highest rates suggests that the Series do not belong together."""
+
+
+def frame_as_table(frame: "pd.DataFrame", table: str) -> dict[str, Any]:
+    """Return a frame whose columns are named like the keys of an observation as that table."""
+    times = [name for name, column in frame.items() if column.dtype.kind == "M" or name in ("time", "timestamp")]
+    values: dict[str, Any] = {}
+    for name, column in (frame.set_index(times[0]) if times else frame).items():
+        if name in values or (name not in SAMPLED_KINDS and column.nunique() != 1):
+            raise InputError(
+                f"{table} cannot use the column {_check.quoted(name)}: pass one column for each key, as in "
+                '{"rate": frame[RATE], "cpu": frame[CPU], "nodes": 3}'
+            )
+        values[str(name)] = column if name in SAMPLED_KINDS else column.dropna().iloc[0]
+    return values
+
+
+def one_reading(samples: Mapping[str, Any], table: str) -> dict[str, float]:
+    """Return a number for each column of an observation, by the same names.
+
+    Raises
+    ------
+    InputError
+        If a unit is unclear, or the columns cannot be matched with the rate.
+    """
+    columns = {name: _numbers(column, name, f"{table}.{name}") for name, column in samples.items()}
+    reading: dict[str, float] = {}
+    if "disk" in columns:  # it does not follow the rate
+        size = _rounded(columns.pop("disk").max())
+        reading["disk"] = SampledValue(size, "the highest sample", format_bytes(size))
+    if not columns:
+        return reading
+    if "rate" not in columns or len(samples) == 1:
+        partner = "the measurements" if "rate" in columns else f"{table}.rate"
+        raise InputError(f"{table}.{next(iter(columns))} has many samples: pass {partner} of the same times with it")
+    frame = aligned({f"{table}.{name}": column for name, column in columns.items()})
+    frame = frame.set_axis(list(columns), axis=1).dropna()
+    if frame.empty:
+        raise InputError(f"the Series of {table} have no time in common: export the same period for each")
+    peak = frame.iloc[busiest(frame["rate"].to_numpy())]
+    source = f"the median of the {len(peak):,} busiest of {len(frame):,} samples"
+    if isinstance(peak.index, pd.DatetimeIndex) and not peak.index.hasnans:
+        source += f", with the peak at {peak.index[-1]:%Y-%m-%d %H:%M %Z}".rstrip()
+    for name in columns:
+        median = _rounded(peak[name].median())
+        if name == "nodes":
+            reading[name] = int(np.ceil(median))
+        elif name == "cpu":
+            reading[name] = SampledValue(median, source, format_share(median), _mismatch(frame[name], median, table))
+        else:
+            reading[name] = SampledValue(median, source, f"{format_count(median)}/s" if name == "rate" else "")
+    return reading
+
+
+def _rounded(value: float) -> float:
+    """Keep only the digits that a plan writes as TOML."""
+    return float(f"{value:g}")
+
+
+def _mismatch(cpu: "pd.Series", at_peak: float, table: str) -> str:
+    usual_high = cpu.quantile(USUAL_HIGH_QUANTILE)
+    if at_peak >= MIN_SHARE_OF_USUAL_HIGH * usual_high:
+        return ""
+    return (
+        f"Warning: {table}.cpu is {format_share(at_peak)} at the highest rates, but often {format_share(usual_high)} "
+        "or more. Check that the Series have the same time zone, and that the rate includes all work."
+    )
+
+
+def _numbers(samples: Any, name: str, key: str) -> "pd.Series":
+    """Return a column in the base unit of its key."""
+    if not _check.is_column(samples):
+        method = "sum" if name == "rate" else "max"
+        raise InputTypeError(f"{key} must be one column: for a column per node, pass x.{method}(axis=1)")
+    column = samples if _check.is_series(samples) else pd.Series(np.asarray(samples))
+    if not _check.has_row_numbers(column) and column.index.nunique() < MIN_DISTINCT_TIMES * len(column):
+        raise InputError(f"{key} repeats its times: use groupby(level=0) for the sum of rates and the max of the rest")
+    kind = SAMPLED_KINDS[name]
+    if column.dtype.kind == "m" and kind == "seconds":
+        return column.dt.total_seconds()
+    try:
+        column = pd.Series(_check.floats(column, key), column.index, name=column.name)
+    except InputTypeError:  # cells with units, such as "42%"
+        amount = Bandwidth(kind) if kind == "bytes" else Amount(kind)
+        column = column.map({cell: amount._quantity(cell, key) for cell in column.dropna().unique()}).astype(float)
+    else:
+        column = _as_share(column, key) if kind == "share" else _in_base_unit(column, name, key)
+    if not np.isfinite(column).any():
+        raise InputError(f"{key} has no samples")
+    return column.where(np.isfinite(column))
+
+
+def _as_share(column: "pd.Series", key: str) -> "pd.Series":
+    """Return shares. A name alone does not show percentages, because a Series keeps it when it is divided."""
+    if (column > 1).sum() <= (1 - USUAL_HIGH_QUANTILE) * column.count():
+        return column
+    if not names_percent(column.name):
+        cores_advice = ", and cores by the vCPUs" if key.endswith("cpu") else ""
+        raise InputError(
+            f"{key} must have shares, but reaches {column.max():g}: divide percentages by 100{cores_advice}"
+        )
+    return column / 100
+
+
+def _in_base_unit(column: "pd.Series", name: str, key: str) -> "pd.Series":
+    """Refuse a column that names another unit. It may have been converted, because that keeps the name."""
+    label = str(column.name)
+    kind = SAMPLED_KINDS[name]
+    unit = unit_in_name(label, of_sizes=kind == "bytes")
+    factors = {unit.multiple, unit.seconds, unit.size, LATENCY_UNITS.get(split_unit(label)[1])}
+    if factors - {None, 1.0} or (kind == "rate" and unit.is_count) or (kind != "seconds" and names_percent(label)):
+        expected = {"rate": "operations per second", "count": "counts", "bytes": "bytes per second"}.get(kind, kind)
+        raise InputError(
+            f"{key} must have {'bytes' if name == 'disk' else expected}, but its Series is named "
+            f'{_check.quoted(label)}: convert it if needed, and pass x.rename("{name}")'
+        )
+    return column
