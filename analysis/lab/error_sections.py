@@ -36,7 +36,7 @@ measures at 1 kB (or 4 kB) and 100 kB. A positive error is an overestimate.
 
 Other runs had larger errors: a benchmark at 1 kB overestimated the writes of 10 kB by 72% for PostgreSQL, and by 31%
 for Redis. PostgreSQL stores values above 2 kB separately, so benchmark it with 4 kB or more if your objects are large.
-Use the regression on busy nodes, because at low load the fitted costs are too low.
+The rows of the regression leave out the base load, as the p5 of a fit does. Use it on busy nodes.
 
 For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of what the tool prints,
 and the p50 and p99 to within 5% (`tests/measured/test_real_sweeps.py`). A full pool of 10 connections to PostgreSQL

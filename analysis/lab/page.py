@@ -45,11 +45,19 @@ range of the runs. A positive error is an overestimate.
 """
 
 OBSERVED_LIMITS = """
-A request costs less CPU on a busier server, probably because of batching and fewer wake-ups. Observe at the daily
+On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups. Observe at the daily
 peak, which is closest to the load that you plan for.
 
-Lock contention and shared hyperthreads raise the cost of a request near saturation. They were not measured, and neither
-were the corrections of disk I/O, network and connections."""
+On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target. These are the
+sizes for 70% CPU from one reading, in published and own series of CPU against load:
+
+| observed CPU | readings | within 10% | too few nodes | too many |
+|---|---|---|---|---|
+| 10 to 35% | 41 | 5 | 28, down to 0.47 times | 8, up to 2.3 times |
+| 35 to 70% | 57 | 40 | 12, down to 0.59 | 5, up to 3.5 |
+| 70 to 90% | 32 | 25 | 7, down to 0.35 | 0 |
+
+The corrections of disk I/O, network and connections were not measured."""
 
 FAR = 0.1
 """The largest relative error that counts as close."""

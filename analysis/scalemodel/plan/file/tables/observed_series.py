@@ -56,7 +56,7 @@ def one_reading(samples: Mapping[str, Any], table: str) -> dict[str, float]:
         return reading
     if "rate" not in columns or len(samples) == 1:
         partner = "the measurements" if "rate" in columns else f"{table}.rate"
-        raise InputError(f"{table}.{next(iter(columns))} has many samples: pass {partner} of the same times with it")
+        raise InputError(f"{table}.{next(iter(columns))} has many samples: pass {partner} as Series of the same times")
     frame = aligned({f"{table}.{name}": column for name, column in columns.items()})
     frame = frame.set_axis(list(columns), axis=1).dropna()
     if frame.empty:
