@@ -13,6 +13,7 @@ from scalemodel.plan.cluster_model.model import ClusterModel
 from scalemodel.plan.cluster_model.moves.sizes import candidate_sizes
 from scalemodel.plan.cluster_model.moves.volumes import with_included_speeds
 from scalemodel.plan.questions.cache_search import CacheSearch
+from scalemodel.plan.questions.subject_search import rechecking, shared_evaluation
 from scalemodel.plan.search.designs import optimum
 from scalemodel.services.saturation import recovers_at, recovery
 from scalemodel.workload import Zipf
@@ -137,3 +138,13 @@ def test_a_question_does_not_search_again_under_a_guess(monkeypatch, question):
     assert len(sizings) <= 2 * sum(len(ends) for _, ends in answer._guesses_to_try())
     assert "popularity" in guesses or question != "cache-size"
     assert pickle.loads(pickle.dumps(answer)).reasons == answer.reasons
+
+
+def test_a_recheck_leaves_the_shared_evaluation_as_it_is():
+    original = shared_evaluation(on_volumes())
+    varied_plan = on_volumes(rate=12_000)
+    with rechecking(original):
+        recheck = shared_evaluation(varied_plan)
+        assert shared_evaluation(varied_plan) is recheck
+    assert recheck._unvaried is original
+    assert shared_evaluation(varied_plan)._unvaried is None

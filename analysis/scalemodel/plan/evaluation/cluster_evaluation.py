@@ -36,6 +36,7 @@ from ..file.tables.timeline import Timeline
 from ..values.note import Note, as_notes, assumed, notes_behind, texts_of
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
+from .decision import Decision
 from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
@@ -110,6 +111,7 @@ class Evaluation(Verdict[ClusterModel]):
     _stated: Stated | None = field(default=None, repr=False)
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
+    _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
 
     _taught = (*Verdict._taught, "explain")
 

@@ -34,6 +34,7 @@ from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
 from ..values.note import Note, as_notes, notes_behind, texts_of
 from ..values.text import counted, joined, listed, sentence
+from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
@@ -69,6 +70,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     _stated: Stated | None = field(default=None, repr=False, kw_only=True)
     _observed: tuple[CalibratedComponent, ...] = field(default=(), repr=False)
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
+    _unvaried: Decision[SystemModel] | None = field(default=None, repr=False, kw_only=True)
 
     situations_across = True
     _plan_wide_situation = MEAN

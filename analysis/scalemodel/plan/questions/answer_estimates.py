@@ -20,7 +20,7 @@ from ..evaluation.estimates.estimates import Estimate
 from ..evaluation.verdict import Verdict
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.guesses import GUESSES
-from .subject_search import cached_by_identity
+from .subject_search import cached_by_identity, rechecking
 
 MIN_MOVE = 0.25
 """Share by which the figure of a decision must move to make it another answer."""
@@ -73,7 +73,11 @@ def own_variations(evaluation: Verdict[Any], question: str) -> list[Variation[An
 
 
 def answer_estimates(
-    plan: Any, gist: Gist, gist_for: Callable[[Any], Gist], candidates: Iterator[tuple[Variation[Any], list[End[Any]]]]
+    plan: Any,
+    evaluation: Verdict[Any],
+    gist: Gist,
+    gist_for: Callable[[Any], Gist],
+    candidates: Iterator[tuple[Variation[Any], list[End[Any]]]],
 ) -> Iterator[Estimate]:
     """Yield the guesses that change an answer, each with the first of its ends that does."""
     tried_ends = set()
@@ -84,7 +88,8 @@ def answer_estimates(
         tried_ends.add(identity)
         for end in ends:
             try:
-                other_gist = gist_for(_plan_at(plan, end))
+                with rechecking(evaluation):
+                    other_gist = gist_for(_plan_at(plan, end))
             except InputError:  # the plan or the question rules this end out
                 continue
             if other_gist.differs_from(gist):

@@ -1,8 +1,11 @@
 """The planner's search as a question uses it: the moves of one subject with nodes, beside the verdict's options."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from contextvars import ContextVar
+from dataclasses import replace
 from functools import lru_cache, wraps
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from ..._planner.fix import Fix, Search
 from ..._planner.moves import Change, KeyChange, MoveChoice
@@ -18,6 +21,8 @@ T = TypeVar("T")
 MAX_CACHED_RESULTS = 16
 """Enough for a plan, and for its copies at the ends of its guesses."""
 
+_UNVARIED: ContextVar[Verdict[Any] | None] = ContextVar("unvaried", default=None)
+
 
 def cached_by_identity(function: Callable[..., T]) -> Callable[..., T]:
     """Keep the last results of a function of a plan. An equal plan can have another title, file and notes."""
@@ -25,10 +30,25 @@ def cached_by_identity(function: Callable[..., T]) -> Callable[..., T]:
     return wraps(function)(lambda plan, *arguments: cached_function(id(plan), plan, *arguments))
 
 
-@cached_by_identity
 def shared_evaluation(plan: BaseDescription) -> Verdict[Any]:
     """Return the evaluation that all answers about a plan use, so that its search runs once."""
-    return evaluate(plan)
+    return _evaluation(plan, _UNVARIED.get())
+
+
+@cached_by_identity
+def _evaluation(plan: BaseDescription, unvaried: Verdict[Any] | None) -> Verdict[Any]:
+    evaluation = evaluate(plan)
+    return evaluation if unvaried is None else replace(cast(Any, evaluation), _unvaried=unvaried)
+
+
+@contextmanager
+def rechecking(evaluation: Verdict[Any]) -> Iterator[None]:
+    """Let answers check the options of an evaluation in place of a search. Their evaluations are cached separately."""
+    token = _UNVARIED.set(evaluation)
+    try:
+        yield
+    finally:
+        _UNVARIED.reset(token)
 
 
 def holds_with(plan: BaseDescription, change: Change) -> bool:
