@@ -511,8 +511,12 @@ class Verdict(Decision[M]):
     def _headline(self) -> str:
         """The verdict, with the design that it is about if that fits the line."""
         remarks = ["an estimate"] if self._verdict_estimates else []
+        if not self.missed and self.outlook is not None and forecast.short_trend(self.outlook):
+            remarks.append("short history")
         headline = f"{self._outcome} ({'; '.join([*remarks, self._design_text])})"
-        return headline if len(headline) <= WIDTH else joined(self._outcome, title_suffix(self._verdict_estimates))
+        if len(headline) <= WIDTH:
+            return headline
+        return f"{self._outcome} ({'; '.join(remarks)})" if remarks else self._outcome
 
     @property
     def _check_table(self) -> str:

@@ -9,11 +9,12 @@ import numpy as np
 from ..._planner.headroom import MAX_FACTOR, LoadLimit, headroom
 from ..._planner.interface import needs_quota
 from ...display import format_bytes, format_count
+from ...units import days, years
 from ..cluster_model.state.bill import ON_DEMAND
 from ..cluster_model.wording.bill_wording import basis_text, parts_text, with_caveats
 from ..history import notes as history
 from ..history.months import first_day, month_name
-from ..history.trend import Backtest
+from ..history.trend import Backtest, Trend
 from ..values.text import joined, listed, money, per_year, sentence
 from ..values.tradeoffs import tradeoffs
 from .budget import DEFAULT_ON_DEMAND_RATIO, budget, is_reserved
@@ -123,12 +124,43 @@ def _orders_for_risk(outlook: Outlook) -> bool:
     return likely_month is None or outlook.steps[0].month < likely_month
 
 
+def short_trend(outlook: Outlook) -> Trend | None:
+    """Return the trend of a history of less than a year, if only its wide band makes the first order too late."""
+    if not (outlook.too_late and _orders_for_risk(outlook)) or outlook.past_excess is not None:
+        return None
+    timeline = outlook.timeline
+    likely_month = outlook.runs_out()
+    if likely_month is not None and outlook.calendar.deadline(likely_month, timeline.lead_time or 0.0).passed:
+        return None
+    cause = outlook.steps[0].cause
+    is_of_data = cause is not None and cause.of_data and not (cause.of_retained or outlook.model.data_follows_load)
+    trend = timeline.data if is_of_data else timeline.load
+    return trend if trend is not None and trend.history.span < 11.5 / 12 * years and not trend.spikes else None
+
+
+def _short_history_clause(outlook: Outlook) -> str:
+    trend = short_trend(outlook)
+    return "" if trend is None else f"with only {trend.history.span / (7 * days):.0f} weeks of history"
+
+
+def _short_history_advice(outlook: Outlook) -> str:
+    trend = short_trend(outlook)
+    if trend is None:
+        return ""
+    if trend is outlook.timeline.data:
+        return "Export a longer workload.data_history, or lower targets.confidence."
+    return (
+        "Export a longer history, or state workload.growth instead if you know it "
+        f"({trend.measured_growth:+.0%} per year so far)."
+    )
+
+
 def decision(outlook: Outlook) -> str:
     """Say what to order by when, and why."""
     if _orders_for_risk(outlook):
         step = outlook.steps[0]
         risk = f"{1 - outlook.confidence:.0%} {outlook.calendar.when(step.month)}"
-        return f"{order(step)}: the risk of running out exceeds {risk}"
+        return joined(f"{order(step)}: the risk of running out exceeds {risk}", _short_history_clause(outlook))
     if outlook.steps:
         return f"{order(outlook.steps[0])}: {runs_out(outlook, briefly=True)}"
     if outlook.dead_end is not None or outlook.over_budget is not None:
@@ -140,6 +172,7 @@ def limits(outlook: Outlook) -> str:
     """Say what the decision leaves out: the median date, the limit, and how far the steps lead."""
     median_outcome = f"In the median forecast, {_median_outcome_clause(outlook)}." if _orders_for_risk(outlook) else ""
     return joined(
+        _short_history_advice(outlook),
         median_outcome,
         sentence(limit(outlook, outlook.cause)),
         past_excess(outlook),
@@ -187,6 +220,8 @@ def summary(outlook: Outlook, named: LoadLimit | None = None) -> str:
     """Say when the plan runs out, and which limit it reaches unless that is the one just named."""
     if outlook.fails_today:
         return ""
+    if advice := _short_history_advice(outlook):
+        return joined(advice, sentence(runs_out(outlook)))
     cause = outlook.cause if outlook.runs_out(EARLY_PROBABILITY) is not None else None
     if cause is None or (named and named.target == cause.limit.target and named.situation.name == cause.situation.name):
         return joined(sentence(runs_out(outlook)), past_excess(outlook))
@@ -202,7 +237,8 @@ def too_late(outlook: Outlook) -> str:
     if outlook.steps:
         step = outlook.steps[0]
         change = f"{order_subject(step)} must be {'in place' if step.remedies or step.added <= 0 else 'added'}"
-    return f"too late to order ({change} {outlook.calendar.by(month)}, but the lead time is {lead_time(outlook)})"
+    dates = f"({change} {outlook.calendar.by(month)}, but the lead time is {lead_time(outlook)})"
+    return joined("too late to order", _short_history_clause(outlook), dates)
 
 
 def lead_time(outlook: Outlook) -> str:
