@@ -77,10 +77,10 @@ def test_unknown_labels_leave_the_share_of_reads_open(tmp_path):
     ("line", "column"),
     [("17734788{:02},user:{},8,120,1,get,0", "2"), ("ts=2026-03-14T09:00:{:02}Z op=get key=user:{}", "3")],
 )
-def test_a_line_with_a_time_is_a_key_only_with_a_warning(tmp_path, line, column):
+def test_a_log_needs_its_key_field(tmp_path, line, column):
     path = saved(tmp_path, "requests.txt", [line.format(second, second % 10) for second in range(60)])
-    with pytest.warns(UserWarning, match="--column"):
-        assert Trace.read(path).objects == 60
+    with pytest.raises(ValueError, match=r"is a log, .*--column"):
+        Trace.read(path)
     with pytest.raises(InputError, match="no column 'user'"):
         Trace.read(path, key="user")
     assert Trace.read(path, key=column).objects == 10

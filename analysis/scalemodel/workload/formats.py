@@ -44,11 +44,13 @@ import numpy as np
 
 from .._check import known, quoted
 from .._lazy import pa, pd, pq
+from .._tables import plain
 from ..errors import PARSER_ERRORS, InputError
 from .text_formats import (
     COLUMN_NAMES_BY_ROLE,
     Columns,
     Source,
+    choose_times,
     detect_text_format,
     find_columns,
     read_csv,
@@ -58,6 +60,7 @@ from .text_formats import (
     read_uniq,
     read_webcachesim,
 )
+from .time_columns import TIME_NAMES, TimeColumns
 
 BLOCK_RECORDS = 2**20
 """Number of records read at a time."""
@@ -324,22 +327,26 @@ def _csv_chunks(path: Path, layout: dict[str, Any]) -> Iterator[Any]:
             raise InputError(f"{path} cannot be read as a table ({_first_line(error)}); check its rows") from None
 
 
-def _select_columns(table: Any, column_names: dict[str, str]) -> Columns:
-    return Columns(*(table[column_names[role]] if role in column_names else None for role in COLUMN_NAMES_BY_ROLE))
+def _select_columns(table: Any, column_names: dict[str, str], time_columns: TimeColumns) -> Columns:
+    part = Columns(*(table[column_names[role]] if role in column_names else None for role in COLUMN_NAMES_BY_ROLE))
+    return part._replace(times=time_columns.seconds(table)) if time_columns.inferred else part
 
 
 def _read_parquet(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
     try:
         file = pq.ParquetFile(path)
         column_names = find_columns(file.schema_arrow.names, requested, path)
-        for batch in file.iter_batches(BLOCK_RECORDS, columns=list(column_names.values())):
+        column_names, time_columns = choose_times(
+            column_names, requested, file.schema_arrow.names, lambda names: file.iter_batches(columns=names)
+        )
+        for batch in file.iter_batches(BLOCK_RECORDS, columns=[*column_names.values(), *time_columns.inferred]):
             # pandas would convert the integers to floats
             if null_count := batch.column(column_names["key"]).null_count:
                 raise InputError(
                     f"column {column_names['key']!r} of {path} has {null_count} empty values; "
                     "fill them in or remove those rows"
                 )
-            yield _select_columns(batch.to_pandas(), column_names)
+            yield _select_columns(batch.to_pandas(ignore_metadata=True), column_names, time_columns)
     except InputError:
         raise
     except (*PARSER_ERRORS, pa.ArrowException, OSError) as error:  # also of the metadata that pandas reads
@@ -349,7 +356,9 @@ def _read_parquet(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
 def _read_npz(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
     try:
         with path.open("rb") as file, np.lib.npyio.NpzFile(file, allow_pickle=False) as arrays:
-            part = _select_columns(arrays, find_columns(arrays.files, requested, path))
+            column_names = find_columns(arrays.files, requested, path)
+            time_names = [name for name in arrays.files if plain(name) in map(plain, TIME_NAMES)]
+            part = _select_columns(arrays, *choose_times(column_names, requested, time_names, lambda names: [arrays]))
     except InputError:
         raise
     except (*PARSER_ERRORS, zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, TokenError) as error:

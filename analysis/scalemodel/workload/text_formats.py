@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterable, Iterator
-from itertools import pairwise
+from itertools import groupby
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -11,6 +11,7 @@ import numpy as np
 from .._check import floats, nearest, quoted, warn
 from .._keys import COUNT_COLUMN_NAMES, KEY_COLUMN_NAMES
 from .._lazy import pa, pc, pd
+from .._mapping import without_none
 from .._tables import Table, Text, is_value, plain
 from .._tables.column_units import epoch_unit
 from .._tables.layout import SEPARATORS
@@ -18,11 +19,13 @@ from ..errors import InputError, malformed_as
 from . import logs
 from .counted import UNIQ_LINE, Counted, count_column, popularity_from_lines, popularity_from_table
 from .operations import side_of
+from .time_columns import TIME_NAMES, TimeColumns, to_seconds
+from .time_order import runs_like_a_clock
 
 COLUMN_NAMES_BY_ROLE = {
     "key": KEY_COLUMN_NAMES,
     "size": ("size", "size_bytes", "obj_size", "object_size", "bytes"),
-    "time": ("time", "time_s", "ts", "timestamp", "clock_time", "time_ms", "date", "datetime"),
+    "time": TIME_NAMES,
     "write": ("write", "is_write"),
     "ttl": ("ttl", "ttl_s"),
 }
@@ -36,7 +39,8 @@ _FALSE_WORDS = ("false", "0", "0.0", "no", "f", "r", "read")
 
 _FIELD_SEPARATOR = re.compile(r"[\s,;|]+")
 _TIME_FIELD = re.compile(
-    r'(?:\w+=)?["\[]?(?:1\d{9}(?:\d{3}){0,3}(?:\.\d+)?|(?:[\d-]{10}T)?\d\d:\d\d:\d\d[-+:.\dZ]*)["\]]?'
+    r'(?:\w+=)?["\[]?(?:1\d{9}(?:\d{3}){0,3}(?:\.\d+)?'
+    r'|(?:[\d-]{10}T|\d\d/\w{3}/\d{4}:)?\d\d:\d\d:\d\d[-+:.\dZ]*)["\]]?'
 )
 """A Unix time or a time of day, which may have a name or brackets."""
 
@@ -100,10 +104,12 @@ def detect_text_format(source: Source, column: str | None = None) -> str:
     has_no_separator = not any(separator in line for line in complete_lines for separator in SEPARATORS)
     if not has_no_separator and (_is_table(source) or (column is not None and Table(source).find(column))):
         return "csv"
-    if _are_timed_records(complete_lines[1:] or complete_lines):  # the first line may be a header
+    if times := _times_of_records(complete_lines[1:] or complete_lines):  # the first line may be a header
         advice = _key_field_advice(complete_lines[0])
         if column is not None:
             raise InputError(f"it has no column {column!r}, and each line has {advice}")
+        if _is_log(complete_lines, times):
+            raise InputError(f"it is a log, in which each line has a time among its {advice}")
         warn(f"whole lines of the trace are read as keys, although they have a time among their {advice}")
     return "txt"
 
@@ -116,16 +122,32 @@ def _key_field_advice(line: str) -> str:
     )
 
 
-def _are_timed_records(lines: list[str]) -> bool:
-    """Return whether nearly all lines have several fields, one of which is a time."""
+def _times_of_records(lines: list[str]) -> list[str]:
+    """Return the times of the lines, if nearly all have several fields, one of which is a time."""
     records = [_FIELD_SEPARATOR.split(line.strip()) for line in lines]
     times = [
         time for fields in records if len(fields) > 1 and (time := next(filter(_TIME_FIELD.fullmatch, fields), ""))
     ]
     if len(times) < 0.9 * len(lines):
-        return False
+        return []
     # An id can look like a Unix time, but ids do not arrive in order.
-    return ":" in times[0] or sum(earlier > later for earlier, later in pairwise(times)) <= 0.1 * len(times)
+    return times if ":" in times[0] or len(set(times)) == 1 or _advance(times) else []
+
+
+def _advance(times: list[str]) -> bool:
+    return runs_like_a_clock(np.unique(times, return_inverse=True)[1].astype(float))
+
+
+def _is_log(lines: list[str], times: list[str]) -> bool:
+    """Return whether timed lines are requests. Keys that contain a time have no header, and recur or lack an order."""
+    first_fields = _FIELD_SEPARATOR.split(lines[0].strip())
+    names_a_time = not set(map(plain, first_fields)).isdisjoint(map(plain, TIME_NAMES))
+    if names_a_time and not any(map(_TIME_FIELD.fullmatch, first_fields)):
+        return True
+    # A line of a log repeats only within one tick of its clock.
+    run_count = sum(1 for _ in groupby(times))
+    recurs_later = run_count > len(set(times)) and len(set(lines)) < 0.9 * len(lines)
+    return _advance(times) and not recurs_later and 2 * len(set(lines)) > len(lines)
 
 
 def _is_table(source: Source) -> bool:
@@ -176,6 +198,19 @@ def find_columns(column_names: list[str], requested: RequestedColumns, path: Pat
     return column_by_role
 
 
+def choose_times(
+    column_by_role: dict[str, str],
+    requested: RequestedColumns,
+    names: Iterable[str],
+    read: Callable[[list[str]], Iterable[Any]],
+    dates: str | None = None,
+) -> tuple[dict[str, str], TimeColumns]:
+    """Return the columns by role with the time that the values support, unless the caller names it or needs none."""
+    is_open = "time" in requested and requested["time"] is None
+    time_columns = TimeColumns(names if is_open else [], column_by_role["key"], read, dates)
+    return without_none(column_by_role | {"time": time_columns.named}) if is_open else column_by_role, time_columns
+
+
 def read_csv(
     path: Path, requested: RequestedColumns, keys_as: str, dates: str | None = None, decimal: str | None = None
 ) -> Iterator[Columns]:
@@ -219,7 +254,8 @@ def read_csv(
         operation_column = _operation_column(table)
     if operation_column is not None and operation_column != column_by_role["key"]:
         column_by_role["write"] = operation_column
-    text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role]
+    column_by_role, time_columns = choose_times(column_by_role, requested, table.names, table.blocks, dates)
+    text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role] + time_columns.inferred
     numeric_columns = [column_by_role[role] for role in ("size", "ttl") if role in column_by_role]
     time_unit = None  # one for all blocks, or a clock that gains a digit would seem to jump back
     for block in table.blocks(
@@ -231,7 +267,9 @@ def read_csv(
             columns["write"] = parse(columns["write"])
         if "time" in column_by_role:
             time_unit = time_unit or epoch_unit(columns["time"])
-            columns["time"] = _to_seconds(columns["time"], column_by_role["time"], time_unit)
+            columns["time"] = to_seconds(columns["time"], column_by_role["time"], time_unit)
+        elif time_columns.inferred:
+            columns["time"] = time_columns.seconds(block)
         yield Columns(
             _cast_keys(columns.pop("key"), keys_as), *(columns.get(role) for role in list(COLUMN_NAMES_BY_ROLE)[1:])
         )
@@ -244,11 +282,14 @@ def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
     def first_of(names: Iterable[str]) -> Any:
         return next((columns[name] for name in map(plain, names) if name in columns), None)
 
-    sizes, times, writes, ttls = (first_of(COLUMN_NAMES_BY_ROLE[role]) for role in ("size", "time", "write", "ttl"))
-    if times is None and frame.index.dtype.kind == "M":
-        times = frame.index
+    sizes, writes, ttls = (first_of(COLUMN_NAMES_BY_ROLE[role]) for role in ("size", "write", "ttl"))
+    block: dict[Any, Any] = ({"datetime": frame.index} if frame.index.dtype.kind == "M" else {}) | dict(frame.items())
+    time_columns = TimeColumns(block, key_column, lambda names: [block])
+    times = block.get(time_columns.named)
+    if time_columns.inferred:
+        times = time_columns.seconds(block)
     elif times is not None and times.dtype.kind in "iuf":
-        times = _to_seconds(floats(times, "times"), str(times.name))
+        times = to_seconds(floats(times, "times"), str(times.name))
     elif times is not None and times.dtype.kind == "O":
         with malformed_as(f"the column {times.name!r} has text instead of times: convert it with pd.to_datetime"):
             times = pd.to_datetime(times, format="ISO8601", utc=True)
@@ -258,11 +299,6 @@ def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
         verbs = pa.array(operations.astype("string"))
         writes = logs.is_write(verbs) if any(map(side_of, pc.unique(verbs).drop_null().to_pylist())) else None
     return Columns(keys=frame[key_column], sizes=sizes, times=times, writes=writes, ttls=ttls)
-
-
-def _to_seconds(times: Any, name: str, unit: float | None = None) -> Any:
-    """Return times in seconds. By default, values with 12 or more digits are taken as ms, µs or ns since 1970."""
-    return times / 1e3 if name.lower().endswith("_ms") else times * (unit or epoch_unit(times))
 
 
 def _cast_keys(column: Any, keys_as: str) -> Any:

@@ -32,6 +32,15 @@ def _is_nearly_in_order(times: Floats) -> bool:
     return bool(np.mean(distances > max(MAX_LATE_SHARE * len(sample), 1)) <= MAX_LATE_SHARE)
 
 
+def runs_like_a_clock(times: Floats) -> bool:
+    """Return whether times advance in one direction, apart from late lines and the joints of several logs."""
+    steps = np.sign(np.diff(times))
+    if not steps.any():
+        return False
+    has_long_runs = abs(steps.sum()) > 0.7 * np.count_nonzero(steps)
+    return bool(has_long_runs) or _is_nearly_in_order(times) or _is_nearly_in_order(-times)
+
+
 def arrival_order(times: Floats) -> Ints:
     """Return the positions of the lines in the order of their times. Neighbours with equal times keep their order.
 
