@@ -115,9 +115,9 @@ def sweep(
     by their pickles. Changes to called functions or globals are not detected.
 
     A store written by another release of scalemodel, or on another processor, can be resumed. Its blocks are kept, and
-    the rest are computed. A log message reports which release computed which blocks; ``manifest.json`` names the first
-    release, and ``releases.csv`` lists the blocks of others. To compute everything with one release, use a new folder.
-    If the manifest of another release does not show whether the inputs are the same, its blocks are left as they are,
+    the rest are computed. One log message reports which release computed which blocks, and warns that corrected results
+    may differ; ``manifest.json`` names the first release, and ``releases.csv`` lists the blocks of others. If the store
+    of another release holds a search, or does not show whether the inputs are the same, its files are left as they are,
     and the sweep is computed in the subfolder ``recomputed``.
 
     Examples

@@ -257,14 +257,56 @@ def test_an_old_repr_must_show_all_of_a_value(value, old, is_shown):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("search", [explore, optimize])
-def test_a_search_resumes_after_a_corrected_default(tmp_path, correct, search):
-    search(cluster(), zones=[1, 3], store=tmp_path)
-    files = files_in(tmp_path)
-    correct("placement.replicas", 2)
-    search(cluster(), zones=[1, 3], store=tmp_path)
-    assert files_in(tmp_path) == files
+def test_the_search_of_another_release_is_computed_again_and_then_resumes(tmp_path, correct, search, caplog):
+    def table(store=tmp_path, zones=(1, 3)):
+        return search(cluster().replace(rate=90_000), zones=list(zones), store=store).to_frame()
+
+    old_table = table()
+    (tmp_path / "block-00001.parquet").unlink()
+    old_files = files_in(tmp_path)
+    correct("placement.replicas", 5)
     with pytest.raises(ValueError, match="holds a different sweep"):
-        search(cluster(), zones=[2, 3], store=tmp_path)
+        table(zones=(2, 3))
+    new_table = table(store=None)
+    assert not new_table.equals(old_table)
+    pd.testing.assert_frame_equal(table(), new_table)
+    (tmp_path / "recomputed" / "block-00001.parquet").unlink()
+    kept_files = old_files | files_in(tmp_path / "recomputed")
+    pd.testing.assert_frame_equal(table(), new_table)
+    assert kept_files.items() < files_in(tmp_path).items()
+    assert len(list(tmp_path.rglob("block-*"))) == 3
+    assert len(caplog.messages) == 1
+
+
+@pytest.mark.slow
+def test_a_key_that_changes_no_design_does_not_bring_back_the_old_rows(tmp_path, correct):
+    explore(cluster(), zones=[1, 3], store=tmp_path)
+    correct("placement.replicas", 3)
+    explore(cluster(title="Orders"), zones=[1, 3], store=tmp_path)
+    assert len(list(tmp_path.glob("recomputed/block-*"))) == 2
+
+
+@pytest.mark.slow
+def test_a_search_that_another_release_has_continued_is_computed_again(tmp_path):
+    explore(cluster(), zones=[1, 3], store=tmp_path)
+    (tmp_path / "releases.csv").write_text("block,release\n1,0.4.0 (04040404)\n", encoding="utf-8")
+    explore(cluster(), zones=[1, 3], store=tmp_path)
+    assert len(list(tmp_path.glob("recomputed/block-*"))) == 2
+
+
+@pytest.mark.parametrize(("then", "now"), [(3, 6), (6, 3), (6, "3")])
+def test_another_release_may_have_counted_rf_differently(tmp_path, correct, then, now):
+    plan = cluster(cluster={"nodes": 12, "regions": ["us-east-1", "eu-west-1"], "capacity": 9000})
+    computed_at = run(plan.replace(replicas=then), tmp_path)
+    run(cluster().replace(replicas=then), tmp_path / "one region")
+    with pytest.raises(ValueError, match=f"but was {then}"):
+        run(plan.replace(replicas=now), tmp_path)
+    correct("placement.io_per_read", 7.0)
+    with pytest.raises(ValueError, match="replicas is 4"):
+        run(plan.replace(replicas=4), tmp_path)
+    with pytest.raises(ValueError, match=f"but was {then}"):
+        run(cluster().replace(replicas=now), tmp_path / "one region")
+    assert run(plan.replace(replicas=now), tmp_path) == run(plan.replace(replicas=now), tmp_path) != computed_at
 
 
 @pytest.mark.slow

@@ -386,14 +386,15 @@ def test_a_later_release_resumes_a_store_and_any_release_reads_it(tmp_path, rele
     assert mended.calls == [(3, 0), (4, 0), (5, 0)]
     same(table, sweep(Flaky(), grid))
     computed = "scalemodel 0.8 (08080808) computed blocks 0-2"
-    assert caplog.messages == [f"{tmp_path}: {computed}; 0.9 (09090909) computes blocks 3-5"]
+    advice = "Corrected results may differ between releases: use a new folder to compute all rows with this one"
+    assert caplog.messages == [f"{tmp_path}: {computed}; 0.9 (09090909) computes blocks 3-5. {advice}"]
     for version in "0.9", "1.0", "0.8":
         release(version)
         caplog.clear()
         again = Flaky()
         same(sweep(again, grid, store=tmp_path, block=1), table)
         assert again.calls == []
-        assert caplog.messages == [f"{tmp_path}: {computed}; scalemodel 0.9 (09090909) computed blocks 3-5"]
+        assert caplog.messages == [f"{tmp_path}: {computed}; scalemodel 0.9 (09090909) computed blocks 3-5. {advice}"]
     (tmp_path / "block-00003.parquet").write_bytes(b"damaged")
     again = Flaky()
     same(sweep(again, grid, store=tmp_path), table)

@@ -1,6 +1,7 @@
 """Whether a folder holds the same sweep, a different one, or one whose manifest leaves a doubt."""
 
 import json
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -17,6 +18,12 @@ MAX_NAMED_KEYS = 3
 
 VERSIONS_WITHOUT_STATED_KEYS = ("0.1.0", "0.2.0", "0.3.0")
 
+SEARCH_FUNCTION = "describe"
+"""The function of the library that computes a row of `explore` and `optimize`."""
+
+_CHANGED_REPLICAS = re.compile(r"\bchanges\.\d+\..*\breplicas$")
+_SOURCE_OF_REGIONS = re.compile(r"\b(?:regions|from)\b")
+
 
 class ManifestComparison:
     """The manifest of a sweep against that of a folder.
@@ -27,6 +34,8 @@ class ManifestComparison:
         A description of each field that is known to differ.
     has_doubt : bool
         Whether some input is known neither to be the same nor to differ.
+    is_same_search : bool
+        Whether both are searches, and differ at most in inputs that the library has computed.
     """
 
     def __init__(self, sweep: DescribedSweep, stored: Manifest) -> None:
@@ -34,15 +43,20 @@ class ManifestComparison:
         self._objects = sweep.objects
         self._stored = stored
         self._lacks_stated_keys = stored.get("scalemodel") in VERSIONS_WITHOUT_STATED_KEYS
+        self._is_same_release = release(self._current) == release(stored)
         self._changed_keys: dict[str, str] = {}
-        self._is_search = False
+        self._has_same_choices = False
         self.has_doubt = False
-        aligned = self._current | self._aligned_function() | self._aligned_grid()
+        aligned = self._current | self._aligned_function()
+        has_changed_arguments = bool(self._changed_keys)
+        aligned |= self._aligned_grid()
         self.differences = {
             name: _difference(name, aligned, stored)
             for name in COMPARED_FIELDS
             if json.dumps(aligned.get(name)) != json.dumps(stored.get(name))  # as text, NaN is NaN
         }
+        is_changed = has_changed_arguments and bool(self.differences)
+        self.is_same_search = _is_search(self._current) and _is_search(stored) and not is_changed
 
     @property
     def summary(self) -> str:
@@ -52,7 +66,7 @@ class ManifestComparison:
     @property
     def is_search_of_other_designs(self) -> bool:
         """Whether only a grid differs that the library has computed, such as the machines that match a pattern."""
-        return self._is_search and {"inputs"} <= self.differences.keys() <= {"grid", "inputs", "points"}
+        return self._has_same_choices and {"inputs"} <= self.differences.keys() <= {"grid", "inputs", "points"}
 
     def _aligned_function(self) -> Manifest:
         """Return the function and its bound arguments, each in its stored form unless it is known to differ."""
@@ -60,7 +74,8 @@ class ManifestComparison:
         for name, old in (self._stored.get("bound") or {}).items():
             if name in bound and self._may_be_same(bound[name], old):
                 keys = _record(self._current, "stated", bound[name]) or {}
-                self._is_search |= SEARCH_KEY in keys and _record(self._stored, "stated", old) in (keys, None)
+                if SEARCH_KEY in keys:  # the digest of an argument does not cover the choices
+                    self._has_same_choices |= self._same_keys(keys, _record(self._stored, "stated", old) or keys)
                 bound[name] = old
         function = self._current["function"]
         if function.startswith(LIBRARY_PREFIX) and self._may_be_same(function, self._stored.get("function")):
@@ -90,7 +105,7 @@ class ManifestComparison:
             return json.dumps(new) == json.dumps(old)
         if new in self._objects:
             return self._may_be_same_object(new, old, old_label)
-        return release(self._current) != release(self._stored) and _same_library_name(new, old)
+        return not self._is_same_release and _same_library_name(new, old)
 
     def _may_be_same_method(self, new: Mapping[str, Any], old: Any) -> bool:
         if isinstance(old, dict):
@@ -105,7 +120,7 @@ class ManifestComparison:
             return self._same_keys(new_keys, old_keys)
         new_text = _record(self._current, "texts", new)
         old_text = _record(self._stored, "texts", old) or first_line(str(old_label))  # the first release has no texts
-        if release(self._current) == release(self._stored):  # equal texts would hide the change that the digests show
+        if self._is_same_release:  # equal texts would hide the change that the digests show
             return differs_by_rounding(new_text, old_text)
         value = self._objects[new]
         if is_shown_by(value, new_text, old_text, new_keys):
@@ -117,12 +132,30 @@ class ManifestComparison:
 
     def _same_keys(self, new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
         changed_keys = [key for key in {**new, **old} if key not in new or key not in old or new[key] != old[key]]
-        unrecorded_keys = [key for key in changed_keys if key.endswith(ORDER_KEY) and key not in old]
-        if unrecorded_keys and release(self._current) != release(self._stored):
-            self.has_doubt = True
-            changed_keys = [key for key in changed_keys if key not in unrecorded_keys]
+        if not self._is_same_release:
+            doubtful_keys = [key for key in changed_keys if _may_be_read_otherwise(key, new, old)]
+            self.has_doubt |= bool(doubtful_keys)
+            changed_keys = [key for key in changed_keys if key not in doubtful_keys]
         self._changed_keys |= {key: _difference(key, new, old) for key in changed_keys}
         return not changed_keys
+
+
+def _is_search(manifest: Manifest) -> bool:
+    return _same_library_name(LIBRARY_PREFIX + SEARCH_FUNCTION, str(manifest.get("function")))
+
+
+def _may_be_read_otherwise(key: str, new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
+    """Return whether two releases may have recorded one input differently.
+
+    They may order a log by different columns, and count `rf` in a change per region or in total.
+    """
+    if key.endswith(ORDER_KEY):
+        return True
+    if not _CHANGED_REPLICAS.search(key) or not any(map(_SOURCE_OF_REGIONS.search, new)):
+        return False
+    texts = [str(keys.get(key)).strip().removesuffix(".0") for keys in (new, old)]
+    counts = [int(text) for text in texts if text.isdecimal() and int(text)]
+    return len(counts) == 2 and max(counts) % min(counts) == 0
 
 
 def _record(manifest: Manifest, name: str, digest: Any) -> Any:

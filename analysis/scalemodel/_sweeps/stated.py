@@ -14,7 +14,7 @@ SEARCH_KEY = "search"
 """Marks the arguments of a search. The library computes the grid from their keys."""
 
 ORDER_KEY = "order_of_times"
-"""Ends the key with the digest of a log that its times reorder. Manifests up to 0.4.0 lack it."""
+"""Ends the key with the digest of a log that its times reorder."""
 
 _origins: dict[int, Origin | None] = {}  # by id, so that a changed copy of an object has no origin
 

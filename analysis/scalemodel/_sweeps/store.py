@@ -25,8 +25,9 @@ LOG = logging.getLogger("scalemodel.sweep")
 class Store:
     """The finished blocks of one sweep in a folder; a folder that holds a different sweep is refused.
 
-    A folder that may hold a different sweep is left as it is, and a subfolder takes its place. With `any_block_size`,
-    the block size of an existing folder is accepted, and is available in `manifest`.
+    A folder that may hold a different sweep, or that holds the search of another release, is left as it is, and a
+    subfolder takes its place. With `any_block_size`, the block size of an existing folder is accepted, and is available
+    in `manifest`.
     """
 
     def __init__(self, folder: Path, sweep: DescribedSweep, any_block_size: bool = False):
@@ -43,7 +44,6 @@ class Store:
             self._create(sweep)
         if notice:
             LOG.warning("%s: %s. Its blocks are kept, and the sweep is computed in %s", folder, notice, self.folder)
-        self._releases_file = self.folder / "releases.csv"
         self.sweep = hashlib.sha256(json.dumps(self.manifest, indent=2).encode()).hexdigest()
 
     def _create(self, sweep: DescribedSweep) -> None:
@@ -61,6 +61,8 @@ class Store:
         comparison = ManifestComparison(sweep, self.manifest)
         if comparison.is_search_of_other_designs:
             return "other-designs", "this search now tries other designs"
+        if comparison.is_same_search and self._has_other_release:
+            return "recomputed", "another release of scalemodel computed this search, and its results may differ"
         if comparison.differences:
             raise InputError(
                 f"{self.folder} holds a different sweep ({comparison.summary}): "
@@ -76,12 +78,20 @@ class Store:
         """The labels of non-scalar grid values by axis, as printed by the release that created the folder."""
         return {axis: self.manifest["grid"][axis] for axis in self.manifest["inputs"]}
 
+    @property
+    def _releases_file(self) -> Path:
+        return self.folder / "releases.csv"
+
+    @property
+    def _has_other_release(self) -> bool:
+        return self._releases_file.exists() or self.release != release(self.manifest)
+
     def _block_path(self, block_index: int) -> Path:
         return self.folder / f"block-{block_index:05d}.parquet"
 
     def save(self, block_index: int, table: pa.Table) -> pa.Table:
         """Write a block and read it back, so that a resumed sweep cannot differ from one that ran through."""
-        if self._releases_file.exists() or self.release != release(self.manifest):
+        if self._has_other_release:
             self._record_release(block_index)
         with replacing(self._block_path(block_index)) as temporary:
             pq.write_table(table.replace_schema_metadata(self._block_metadata(block_index)), temporary)
@@ -133,7 +143,8 @@ class Store:
         ]
         if missing_blocks:
             statements.append(f"{self.release} computes {_format_blocks(missing_blocks)}")
-        LOG.warning("%s: %s", self.folder, "; ".join(statements))
+        advice = "Corrected results may differ between releases: use a new folder to compute all rows with this one"
+        LOG.warning("%s: %s. %s", self.folder, "; ".join(statements), advice)
 
 
 def _read_manifest(path: Path) -> dict[str, Any]:
