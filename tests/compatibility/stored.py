@@ -23,7 +23,8 @@ from scalemodel.stores import store_of
 from scalemodel.sweep import sweep
 
 RELEASES = [
-    Path(__file__).parent / commit for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88", "bb086687", "80568f56")
+    Path(__file__).parent / commit
+    for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88", "bb086687", "80568f56", "e6d36b37")
 ]
 """Folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""
 
@@ -71,7 +72,23 @@ def sweeps() -> dict[str, Callable[..., Any]]:
         studies |= _sweeps_of_computed_inputs()
     if Path("frame_study.py").exists():
         studies |= _sweeps_of_data_in_memory()
+    if Path("change_study.py").exists():
+        studies |= _sweeps_of_interpreted_inputs()
     return studies
+
+
+def _sweeps_of_interpreted_inputs() -> dict[str, Callable[..., Any]]:
+    """Return the studies whose manifests hold the total of `rf`, or the order of a log's times."""
+    import change_study
+    import input_study
+
+    def sweep_plan(plan_of: Callable[[str], Plan], name: str, store: Path) -> pd.DataFrame:
+        return sweep(partial(input_study.point, plan_of(name)), {"x": [1, 2]}, None, store=store, progress=False)
+
+    return {
+        **{f"rf_{name}": partial(sweep_plan, change_study.with_rf, name) for name in ("cassandra", "cockroachdb")},
+        **{name: partial(sweep_plan, change_study.with_log, name) for name in change_study.LOGS},
+    }
 
 
 def _sweeps_of_data_in_memory() -> dict[str, Callable[..., Any]]:

@@ -4,7 +4,7 @@ import json
 import shutil
 import sqlite3
 import tomllib
-from functools import partial
+from functools import cache, partial
 
 import fakeredis
 import pandas as pd
@@ -41,24 +41,62 @@ def test_maps_of_crush_and_tablets_say_the_same(release):
     assert tablets.load("reads").tolist() == then["tablets"]["reads"]
 
 
-SWEEPS = [
-    pytest.param(release, path.stem, id=f"{release.name}-{path.stem}")
-    for release in stored.RELEASES
-    for path in sorted(release.glob("sweeps/*.json"))
-]
+def recorded_sweeps(*, are_searches):
+    return [
+        pytest.param(release, path.parent.name, id=f"{release.name}-{path.parent.name}")
+        for release in stored.RELEASES
+        for path in sorted(release.glob("sweeps/*/manifest.json"))
+        if load(path)["function"].startswith("scalemodel.") == are_searches
+    ]
+
+
+REINTERPRETED_SWEEPS = ("rf_cockroachdb", "response_times")
+"""Their manifests hold a total of `rf`, or an order of a log, that has been corrected."""
 
 
 def shows_its_inputs(folder):
     """Return whether the manifest of a recorded sweep shows that its inputs are unchanged."""
-    manifest = load(folder / "manifest.json")
-    printed_sweeps = ["scalars", "laws", "machine"]
-    if manifest["scalemodel"] != "0.1.0":
-        printed_sweeps += ["designs", "listing", "provisioned"]
-    return "stated" in manifest or folder.name in printed_sweeps
+    if folder.name in REINTERPRETED_SWEEPS:
+        return False
+    return "stated" in load(folder / "manifest.json") or folder.name in ("scalars", "laws")
 
 
-@pytest.mark.slow(after=3)
-@pytest.mark.parametrize(("release", "name"), SWEEPS, indirect=["release"])
+def contents_of(folder):
+    return {path: path.read_bytes() for path in folder.iterdir() if path.is_file()}
+
+
+@pytest.fixture(scope="module")
+def new_search(tmp_path_factory):
+    """Run a search in a new folder, once for all releases. Return its answer and its rows."""
+
+    @cache
+    def run(name):
+        folder = tmp_path_factory.mktemp(name)
+        return stored.sweeps()[name](store=folder), rows_in(folder)
+
+    return run
+
+
+def rows_in(folder):
+    return pd.concat(map(pd.read_parquet, sorted(folder.glob("block-*"))))
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize(("release", "name"), recorded_sweeps(are_searches=True), indirect=["release"])
+def test_searches_keep_their_files_and_answer_as_in_a_new_folder(release, name, new_search):
+    folder = release / "sweeps" / name
+    old_files = contents_of(folder)
+    table = stored.sweeps()[name](store=folder)
+    assert contents_of(folder) == old_files
+    assert len(rows_in(folder)) == load(folder / "manifest.json")["points"]
+    assert set(load(folder.with_suffix(".json"))["columns"]) <= set(table)
+    new_table, new_rows = new_search(name)
+    pd.testing.assert_frame_equal(table, new_table)
+    pd.testing.assert_frame_equal(rows_in(folder / "recomputed"), new_rows)
+
+
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize(("release", "name"), recorded_sweeps(are_searches=False), indirect=["release"])
 def test_sweeps_open_and_are_finished(release, name):
     folder, then = release / "sweeps" / name, load(release / "sweeps" / f"{name}.json")
     run = stored.sweeps()[name]
@@ -71,8 +109,6 @@ def test_sweeps_open_and_are_finished(release, name):
         assert len(table[then["columns"]]) == len(then["data"])
         return
     old = pd.DataFrame(then["data"], columns=then["columns"])
-    if name == "machine":  # the optimum is evaluated again, and its latency has been corrected
-        old["got"] = old["got"].mask(old["promise"] == "read_p99", table["got"])
     pd.testing.assert_frame_equal(table[then["columns"]], old, check_dtype=False)
     assert not (folder / "releases.csv").exists(), "nothing is computed anew"
     (folder / "block-00001.parquet").unlink()
@@ -118,6 +154,16 @@ def test_a_sweep_of_a_changed_plan_does_not_resume(release, name, change, tmp_pa
     else:
         run()
         assert len(list(folder.glob("recomputed/block-*"))) == 2
+
+
+@releases_with("passive.toml")
+def test_counts_of_failures_idle_regions_and_semisync_are_read_as_they_were_meant(release):
+    plan = read_plan("passive.toml")
+    assert plan.promises == plan.replace(tolerate=["node", "node"]).promises != plan.replace(tolerate="node").promises
+    assert plan.value("workload.regions") == {"us-east-1": 1, "eu-west-1": 0}
+    semisync = read_plan("semisync.toml")
+    for level in ("sync", "async"):
+        assert semisync.design != semisync.replace(**{"consistency.writes": level}).design
 
 
 @releases_with("contended.toml")
