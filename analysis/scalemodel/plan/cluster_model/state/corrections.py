@@ -132,8 +132,8 @@ def caps_of(state: State, measured_keys: Collection[str]) -> tuple[Correction, .
 
     A disk that was not measured is at most as busy as the busiest measured resource. Without such a resource, it is
     only known that the load was served. That alone also limits a default CPU cost. A log writes each byte once, so its
-    disk bandwidth is no guess if the plan gives the bytes. A resource within its cap has a factor of 1. A disk
-    that needs its cap also stays behind the measured resources in a failure.
+    disk bandwidth is no guess if the plan gives the bytes. A resource within its cap has a factor of 1. A guessed
+    disk also stays behind the measured resources in a failure.
     """
     design = state.model.design
     utilisations = {name: share for name, share in state.resources.items() if name in OBSERVED_KEYS}
@@ -142,9 +142,11 @@ def caps_of(state: State, measured_keys: Collection[str]) -> tuple[Correction, .
     ceilings = {DISK_OPERATIONS: ceiling}
     if not design.placing.sequential or size_role(state.model.workload) == "load":
         ceilings[DISK_BANDWIDTH] = ceiling
-    for name in ceilings:
-        if measured and name not in measured and utilisations.get(name, 0.0) > ceiling:
-            ceilings[name] = min([ceiling, *_ceilings_in_failures(state, name, measured)])
+    # A failure can at most move the work of all nodes to one.
+    guessed = [name for name in ceilings if name not in measured and utilisations.get(name, 0) * design.nodes > ceiling]
+    if measured and guessed:
+        for name, failure_ceiling in _ceilings_in_failures(state, guessed, measured):
+            ceilings[name] = min(ceilings[name], failure_ceiling)
     if design.node.store:
         ceilings[CPU] = MAX_SERVED_USE
     return tuple(
@@ -154,15 +156,18 @@ def caps_of(state: State, measured_keys: Collection[str]) -> tuple[Correction, .
     )
 
 
-def _ceilings_in_failures(state: State, name: str, measured: Collection[str]) -> Iterator[float]:
+def _ceilings_in_failures(
+    state: State, guessed: Collection[str], measured: Collection[str]
+) -> Iterator[tuple[str, float]]:
     """Yield, for each failure that loads a resource more, the observed use at which it reaches the measured ones."""
     design = state.model.design
     domain_counts: dict[Lost, int] = {"node": design.nodes, "zone": design.zones, "region": len(design.regions)}
     for lost in (lost for lost, count in domain_counts.items() if count > 1):
         degraded = replace(state, lost=lost)
-        growth = degraded.resources[name] / state.resources[name]
-        if growth > 1 + TIE_MARGIN and not degraded.without_quorum:
-            yield max(degraded.resources[other] for other in measured) * (1 - TIE_MARGIN) / growth
+        for name in guessed:
+            growth = degraded.resources[name] / state.resources[name]
+            if growth > 1 + TIE_MARGIN and not degraded.without_quorum:
+                yield name, max(degraded.resources[other] for other in measured) * (1 - TIE_MARGIN) / growth
 
 
 def disk_correction(state: State, key: str, observed: float) -> Correction:

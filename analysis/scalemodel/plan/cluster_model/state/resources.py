@@ -185,12 +185,20 @@ def io_resources(
         resources += _disk(design, workload, data_share, hits)
     calibration = design.node.calibration
     if calibration is not None:
-        resources = tuple(_corrected(resource, calibration) for resource in resources)
+        written_bytes = _min_written_bytes(design, workload)
+        resources = tuple(_corrected(resource, calibration, written_bytes) for resource in resources)
     return resources + _cpu_credits(design, workload)
 
 
-def _corrected(resource: Resource, calibration: Calibration) -> Resource:
-    """Return a resource with the demand that an observation shows or allows."""
+def _min_written_bytes(design: Design, workload: Workload) -> float:
+    """Return the stated bytes of a write after compression, which a disk stores at least once; 0 for a guess."""
+    if workload.object_size is None or size_role(workload) not in (None, "rate"):
+        return 0.0
+    return workload.mean_object_size / design.node.compression_ratio * min(design.placing.write_amplification, 1.0)
+
+
+def _corrected(resource: Resource, calibration: Calibration, min_written_bytes: float) -> Resource:
+    """Return a resource with the demand that an observation shows or allows. A cap lowers only what is guessed."""
     key = OBSERVED_KEYS[resource.name]
     correction = calibration.of(key) or calibration.cap(key)
     if correction is None:
@@ -198,7 +206,10 @@ def _corrected(resource: Resource, calibration: Calibration) -> Resource:
     demand = resource.demand or ResourceDemand()
     amount = correction.amount
     if correction.kind == "factor":
-        return resource._replace(demand=None if resource.demand is None else demand.scaled(amount))
+        demand = demand.scaled(amount)
+        if resource.name == DISK_BANDWIDTH and calibration.of(key) is None:
+            demand = demand._replace(write=max(demand.write, min_written_bytes))
+        return resource._replace(demand=None if resource.demand is None else demand)
     if correction.kind == "surplus":
         return resource._replace(demand=demand._replace(read=demand.read + amount, write=demand.write + amount))
     received, sent = network_demands(amount)
