@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import product
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -189,11 +189,18 @@ def stale_share(design: Design, cluster: Cluster, writes: ClusterLatency, after:
     )
 
 
-def _replicas_contacted(cluster: Cluster, reader: int) -> Sequence[float]:
-    """Return how many replicas a read asks in each region."""
+class _Contacted(NamedTuple):
+    """How many replicas a read asks in each region, and the share of the reads that ask the leader."""
+
+    by_region: Sequence[float]
+    leader: float
+
+
+def _replicas_contacted(cluster: Cluster, reader: int) -> _Contacted:
     served = serve(cluster, cluster.reads, cluster.up, client=reader)
     row = int(served.ok.argmax())
-    return np.bincount(cluster.region[row], served.work[row], len(cluster.clients)).tolist()
+    by_region = np.bincount(cluster.region[row], served.work[row], len(cluster.clients)).tolist()
+    return _Contacted(by_region, float(served.work[row, cluster.up[row].argmax()]))
 
 
 def _miss_probability(
@@ -201,7 +208,7 @@ def _miss_probability(
     live_replicas: Sequence[int],
     writer: int,
     reader: int,
-    contacted_by_region: Sequence[float],
+    contacted: _Contacted,
     replica_latency: Latency,
     seconds_after_write: float,
     *,
@@ -211,26 +218,27 @@ def _miss_probability(
     local_acks, remote_wait = _write_waits(cluster, live_replicas, writer)
     if followers_serve_late:
         local_acks = min(local_acks, 1)
-    miss_probability = 1.0
-    for region, count in enumerate(contacted_by_region):
+    # The followers start after the leader, so it has the write and cannot lose a race against them.
+    leader_is_first = cluster.writes.to == "leader" and (
+        cluster.writes.after_leader or (local_acks == 1 and not remote_wait) or cluster.reads.to == "followers"
+    )
+    head_start = 0.0 if leader_is_first and local_acks == 1 else float(replica_latency.quantile(0.5))
+    miss_probability = max(1 - contacted.leader, 0.0) if leader_is_first else 1.0
+    for region, count in enumerate(contacted.by_region):
         if not count:
             continue
         one_way_delay = cluster.trips[reader][region] / 2
         if region == writer:
             miss_probability *= _local_miss_probability(
-                live_replicas[region],
-                math.ceil(count),
-                min(local_acks, live_replicas[region]),
+                live_replicas[region] - leader_is_first,
+                math.ceil(count - 1e-9),
+                min(local_acks, live_replicas[region]) - leader_is_first,
                 replica_latency,
                 seconds_after_write + one_way_delay + remote_wait,
             )
         else:
             time_to_apply = (
-                seconds_after_write
-                + one_way_delay
-                + remote_wait
-                + float(replica_latency.quantile(0.5))
-                - cluster.trips[writer][region] / 2
+                seconds_after_write + one_way_delay + remote_wait + head_start - cluster.trips[writer][region] / 2
             )
             miss_probability *= float(replica_latency.sf(time_to_apply)) ** count if time_to_apply > 0 else 1.0
     return miss_probability
@@ -256,6 +264,8 @@ def _local_miss_probability(
     """Return the probability that a read in the writer's region contacts no replica that has the write."""
     if contacted + local_acks > copies:
         return 0.0
+    if local_acks < 1:
+        return float(replica_latency.sf(seconds_after_write)) ** contacted
     instant = Constant(0.0)  # instant reads are the worst case for staleness
     return Replication(
         copies, contacted, local_acks, write=replica_latency, ack=instant, read=instant, response=instant
