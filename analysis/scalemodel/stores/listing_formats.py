@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 from io import BytesIO
 from pathlib import Path
+from statistics import median_high
 from typing import NamedTuple
 
 from .. import _check
@@ -24,6 +25,12 @@ from .redis_listings import parse_redis_nodes, parse_redis_shards, parse_redis_s
 MAX_LISTING_BYTES = 50_000_000
 """Size of the largest listing."""
 
+MIN_LOAD_BYTES = 1e9
+"""The median `Load` below which system tables and unflushed writes hide the shares of the data."""
+
+MIN_CURRENT_LOAD = 0.1
+"""Share of the median `Load` per token below which a figure is stale, as that of a new node is until the next gossip."""
+
 SUPPORTED_FORMATS = (
     "nodetool ring or status, CLUSTER NODES, SLOTS or SHARDS, etcdctl member list, or a table of node and zone"
 )
@@ -36,7 +43,7 @@ _RING_ROW = re.compile(
 )
 _STATUS_START = r"\s*[UD?][NLJM]\s+\S*[\d.:]\S*\s|\s*[UD?][NLJM]\s+\S+\s+[\d?]"
 _STATUS_ROW = re.compile(
-    rf"\s*(?P<status>\S)(?P<state>\S)\s+(?P<name>\S+)\s+{_LOAD_PATTERN}\s+(?:(?P<tokens>\d{{1,9}}|\?)\s+)?"
+    rf"\s*(?P<status>\S)(?P<state>\S)\s+(?P<name>\S+)\s+(?P<load>{_LOAD_PATTERN})\s+(?:(?P<tokens>\d{{1,9}}|\?)\s+)?"
     rf"(?P<owns>{_OWNERSHIP_PATTERN})\s+(?P<id>\S+)\s+(?:-?\d+\s+)?(?P<rack>\S.*?)\s*"
 )
 _ETCD_START = r"\W*[0-9a-f]{1,16}\s*[,|]\s*(?:un)?started"
@@ -182,6 +189,9 @@ def _parse_cassandra_status(text: str) -> Listing:
         ownership = tuple(float(text.rstrip("% ").replace(",", ".")) / 100 for text in owns_by_node.values())
         if 0 < min(ownership) < 1:  # a keyspace on all nodes, or on only some, says nothing about the ring
             return replace(listing, ownership=ownership)
+    elif loads := _loads_of(nodes, {member: _load_bytes(fields["load"]) for member, fields in rows}):
+        note = "The shares of the nodes follow their Load, which includes data that awaits compaction or cleanup."
+        listing = replace(listing, _loads=loads, notes=(*notes, note))
     token_counts_per_region = Counter(region for region, _ in {(node.member.region, node.tokens) for node in nodes})
     if max(token_counts_per_region.values()) == 1:
         return replace(listing, tokens_per_node=nodes[0].tokens)
@@ -194,7 +204,31 @@ def _parse_cassandra_status(text: str) -> Listing:
         f"Nodes have {min(token_counts):,} to {max(token_counts):,} tokens. Their load is estimated from these counts; "
         "nodetool ring gives the exact ranges."
     )
-    return replace(listing, token_counts=tuple(token_counts), notes=(*listing.notes, note))
+    return replace(listing, token_counts=tuple(token_counts), notes=listing.notes if listing._loads else (*notes, note))
+
+
+def _load_bytes(text: str) -> float:
+    """Read a `Load` such as "1.28 TiB" or "704,5 GB"; 0 if it is unknown. Both spellings are binary units."""
+    load = re.fullmatch(r"(\d,\d{3}|\d{1,6})(?:[.,](\d+))? ?([KMGTPE])I?B", text.upper())
+    if load is None:
+        return 0.0
+    number = float(f"{load[1].replace(',', '')}.{load[2] or 0}")
+    return number * 1024.0 ** (1 + "KMGTPE".index(load[3]))
+
+
+def _loads_of(nodes: list[_CassandraNode], bytes_by_member: dict[Member, float]) -> tuple[float, ...]:
+    """Return the bytes of each node; nothing if they are too few. An unknown or stale figure follows the tokens."""
+    loads: dict[Member, float] = {}
+    has_data = False
+    for region in {node.member.region for node in nodes}:
+        tokens = {node.member: node.tokens or 1 for node in nodes if node.member.region == region}
+        is_large = median_high(bytes_by_member[member] for member in tokens) >= MIN_LOAD_BYTES
+        per_token = median_high(bytes_by_member[member] / count for member, count in tokens.items()) or 1.0
+        for member, count in tokens.items():
+            is_current = is_large and bytes_by_member[member] >= MIN_CURRENT_LOAD * per_token * count
+            loads[member] = bytes_by_member[member] if is_current else per_token * count
+        has_data |= is_large
+    return tuple(loads[node.member] for node in nodes) if has_data else ()
 
 
 def _parse_etcd_members(text: str) -> Listing:

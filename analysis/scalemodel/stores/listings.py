@@ -13,7 +13,7 @@ import numpy as np
 from .. import _check, streams
 from .._arrays import Floats, Ints
 from ..cluster import Shards
-from ..cluster.shares import fitted_shares
+from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_fullest_share
 from ..errors import InputError
 from ..hashing import hash_keys
 
@@ -65,7 +65,7 @@ class Listing:
     ownership : tuple of float
         The share of the data that each member holds, if the tokens themselves are unknown.
     tokens_per_node : int
-        Tokens of every member, if nothing else is known about the ring; otherwise 0.
+        Tokens of every member, if neither the tokens nor the ownership are listed; otherwise 0.
     """
 
     members: tuple[Member, ...]
@@ -76,11 +76,22 @@ class Listing:
     ownership: tuple[float, ...] = field(default=(), repr=False)
     tokens_per_node: int = field(default=0, repr=False)
     _num_tokens: int = field(default=0, repr=False, compare=False)  # 0 if unknown, or if the members differ
+    _loads: tuple[float, ...] = field(default=(), repr=False)  # bytes on each member, if the ownership is unknown
 
     @property
     def _has_shares(self) -> bool:
         """Whether the listing shows how a ring divides the keys among its nodes."""
-        return bool(self.ring or self.ownership or self.token_counts)
+        return bool(self.ring or self.ownership or self._loads or self.token_counts)
+
+    @property
+    def _places_data(self) -> bool:
+        """Whether the listing has slots or tokens, whose replicas are tied to the listed zones."""
+        return bool(self.held or self._has_shares or self.tokens_per_node)
+
+    def _in_zones(self, count: int) -> "Listing":
+        """Return the listing with the nodes of each region spread evenly over some zones."""
+        members = (member._replace(zone=str(i % count + 1)) for i, member in enumerate(self.members))
+        return sorted_by_place(replace(self, members=tuple(members)))
 
     def _with_num_tokens(self, count: int | None) -> "Listing":
         """Return the listing without its ranges, if a plan gives the same nodes another number of tokens."""
@@ -152,6 +163,7 @@ class Listing:
             held=tuple(span for span in token_ranges if span.members),
             token_counts=tuple(self.token_counts[i] for i in member_indices if self.token_counts),
             ownership=tuple(self.ownership[i] for i in member_indices if self.ownership),
+            _loads=tuple(self._loads[i] for i in member_indices if self._loads),
         )
 
     def completed(self, places: "Listing") -> "Listing":
@@ -167,6 +179,8 @@ class Listing:
 
     def shards(self, replicas: Sequence[int]) -> Shards | None:
         """Return the table of shards, given the replicas in each region; None if the listing does not determine it."""
+        if self._loads:
+            return self._ring_by_load(replicas)
         if self.ownership or self.token_counts:
             return self._simulated_ring(replicas)
         if not self.held:
@@ -192,6 +206,19 @@ class Listing:
             hash_tag = re.search(r"\{([^}]+)\}", key)  # Redis hashes only the tag of a key that has one
             token = int(hash_keys([hash_tag[1] if hash_tag else key], "crc16_redis")[0]) % REDIS_SLOT_COUNT
         return bisect_left(self.held, token, key=lambda span: span.end) % len(self.held)
+
+    def _ring_by_load(self, replicas: Sequence[int]) -> Shards:
+        """Return ranges with which the nodes of a region share its replicas as they share its bytes.
+
+        Racks with a full copy each can list different totals, which no ranges reproduce. The fullest node then counts.
+        """
+        regional_loads = np.split(np.array(self._loads), np.cumsum(list(map(sum, self.sizes)))[:-1])
+        ownership = np.concatenate(
+            [copies * loads / loads.sum() for loads, copies in zip(regional_loads, replicas, strict=True)]
+        )
+        shards = replace(self, ownership=tuple(ownership))._simulated_ring(replicas)
+        fullest_share = min(ownership.max(), 1 - MIN_RELATIVE_SHARE)
+        return Shards(shards.members, with_fullest_share(shards.members, shards.share, fullest_share))
 
     def _simulated_ring(self, replicas: Sequence[int]) -> Shards:
         """Return the expected ranges of nodes with unequal shares: those of a shuffled ring with many tokens."""
@@ -254,10 +281,10 @@ def _choose_replicas(candidates: list[int], rack_of: dict[int, str], copies: int
     return replica_nodes[:copies]
 
 
-def sorted_by_place(listing: Listing) -> Listing:
-    """Sort the nodes by region and zone, as the tables of a cluster have them."""
+def sorted_by_place(listing: Listing, regions: Sequence[str] = ()) -> Listing:
+    """Sort the nodes by region and zone, as the tables of a cluster have them. `regions` sets their order."""
     members = listing.members
-    region_order = {region: i for i, region in enumerate(dict.fromkeys(member.region for member in members))}
+    region_order = {region: i for i, region in enumerate(regions or dict.fromkeys(member.region for member in members))}
     return listing._select(
         sorted(range(len(members)), key=lambda i: (region_order[members[i].region], members[i].zone))
     )

@@ -206,7 +206,7 @@ class LoadBalance(AnswerWithFix):
     def _is_only_assumed_even(self) -> bool:
         """Whether the plan lists a running ring without its ranges, and the assumed ones are even."""
         design = self.plan.design
-        has_unknown_ring = design.listed is not None and design.listed.tokens_per_node > 0
+        has_unknown_ring = design.listed is not None and design.listed.tokens_per_node > 0 and not design._listed_ring
         return has_unknown_ring and design.nodes > design.replicas and self.over <= MAX_EVEN_EXCESS
 
     @property

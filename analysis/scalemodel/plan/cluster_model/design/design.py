@@ -332,8 +332,10 @@ class Design(EvenCluster):
 
     @property
     def listed(self) -> Listing | None:
-        """The node listing, if it still matches the node count."""
-        return self.listing if self.listing is not None and len(self.listing.members) == self.nodes else None
+        """The node listing, if it still matches the node counts."""
+        if self.listing is None or len(self.listing.members) != self.nodes:
+            return None
+        return self.listing if self.nodes_in in ((), self.listing.sizes) else None
 
     @property
     def _listed_ring(self) -> Listing | None:
@@ -489,7 +491,7 @@ class Design(EvenCluster):
         tables = cluster_tables(
             placing, self.sizes, replicas, reads, writes, trips, client_shares, item_bytes, listing, hot_keys
         )
-        return with_imbalance(tables, placing, replicas, self.listing)
+        return with_imbalance(tables, placing, replicas, self.listing, is_listed=listing is not None)
 
     @property
     def speed(self) -> float:

@@ -67,11 +67,13 @@ def built_placement(
     return build(scheme, topology, **options)
 
 
-def with_imbalance(cluster: Cluster, placing: Placing, replicas: tuple[int, ...], listing: Listing | None) -> Cluster:
+def with_imbalance(
+    cluster: Cluster, placing: Placing, replicas: tuple[int, ...], listing: Listing | None, *, is_listed: bool
+) -> Cluster:
     """Return the tables of a design with the shares that its listing or its scheme gives the nodes."""
     if placing.hosted or placing.partition or len(cluster.shards) == 1:
         return cluster
-    if listing is not None and len(listing.members) == len(cluster.nodes) and (listing.slots or listing._has_shares):
+    if listing is not None and is_listed and (listing.slots or listing._has_shares):
         return cluster
     if listing is not None and listing._has_shares and len(listing.members) > sum(replicas):
         return _like_listing(cluster, listing, replicas)
@@ -109,7 +111,7 @@ def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...])
     """Keep the listed ratio of the fullest node to the mean, in each rack with a full copy, or else each region."""
     listed_sizes = [size for sizes in listing.sizes for size in sizes]
     listed_racks = np.split(_listed_shares(listing, replicas), np.cumsum(listed_sizes)[:-1])
-    keeps_tokens = listing.ring and len(cluster.nodes) < len(listing.members)
+    keeps_tokens = listing.ring and (np.bincount(cluster.nodes.zone, minlength=len(listed_sizes)) <= listed_sizes).all()
     if keeps_tokens:  # and with them the neighbours, which take the load of a failed node
         remaining_ring = listing._select(_remaining_nodes(cluster, listed_racks))
         cluster = replace(cluster, shards=remaining_ring.shards(replicas) or cluster.shards)

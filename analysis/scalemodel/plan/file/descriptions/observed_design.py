@@ -199,6 +199,9 @@ def observed_tables(tables: Mapping[str, Any], context: Mapping[str, Any]) -> di
     if any(not is_not_set(context.get(key)) for key in CACHE_SIZE_KEYS):  # the plan may use the other unit
         removal |= {key: NOT_SET for key in CACHE_SIZE_KEYS if key not in context}
     plan_tables = {name: table for name, table in tables.items() if name in DESIGN_TABLES}
+    for key in ("cluster.regions", "cluster.zones") if _has_listing(tables) else ():
+        if isinstance(counts := value_of(tables, key), Mapping):  # they are planned, and the listed nodes were observed
+            plan_tables = edited(plan_tables, {key: list(counts)})
     design_tables = with_context(with_context(plan_tables, removal), context)
     nodes = value_of(design_tables, "cluster.nodes")
     zones = value_of(design_tables, "cluster.zones")

@@ -66,9 +66,10 @@ def store_tables(store: Mapping[str, Any], load: Mapping[str, float] = UNIT_LOAD
     store = _with_connection_limit(store)
     nodes = store.get("nodes")
     zones = min(DEFAULT_ZONES, nodes) if isinstance(nodes, int) and nodes > 0 else DEFAULT_ZONES
+    has_listing = store.get("from") and not isinstance(store["from"], Mapping)
     tables: dict[str, Any] = {
         "workload": workload_keys(store, load),
-        "cluster": {"zones": zones},
+        "cluster": {} if has_listing else {"zones": zones},
     }
     for key, value in store.items():
         table = _table_of(key)

@@ -7,6 +7,7 @@ from pydantic import AfterValidator, ConfigDict, Field
 
 from ....errors import InputError
 from ....stores import read_nodes, store_of
+from ....stores.listings import Listing, sorted_by_place
 from ....stores.placing import Placing
 from ....stores.systems import replicates_like
 from ....topology import RoundTrips
@@ -17,8 +18,10 @@ from ...cluster_model.design.design import Cache, Design, evenly
 from ...cluster_model.design.imbalance import VALIDATED_NODES
 from ...cluster_model.design.node import NODE_KEYS, Node
 from ...cluster_model.design.search_space import Space
+from ...cluster_model.design.zone_sizes import resized_zones
 from ...values.managed_machines import system_machine, without_engine
 from ...values.selector import read_selector
+from ...values.text import counted
 from .cluster import (
     CacheTable,
     ClientsTable,
@@ -150,18 +153,16 @@ class PlanTables(StrictTable):
         placement = self.placement
         regions = tuple(cluster.regions)
         zones = cluster.zones if isinstance(cluster.zones, int) else len(cluster.zones)
-        listing = (
-            read_nodes(*(cluster.from_ if isinstance(cluster.from_, tuple) else [cluster.from_]))
-            if cluster.from_ and not isinstance(cluster.from_, CodeTable)
-            else None
-        )
+        zone_names = () if isinstance(cluster.zones, int) else tuple(cluster.zones)
+        listing = self._listing()
         if listing is None:
             nodes, zone_sizes_by_region = self._nodes(max(len(regions), 1), zones)
         else:
-            nodes = cluster.nodes or len(listing.members)
-            zone_sizes_by_region = listing.sizes
+            zone_sizes_by_region = self._listed_sizes(listing)
+            nodes = cluster.nodes or sum(map(sum, zone_sizes_by_region))
             regions = listing.regions or regions
             zones = max(map(len, listing.sizes))
+            zone_names = tuple(sorted(zone_names))
         replicas = sum(placement.replicas.values()) if isinstance(placement.replicas, dict) else placement.replicas
         if listing is not None and listing.held and not listing.ring:
             replicas = max(len(shard.members) for shard in listing.held)
@@ -207,7 +208,7 @@ class PlanTables(StrictTable):
             nodes_in=zone_sizes_by_region,
             replicas_in=by_region(placement.replicas, regions, "placement.replicas"),
             sent_from=by_region(self.workload.regions, regions, "workload.regions", default=0.0),
-            zone_names=() if isinstance(cluster.zones, int) else tuple(cluster.zones),
+            zone_names=zone_names,
             listing=listing and listing._with_num_tokens(placing.options.get("num_tokens")),
             hot_keys=self.workload.hot_keys,
             others=tuple(table.build(name) for name, table in self.tables.items()),
@@ -215,12 +216,52 @@ class PlanTables(StrictTable):
             unit_prices=cluster.unit_prices,
             traffic_prices={} if placement.hosted or placement.partition else cluster.traffic_prices,
         )
-        if design.in_groups and listing is None:
+        if design.in_groups and (listing is None or zone_sizes_by_region != listing.sizes):
             _check_groups(design)
         if node.cpu_cost(placing) is None:
             return design
         node = replace(node, write_share=_write_share(design, self.workload.read_fraction))
         return replace(design, node=node, capacity=self._capacity(node, placing))
+
+    def _listing(self) -> Listing | None:
+        """Return the listed nodes, in the regions and zones that the plan states."""
+        cluster = self.cluster
+        if not cluster.from_ or isinstance(cluster.from_, CodeTable):
+            return None
+        listing = read_nodes(*(cluster.from_ if isinstance(cluster.from_, tuple) else [cluster.from_]))
+        regions = tuple(cluster.regions)
+        if regions and max(len(regions), len(listing.regions)) > 1:
+            if set(regions) != set(listing.regions):
+                listed_regions = ", ".join(listing.regions) or "one region"
+                raise InputError(_layout_conflict("regions", ", ".join(regions), listed_regions))
+            listing = sorted_by_place(listing, regions)
+        zones = cluster.zones if isinstance(cluster.zones, int) else len(cluster.zones)
+        listed_zones = max(map(len, listing.sizes))
+        if "zones" not in cluster.model_fields_set or zones == listed_zones:
+            return listing
+        if not listing._places_data and zones <= min(map(sum, listing.sizes)):
+            return listing._in_zones(zones)
+        conflict = _layout_conflict("zones", counted(zones, "zone"), str(listed_zones))
+        if zones < listed_zones or "zone" in self.targets().lost or isinstance(cluster.zones, dict):
+            raise InputError(conflict)
+        return replace(listing, notes=(*listing.notes, f"Warning: {conflict}."))  # fewer zones err on the safe side
+
+    def _listed_sizes(self, listing: Listing) -> tuple[tuple[int, ...], ...]:
+        """Return the nodes per zone of each region: those of a listing, unless the plan states other counts."""
+        cluster = self.cluster
+        sizes = listing.sizes
+        if isinstance(cluster.regions, dict) and cluster.regions:
+            counts = zip(sizes, cluster.regions.values(), strict=True)
+            sizes = tuple(resized_zones((zones,), nodes, [1])[0] for zones, nodes in counts)
+        elif isinstance(cluster.zones, dict) and any(
+            sorted(zones) != sorted(cluster.zones.values()) for zones in sizes
+        ):
+            sizes = (tuple(nodes for _, nodes in sorted(cluster.zones.items())),) * len(sizes)
+        if list(map(len, sizes)) != list(map(len, listing.sizes)):
+            raise InputError(_layout_conflict("zones", "the same zones in each region", "different ones"))
+        if sizes != listing.sizes:
+            _check_total(cluster.nodes, sizes)
+        return sizes
 
     def _cache(self) -> Cache | None:
         if self.cache is None:
@@ -249,8 +290,7 @@ class PlanTables(StrictTable):
         if cluster.nodes and has_empty_zones and not (sizes or placement.hosted or placement.partition):
             sizes = tuple(evenly(nodes, zone_count) for nodes in evenly(cluster.nodes, region_count))
         total = sum(map(sum, sizes))
-        if sizes and cluster.nodes not in (None, total):
-            raise InputError(f"cluster.nodes is {cluster.nodes}, but the zones or regions add up to {total}")
+        _check_total(cluster.nodes, sizes)
         if cluster.nodes is None and not sizes:
             if placement.partition is None:
                 raise InputError("cluster.nodes is missing: add it")
@@ -289,6 +329,19 @@ class PlanTables(StrictTable):
         raise InputError(
             "cluster.capacity is missing: set the operations per second of one node, or set cluster.machine"
         )
+
+
+def _layout_conflict(key: str, stated: str, listed: str) -> str:
+    return (
+        f"cluster.{key} has {stated}, but the listing has {listed}: remove cluster.{key}, or plan a new layout with "
+        "cluster.from = [] and cluster.nodes"
+    )
+
+
+def _check_total(nodes: int | None, sizes: tuple[tuple[int, ...], ...]) -> None:
+    total = sum(map(sum, sizes))
+    if sizes and nodes not in (None, total):
+        raise InputError(f"cluster.nodes is {nodes}, but the zones or regions add up to {total}")
 
 
 def _write_share(design: Design, read_fraction: float) -> float:
