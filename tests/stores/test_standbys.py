@@ -94,7 +94,28 @@ def test_the_zones_survived_are_those_of_a_coordinator_in_each_zone(system, zone
     assert guarantees(plan)["zone_failures_survived"] == guarantees(stated)["zone_failures_survived"] == survived
 
 
-@pytest.mark.parametrize(("zones", "is_named"), [(3, True), (5, False)])
-def test_two_failed_zones_assume_a_coordinator_in_five(zones, is_named):
-    notes = servers("postgresql", zones, rate=1_000, tolerate="2 zones").evaluate().notes
-    assert any("in 5 zones" in note for note in notes) == is_named
+@pytest.mark.parametrize(
+    ("zones", "tolerate", "holds"),
+    [(3, "2 zones", False), (4, "2 zones", False), (5, "2 zones", True), (3, "2 nodes", True), (2, "zone", True)],
+)
+@pytest.mark.parametrize("system", ["postgresql", "mysql"])
+def test_a_coordinator_is_assumed_in_the_zones_of_the_plan(system, zones, tolerate, holds):
+    plan = servers(system, zones, rate=1_000, tolerate=tolerate)
+    evaluation = plan.evaluate()
+    assert evaluation.holds == holds
+    assert plan.with_values(evaluation.recommended.change).evaluate().holds
+    assert plan.with_values({"placement.coordinator": {"members": 5, "zones": 5}}).evaluate().holds
+
+
+@pytest.mark.parametrize("system", ["postgresql", "mysql"])
+def test_a_read_replica_is_added_for_commits_that_wait_behind_reads(system):
+    plan = Plan.of(
+        system=system,
+        workload={"rate": 21_000, "read_fraction": 0.95},
+        cluster={"nodes": 3, "capacity": 10_000},
+        placement={"reads_from": "any"},
+        consistency={"writes": 2},
+        latency={"read": {"p50": "1 ms", "p99": "5 ms"}, "write": {"p50": "2 ms", "p99": "10 ms"}},
+        targets={"write_p99": "25 ms"},
+    )
+    assert plan.evaluate().recommended.change == {"cluster.nodes": 4}

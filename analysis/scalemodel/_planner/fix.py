@@ -78,6 +78,11 @@ class Fix(Generic[M]):
         return 0 if self.model is self.original else self.model._write_safety_lost(self.original)
 
     @cached_property
+    def _adds_undersized_nodes(self) -> bool:
+        """Whether the change orders more of a machine that is below its store's minimum."""
+        return self.model._adds_undersized_nodes(self.original)
+
+    @cached_property
     def _gives_up_guarantee(self) -> bool:
         """Whether the change weakens the plan as a side effect. To scale down is a choice, unless it risks writes."""
         if self.model is self.original or self.nodes < self.original.node_count:
@@ -276,6 +281,11 @@ def _risks_more_writes(fix: Fix[M], other: Fix[M]) -> bool:
     return fix is not other and fix._write_safety_lost > other._write_safety_lost
 
 
+def on_sufficient_machines(fixes: Sequence[Fix[M]]) -> list[Fix[M]]:
+    """Leave out the changes that add machines below a store's minimum, unless there are no others."""
+    return [fix for fix in fixes if not fix._adds_undersized_nodes] or list(fixes)
+
+
 def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
     """Return the result of a search with some options, the recommended one first."""
     resizes = (option for option in options if option.only_resizes and option.change)
@@ -367,7 +377,7 @@ class FixSearch(Generic[M]):
             return member_fixes
         plain_fix = self._confirmed(self.plain_attempt)
         other_fixes = (self._fix_from(start) for start in self._starts(plain_fix))
-        return self._with_safer_sizes([plain_fix, *member_fixes, *other_fixes])
+        return on_sufficient_machines(self._with_safer_sizes([plain_fix, *member_fixes, *other_fixes]))
 
     def has_fix_within(self, max_cost: float) -> bool:
         """Return whether a change within a yearly cost meets the targets. Other hardware is tried only if needed."""
@@ -416,6 +426,8 @@ class FixSearch(Generic[M]):
         yield from ([self._suggested(suggestion)] for suggestion in self.choice.suggestions)
         if plain_fix is not None and set(plain_fix.moves) <= {QUOTA} and not self.choice.shrink:
             return
+        if plain_fix is not None and plain_fix._adds_undersized_nodes:  # other hardware need not be cheaper
+            plain_fix = None
         is_resize = plain_fix is not None and rank_of(plain_fix.disruption) <= rank_of("resize")
         resize_cost = plain_fix.hardware_cost if plain_fix is not None and is_resize else None
         yield from self.model.upgrades(self.choice, resize_cost or math.inf)

@@ -155,6 +155,9 @@ class CapacityModel(Measurable, Protocol):
     def size_moves(self, original: Self) -> Sequence["SizeMove"]:
         """Describe the sizes that differ from those of the original."""
 
+    def _adds_undersized_nodes(self, original: Self) -> bool:
+        """Return whether a store has more nodes than in the original, on the same machine below its minimum."""
+
     def _is_weaker_than(self, original: Self) -> bool:
         """Return whether the model lacks a guarantee of the original: failures survived, writes kept, fresh reads."""
 

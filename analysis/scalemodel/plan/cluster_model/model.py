@@ -22,6 +22,7 @@ from .checks.placement_chance import chance_of
 from .checks.targets import Targets
 from .design.connections import CONNECTIONS, POOL
 from .design.design import Design, evenly
+from .design.machine_choice import adds_undersized_nodes
 from .moves.changes import lost_guarantees, size_moves, size_with_guarantees
 from .moves.connection_remedies import connection_remedies, new_poolers
 from .moves.larger_nodes import larger_node_moves, larger_nodes
@@ -184,7 +185,7 @@ class ClusterModel(MeasuredCluster):
             )
             sizes = () if min_nodes is None else sizes[sizes.index(min_nodes) :]
         likely = likely_size(self) if sizes else 0.0
-        other_targets = [target for target in targets if not is_commit_latency(self.design, target)]
+        other_targets = [target for target in targets if not is_commit_latency(self, target)]
         if len(other_targets) < len(targets):
             needed_nodes = least_value(self, Knob(set_nodes, sizes, likely=likely), other_targets) or 0
             sizes = sizes[: bisect_right(sizes, max(needed_nodes, self.design.nodes))]
@@ -283,6 +284,9 @@ class ClusterModel(MeasuredCluster):
     def _guarantees(self) -> dict[str, Guarantees]:
         """The guarantees of each store. A cluster is one store without a name."""
         return {"": guarantees_of(self.design).tolerating(self.demand.tolerated)}
+
+    def _adds_undersized_nodes(self, original: Self) -> bool:
+        return adds_undersized_nodes(original.design, self.design)
 
     def _is_weaker_than(self, original: Self) -> bool:
         return bool(lost_clauses(original._guarantees, self._guarantees))

@@ -11,7 +11,7 @@ from functools import cached_property
 import numpy as np
 
 from ..._planner.checks import holds
-from ..._planner.fix import Fix, Search, confirmed, ranked_search, search_of
+from ..._planner.fix import Fix, Search, confirmed, on_sufficient_machines, ranked_search, search_of
 from ..._planner.moves import Change
 from ..._planner.rule import roles_of
 from ...display import format_share
@@ -93,7 +93,7 @@ class ScenarioEvaluation(Evaluation):
         if not fixes:
             return node_search
         fixes += [replace(fix, grown_model=self._grown(fix.model)) for fix in node_fixes]
-        return search_with_context(ranked_search(roles_of(fixes)), self._calibrated)
+        return search_with_context(ranked_search(roles_of(on_sufficient_machines(fixes))), self._calibrated)
 
     def _search_nodes(self) -> Search[ClusterModel]:
         """Return the node count that reaches the required confidence. It can be lower than today's."""

@@ -175,7 +175,10 @@ def _equips_new_machine(remedy: Remedy[Any], other_remedies: Sequence[Remedy[Any
 
 
 def _adds_nodes_without(remedies: Sequence[Remedy[Any]], current: Fix[Any], design: Fix[Any] | None) -> bool:
-    """Return whether a design gains nodes before a remedy that places or allows them: a zone, or a quota."""
+    """Return whether a design gains nodes before a remedy that they need: a zone, a quota or a sufficient machine."""
+    changes_machine = any(key.endswith(".machine") for key in _keys_of(remedies))
+    if changes_machine and design is not None and design.model._adds_undersized_nodes(current.model):
+        return True
     places_nodes = any(remedy.move in (NODES, QUOTA) for remedy in remedies)
     return places_nodes and design is not None and not _has_at_most(design, current.model.nodes)
 

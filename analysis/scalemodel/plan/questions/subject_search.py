@@ -72,7 +72,8 @@ def search_with(evaluation: Verdict[Any], suggestion: KeyChange | None, *, shrin
 
 def advised_fix(evaluation: Verdict[Any], search: Search[Any]) -> Fix[Any] | None:
     """Return the recommended fix of `search_with`, with the keys that keep the plan's observation valid."""
-    return search.recommended and fix_with_context(search.recommended, evaluation._calibrated)
+    fix = search.recommended
+    return None if fix is None or fix._adds_undersized_nodes else fix_with_context(fix, evaluation._calibrated)
 
 
 def suggested_fix(

@@ -30,6 +30,7 @@ from ...services.queue_rules import QueueRules
 from ...services.traffic import skipped_after_timeouts
 from ..cluster_model.design.connections import POOL
 from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
+from ..cluster_model.design.machine_choice import is_undersized
 from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import (
@@ -425,6 +426,13 @@ class SystemModel(MeasuredSystem):
             for name, part in self.system.parts.items()
             if (guarantees := component_guarantees(part))
         }
+
+    def _adds_undersized_nodes(self, original: Self) -> bool:
+        return any(
+            name in self.members and self.members[name]._adds_undersized_nodes(member)
+            for name, member in original.members.items()
+            if is_undersized(member.design)
+        )
 
     def _is_weaker_than(self, original: Self) -> bool:
         return bool(lost_clauses(original._guarantees, self._guarantees))

@@ -35,6 +35,16 @@ def is_suitable(design: Design) -> bool:
     return design.node.machine is None or objection_to(design.node.machine, design.placing.system) is None
 
 
+def is_undersized(design: Design) -> bool:
+    """Return whether a design's machine is below its store's minimum."""
+    return design.node.machine is not None and objection_to(design.node.machine, design.placing.system) == "too small"
+
+
+def adds_undersized_nodes(current: Design, proposed: Design) -> bool:
+    """Return whether a change orders more of today's machine, although that is below the store's minimum."""
+    return proposed.nodes > current.nodes and proposed.machine == current.machine and is_undersized(proposed)
+
+
 def may_be_named(design: Design) -> bool:
     """Return whether a search may use a machine that the user names. The store's minimum size does not apply."""
     machine = design.node.machine

@@ -23,6 +23,7 @@ from ..design.machine_families import generation_of
 from ..design.node import LOCAL_DISK_TOLERANCE, NODE_KEYS
 from ..design.search_space import choose
 from ..state.costs import billed_on_demand, has_request_prices
+from ..state.failures import assumed_coordinator
 from ..state.index_shards import even_partitions, max_useful_nodes, min_reindexed_shards, more_shards
 from ..state.state import Model
 from .changes import (
@@ -413,8 +414,8 @@ def _shard_count(design: Design, count: int) -> Remedy[Design]:
 
 def _coordinator(design: Design, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield a coordinator in enough sites to keep its majority."""
-    coordinator = design.placing.coordinator
     lost = targets.lost
+    coordinator = design.placing.coordinator or assumed_coordinator(design, lost)
     if coordinator is None or coordinator.keeps_majority(lost.count("zone"), lost.count("region")):
         return
     site_count = 2 * (len(lost) - lost.count("node")) + 1

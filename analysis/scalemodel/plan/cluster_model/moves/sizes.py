@@ -57,12 +57,21 @@ def candidate_sizes(cluster: MeasuredCluster, allowed: Sequence[int] | None = No
     return sizes
 
 
-def is_commit_latency(design: Design, target: Target) -> bool:
+def is_commit_latency(cluster: MeasuredCluster, target: Target) -> bool:
     """Return whether a target is on writes that wait for a standby. No standby is added to meet it.
 
-    The fastest of many independent standbys responds sooner in the model, but that gain has not been measured.
+    The fastest of many independent standbys responds sooner in the model, but that gain has not been measured. Read
+    replicas do help where the writes alone would meet the target, because they share the reads.
     """
-    return design._required_standbys > 0 and target.metric.name.startswith("write_p")
+    design = cluster.design
+    if not design._required_standbys or not target.metric.name.startswith("write_p"):
+        return False
+    if design.placing.reads_from == "first":
+        return True
+    writes_alone = MeasuredCluster(Model(design, replace(cluster.workload, read_fraction=0.0)), cluster.stated_targets)
+    peak = cluster.demand.at_peak
+    write_load = max(peak.load * (1 - cluster.workload.read_fraction), IDLE_LOAD)
+    return Check(writes_alone, target, replace(peak, load=write_load)).missed
 
 
 def sizes_for_note(design: Design, min_nodes: int, precision: float) -> list[int] | None:
@@ -286,7 +295,7 @@ def resized(current: Design, proposed: Design) -> dict[str, Any]:
         and by_region(proposed) == by_region(current)
     ):
         return {}
-    if not proposed.nodes_in or proposed.listing is not None:
+    if not proposed.nodes_in or (proposed.listing is not None and proposed.nodes_in == proposed.listing.sizes):
         has_default_replicas = current.has_default_single_copy or current.has_default_group
         replicas_change = {"placement.replicas": proposed.replicas} if has_default_replicas else {}
         return {"cluster.nodes": proposed.nodes} | replicas_change

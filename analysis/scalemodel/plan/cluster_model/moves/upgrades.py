@@ -32,7 +32,7 @@ from ..checks.measurements import MeasuredCluster
 from ..checks.targets import Targets
 from ..design.connections import CONNECTIONS
 from ..design.design import DEFAULT_CONNECTIONS, Design
-from ..design.machine_choice import candidate_machines, objection_to
+from ..design.machine_choice import adds_undersized_nodes, candidate_machines, is_undersized, objection_to
 from ..design.machine_families import family_of
 from ..design.node import Node
 from ..state.connection_load import machine_limits_connections
@@ -164,13 +164,16 @@ def _upgrades(
     unlimited_attempt = repair(_unlimited(cluster), choice)
     if unlimited_attempt.blocked:  # such as a lost quorum, which no machine restores
         return
+    current = cluster.design
     layout = unlimited_attempt.remedies
     cluster = with_remedies(cluster, layout)
     unlimited_cluster = unlimited_attempt.model
     if choice.shrink:
         unlimited_cluster = unlimited_cluster.minimal() or unlimited_cluster
     min_nodes = max(min_nodes, unlimited_cluster.design.nodes)
-    if not choice.shrink and holds(cluster.with_nodes(min_nodes), without_cost(cluster)):
+    smallest = cluster.with_nodes(min_nodes)
+    may_keep_machine = not choice.shrink and not adds_undersized_nodes(current, smallest.design)
+    if may_keep_machine and holds(smallest, without_cost(cluster)):
         return
     for relief in _reliefs(cluster, choice):
         search = HardwareSearch(with_remedies(cluster, relief), choice, min_nodes)
@@ -293,6 +296,8 @@ class HardwareSearch:
         sized_cluster, blocked_checks = resize(self._within_advised_fill.having(best_design).with_nodes(min_nodes))
         if blocked_checks or sized_cluster.node_count < self.min_nodes:
             return None
+        if adds_undersized_nodes(current, sized_cluster.design):
+            return None
         cluster = sized_cluster.having(design).with_nodes(sized_cluster.design.nodes)
         machine_remedies = [] if design.machine == current.machine else [machine_remedy(current, design.machine)]
         for margin in VOLUME_MARGINS:
@@ -328,7 +333,8 @@ class HardwareSearch:
         """The cluster on today's machine if its volume can change, and on each other machine that may be proposed."""
         current = self.cluster.design
         designs = [current] if has_volumes(current) else []
-        if current.node.price is None or resize(self.cluster).blocked:  # list prices do not compare with a stated one
+        # List prices do not compare with a stated one.
+        if current.node.price is None or is_undersized(current) or resize(self.cluster).blocked:
             moved_designs = (on_machine(current, machine.name) for machine in self._other_machines())
             designs += filter(self._can_hold_the_data, moved_designs)
         return [design for design in designs if self.choice.allows(self._move_to(design))]

@@ -1,7 +1,7 @@
 """The failures of a cluster: the worst node, zone or region, a named one, or several at once."""
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -10,7 +10,10 @@ from .... import _check
 from ...._array_cache import array_cache
 from ...._arrays import Bools
 from ....cluster import Cluster, worst
+from ....cluster.tables import Coordinator
 from ....errors import InputError
+from ....stores import store_of
+from ....stores.systems import provider_failover
 
 if TYPE_CHECKING:
     from ..design.design import Design
@@ -28,6 +31,7 @@ class Loss:
 
     part: str
     named: tuple[int, ...] = ()
+    coordinator: Coordinator | None = None  # one that the plan does not describe, and that shares the lost sites
 
     def of(self, cluster: Cluster) -> Iterator[Bools]:
         """Yield a node mask for each candidate of this failure."""
@@ -42,12 +46,31 @@ class Loss:
             yield places == place
 
 
+def undescribed_coordinator(design: "Design") -> str:
+    """Name the separate service that decides failovers, if the plan does not say where it runs."""
+    placing = design.placing
+    is_known = placing.coordinator is not None or provider_failover(placing.system)
+    return "" if is_known else store_of(placing.system).coordinator
+
+
+def assumed_coordinator(design: "Design", lost: Sequence[str]) -> Coordinator | None:
+    """Return a coordinator with a member in each zone of the plan, if several zones or regions fail.
+
+    A single site needs none, because two sites are assumed to have a third.
+    """
+    if max(lost.count("zone"), lost.count("region")) < 2 or not undescribed_coordinator(design):
+        return None
+    regions = len(design.held)
+    return Coordinator(members=design.zones * regions, zones=design.zones, regions=regions)
+
+
 def losses(design: "Design", lost: Lost | None) -> tuple[tuple[Loss, ...], bool]:
     """Return what fails first, and whether the worst of the remaining nodes fails as well."""
     parts = (lost,) if isinstance(lost, str) else tuple(lost or ())
     domains = sorted((part for part in parts if part != "node"), key=lambda part: part != "region")
+    coordinator = assumed_coordinator(design, domains)
     domain_losses = tuple(
-        Loss(part, () if part in ("zone", "region") else _nodes_named(design, part)) for part in domains
+        Loss(part, () if part in ("zone", "region") else _nodes_named(design, part), coordinator) for part in domains
     )
     # A managed service hides the failures of single nodes.
     failed_node_count = 0 if design.placing.hosted or design.placing.partition else parts.count("node")
@@ -57,6 +80,8 @@ def losses(design: "Design", lost: Lost | None) -> tuple[tuple[Loss, ...], bool]
 @array_cache(maxsize=256)
 def after_losses(cluster: Cluster, lost: tuple[Loss, ...]) -> tuple[Cluster, ...]:
     """Return the cluster after the worst candidates of the failures."""
+    if lost and lost[0].coordinator is not None:
+        cluster = replace(cluster, coordinator=lost[0].coordinator)
     clusters: tuple[Cluster, ...] = (cluster,)
     for loss in lost:
         if loss.part == "node":  # keep all candidates, because the worst depends on which node fails next

@@ -398,7 +398,7 @@ class ClusterWording:
         if least_nodes(cluster.design, workload, cluster.limits) > MAX_NODES:
             return f"the load needs more than {MAX_NODES:,} nodes"
         reported_check = first_failure([check for check in checks(cluster) if check.missed])
-        if is_commit_latency(cluster.design, reported_check.target):
+        if is_commit_latency(cluster, reported_check.target):
             return "a commit waits for a standby"
         unfixable_check = check_that_no_size_meets(cluster)
         if unfixable_check is None and self._has_fixed_shards:
@@ -453,7 +453,7 @@ class ClusterWording:
         if (calibration := design.node.calibration) and calibration.of("write_p99"):
             return False
         targets = [check.target for check in missed_checks(self.cluster)]
-        return bool(targets) and all(is_commit_latency(design, target) for target in targets)
+        return bool(targets) and all(is_commit_latency(self.cluster, target) for target in targets)
 
     @property
     def _limit_of_best_machine(self) -> str:
@@ -537,7 +537,7 @@ class ClusterWording:
 def _more_nodes_meet(cluster: ClusterModel, check: Check) -> bool:
     """Return whether a larger cluster meets one check, whatever it does to the others."""
     design = cluster.design
-    if design.splits or is_commit_latency(design, check.target):
+    if design.splits or is_commit_latency(cluster, check.target):
         return False
     max_nodes = min(design.placing.most_nodes or MAX_NODES_FOR_NOTES, design.placing.max_cluster_nodes or MAX_NODES)
     sizes = {design.nodes + count * design.step for count in STEPS_TRIED}

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any
 
-from ...._planner.fix import Fix, Search, search_of
+from ...._planner.fix import Fix, Search, on_sufficient_machines, search_of
 from ...._planner.moves import ALL_MOVES, NODES, RESIZES, Move, MoveChoice
 from ...._planner.rule import RECOMMENDED, roles_of
 from ...cluster_model.model import ClusterModel
@@ -74,7 +74,8 @@ class PlanAdvice:
 
     def cheapest(self, proposal: Fix[Any] | None) -> Fix[Any] | None:
         """Return the best design of the search, or a change of the verdict if that is safer, cheaper or alone."""
-        return min([proposal, *self.fixes], key=proposal_rank)
+        proposals = on_sufficient_machines([fix for fix in (proposal, *self.fixes) if fix is not None])
+        return min(proposals, key=proposal_rank, default=None)
 
     def is_fix(self, proposal: Fix[Any] | None) -> bool:
         """Return whether a proposal comes from the verdict, and not from the search's own space."""
