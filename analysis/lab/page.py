@@ -45,8 +45,8 @@ range of the runs. A positive error is an overestimate.
 """
 
 OBSERVED_LIMITS = """
-On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups. Observe at the daily
-peak, which is closest to the load that you plan for.
+On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups.
+Observe at the daily peak, which is closest to the load that you plan for.
 
 On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target. These are the
 sizes for 70% CPU from one reading, in published and own series of CPU against load:
