@@ -226,7 +226,12 @@ SYNCHRONOUS = {"system": "postgresql", "nodes": 3, "consistency": {"writes": "sy
 def test_the_fix_and_the_optimum_give_a_fourth_server_its_own_zone():
     cluster = plan_from(LEDGER, tolerate="2 nodes")
     system = system_with(SYNCHRONOUS, targets={"tolerate": "2 nodes"})
-    for plan, table in ((cluster, "cluster"), (system, "stores.db")):
+    for plan, table in (
+        (cluster, "cluster"),
+        (cluster.with_values({"explore.machine": ["i4i.*"]}), "cluster"),
+        (system, "stores.db"),
+        (system.replace(explore={"api.capacity": [2000, 4000]}), "stores.db"),
+    ):
         for change in (plan.evaluate().fix.change, plan.optimize().change):
             assert change[f"{table}.nodes"] == change[f"{table}.zones"] == 4
         assert "does not help" not in plan.evaluate().finding

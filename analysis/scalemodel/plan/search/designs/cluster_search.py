@@ -200,7 +200,7 @@ class ClusterSearch:
                 sized_design = None if math.isnan(sizes[design]) else replace(design, nodes=int(sizes[design]))
             if sized_design is None or least_rank(self.objective(sized_design, objective), *tie_breakers) > best_rank:
                 continue
-            if (proposal := self.propose(sized_design)) is None:
+            if (proposal := self.propose_safely(sized_design)) is None:
                 rejections += 1
             else:
                 value = self.objective(proposal.sized_for.design, objective)
@@ -281,6 +281,17 @@ class ClusterSearch:
                 design = replace(design, nodes=nodes)
         if (proposal := self._checked(design)) is not None:
             self.proposals.append(proposal)
+        return proposal
+
+    def propose_safely(self, design: Design) -> Fix[Any] | None:
+        """Return a proposal, in more zones if it then keeps more writes and the space does not list the zones."""
+        proposal = self.propose(design)
+        if proposal is None or not proposal._write_safety_lost or self.space.zones is not None:
+            return proposal
+        for safeguard in proposal.sized_for._write_safeguards(proposal.original):
+            sized_design = self.smallest(safeguard.apply(proposal.sized_for).design)
+            if sized_design is not None and (safer_proposal := self.propose(sized_design)) is not None:
+                return min(proposal, safer_proposal, key=proposal_rank)
         return proposal
 
     def _checked(self, design: Design) -> Fix[Any] | None:

@@ -414,8 +414,12 @@ def _confirm_best(
             if len(design.nodes_in) > 1
             else replace(design, nodes=int(rows[best_index]["nodes"]))
         )
-        proposal = proposals[best_index] = None if sized_design is None else search.propose(sized_design)
+        proposal = proposals[best_index] = None if sized_design is None else search.propose_safely(sized_design)
         if proposal is None:
             rows[best_index] |= _infeasible_row(design, "fails the full evaluation of the plan")
-        elif proposal.sized_for.design.nodes != rows[best_index]["nodes"] or not proposal.is_within_budget:
+        elif (
+            proposal.sized_for.design.nodes != rows[best_index]["nodes"]
+            or proposal.sized_for.design.zones != design.zones
+            or not proposal.is_within_budget
+        ):
             rows[best_index] |= _row(proposal.sized_for.design, search.workload, search.targets)

@@ -252,12 +252,21 @@ class SystemSearch:
         )
         rivals = []
         for proposal in filter(None, proposals):
-            rivals.append(proposal)
-            if not proposal._write_safety_lost:
+            rivals += filter(None, [proposal, self._in_safer_zones(proposal)])
+            if not rivals[-1]._write_safety_lost:
                 break
         self.proposals.extend(rivals)
         best = min(rivals, key=lambda rival: (not rival.is_within_budget, rival._write_safety_lost), default=None)
         return self._advice_by_objective[objective].cheapest(best)
+
+    def _in_safer_zones(self, proposal: Fix[Any]) -> Fix[Any] | None:
+        """Return a proposal with the zones that keep its writes. None if it needs none, or the space lists them."""
+        safeguards = proposal.model._write_safeguards(proposal.original) if proposal._write_safety_lost else ()
+        change = {key: value for remedy in safeguards for key, value in remedy.change.items()}
+        if not change or change.keys() & self.choices.keys():
+            return None
+        safer_proposal = propose_for_horizon(self.plan, {**proposal.change, **change})
+        return safer_proposal and replace(safer_proposal, remedies=(*proposal.remedies, *safeguards))
 
     def meets_targets(self, system: System) -> bool:
         """Return whether a system meets the targets of the plan, whichever targets it was sized for."""
