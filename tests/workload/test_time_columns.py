@@ -104,6 +104,12 @@ def test_sorting_by_what_may_be_a_response_time_is_reported_if_it_matters():
     assert replayed_keys(log.rename(columns={"time": "timestamp"})) == BURSTS.tolist()
 
 
+def test_one_day_does_not_replace_a_counter(source_of):
+    log = pd.DataFrame({"date": "2026-03-02", "time": SECONDS, "key": KEYS})
+    for rows in (log, log.sample(frac=1, random_state=0)):
+        assert replayed_keys(source_of(rows)) == KEYS.tolist()
+
+
 def test_an_index_of_dates_outranks_a_response_time():
     assert replayed_keys(pd.DataFrame({"key": KEYS, "time": RESPONSE_TIMES}).set_axis(WEEK)[::-1]) == KEYS.tolist()
 
@@ -141,6 +147,14 @@ def test_a_log_is_not_read_as_a_list_of_keys(name, tmp_path):
     with pytest.raises(InputError, match=r"requests\.txt is a log, .* column = 2"):
         replayed_keys(str(path))
     assert replayed_keys({"file": str(path), "format": "txt"}) == TEXT_LOGS[name]
+
+
+def test_a_log_is_not_read_as_a_table_of_one_column(tmp_path):
+    path = tmp_path / "requests.csv"
+    path.write_text("\n".join(lines_of("GET /item/{} %H:%M:%S")), encoding="utf-8")
+    with pytest.raises(InputError, match="is a log"):
+        Trace.read(path)
+    assert Trace.read(path, key="2").objects == 15
 
 
 @pytest.mark.parametrize(

@@ -108,8 +108,7 @@ def detect_text_format(source: Source, column: str | None = None) -> str:
         advice = _key_field_advice(complete_lines[0])
         if column is not None:
             raise InputError(f"it has no column {column!r}, and each line has {advice}")
-        if _is_log(complete_lines, times):
-            raise InputError(f"it is a log, in which each line has a time among its {advice}")
+        _refuse_log(complete_lines, times)
         warn(f"whole lines of the trace are read as keys, although they have a time among their {advice}")
     return "txt"
 
@@ -136,6 +135,11 @@ def _times_of_records(lines: list[str]) -> list[str]:
 
 def _advance(times: list[str]) -> bool:
     return runs_like_a_clock(np.unique(times, return_inverse=True)[1].astype(float))
+
+
+def _refuse_log(lines: list[str], times: list[str]) -> None:
+    if times and _is_log(lines, times):
+        raise InputError(f"it is a log, in which each line has a time among its {_key_field_advice(lines[0])}")
 
 
 def _is_log(lines: list[str], times: list[str]) -> bool:
@@ -233,6 +237,9 @@ def read_csv(
         and 0 < int(requested_key) <= len(table.names)
     ):
         requested = requested | {"key": table.names[int(requested_key) - 1]}
+    elif requested_key is not None and requested_key.isdecimal() and int(requested_key) > len(table.names) == 1:
+        yield from read_fields(path, requested_key)
+        return
     if not table.layout.named and requested_key is None and len(table.names) > 1:
         first_row = quoted(", ".join(table.layout.sample[0]))
         raise InputError(
@@ -245,6 +252,8 @@ def read_csv(
     if count_name := count_column(table, column_by_role["key"], COLUMN_NAMES_BY_ROLE["time"]):
         raise Counted(lambda: popularity_from_table(table, column_by_role["key"], count_name))
     examples = table.examples(column_by_role["key"])
+    if examples and requested_key is None and len(table.names) == 1:
+        _refuse_log(examples, _times_of_records(examples))
     if examples and all(re.fullmatch(r"-?\d+\.\d+", example) for example in examples):
         raise InputError(
             f"column {column_by_role['key']!r} of {path} contains decimal numbers; keys must be integers or strings"

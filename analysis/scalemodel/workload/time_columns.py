@@ -36,9 +36,9 @@ class TimeColumns:
     Attributes
     ----------
     named : str or None
-        A column with one of the `TIME_NAMES` that suffices alone. Each format reads it in its own way.
+        The first column with one of the `TIME_NAMES`, if it suffices alone. Each format reads it in its own way.
     inferred : list of str
-        Otherwise, the columns for `seconds`: a day and a time of day, or dates under another name.
+        Otherwise, the columns for `seconds`: a day and a time of day, or another column.
     """
 
     def __init__(
@@ -47,16 +47,16 @@ class TimeColumns:
         self._read = read
         self._dates = dates
         self._date_formats: dict[Any, str] = {}
+        self._units: dict[Any, float] = {}  # one for all blocks
         self._gapless_times = OrderingTimes()
         names = [name for name in names if name != key]
         usual_names = [name for usual in TIME_NAMES for name in names if plain(name) == plain(usual)]
         block = next(iter(read([key, *names])), None) if names else None
         samples = {} if block is None else self._samples(block, names, usual_names)
         chosen_names = usual_names[:1]
-        if block is not None and samples:
-            keys = pd.Series(np.asarray(_first_rows(block[key])))
-            chosen_names = _choose(samples, usual_names, self._date_formats, keys)
-        self.named = chosen_names[0] if len(chosen_names) == 1 and chosen_names[0] in usual_names else None
+        if block is not None and samples and (keys := np.asarray(_first_rows(block[key]))).ndim == 1:
+            chosen_names = _choose(samples, usual_names, self._date_formats, pd.Series(keys))
+        self.named = usual_names[0] if usual_names and chosen_names == usual_names[:1] else None
         self.inferred = chosen_names if self.named is None else []
 
     def seconds(self, block: Any) -> Floats:
@@ -72,12 +72,12 @@ class TimeColumns:
         """Return the first times of each column that has a time in most rows."""
         samples = {}
         for name in names:
-            with suppress(InputError, pa.ArrowException, OverflowError):
+            with suppress(InputError, pa.ArrowException, OverflowError, IndexError):
                 rows = _first_rows(block[name])
                 if name in usual_names or _ARRIVAL_NAME.fullmatch(plain(name)) or _are_dates(rows):
                     times = self._seconds_of(name, rows)
                     if 2 * np.isfinite(times).sum() > len(times):
-                        samples[name] = pd.Series(times).ffill().bfill().to_numpy()
+                        samples[name] = pd.Series(times).where(np.isfinite(times)).ffill().bfill().to_numpy()
         return samples
 
     def _seconds_of(self, name: Any, column: Any) -> Floats:
@@ -89,7 +89,7 @@ class TimeColumns:
             texts = pc.replace_substring_regex(texts, r"^(20\d\d)(\d\d)(\d\d)$", r"\1-\2-\3")
         if not _are_dates(texts):
             numbers = pc.replace_substring(texts, ",", ".").cast(pa.float64()).to_numpy(zero_copy_only=False)
-            return to_seconds(numbers, str(name))
+            return to_seconds(numbers, str(name), self._units.setdefault(name, epoch_unit(numbers)))
         if name not in self._date_formats:
             self._date_formats[name] = self._date_format(name, texts)
         return date_formats.seconds(texts, self._date_formats[name])
@@ -134,16 +134,17 @@ def _choose(samples: dict[Any, Floats], usual_names: list[Any], text_names: Coll
         return [whole_days[0], times_of_day[0]] if whole_days else (other_dates or times_of_day)[:1]
     if counters := [name for name in clocks if plain(name) not in (*_DURATION_NAMES, "date")]:
         return counters[:1]
+    has_several_days = bool(whole_days and np.ptp(samples[whole_days[0]]))
     for name in clocks:
         times = samples[name]
-        if whole_days and not _continues_over_days(times, samples[whole_days[0]]):
-            if times.max() <= 1 * days and _may_be_arrivals(name, times, keys):
-                return [whole_days[0], name]
-        elif runs_like_a_clock(times) and not _depends_on_key(times, keys):
+        may_restart = bool(whole_days) and not _continues_over_days(times, samples[whole_days[0]])
+        if may_restart and times.max() <= 1 * days and _may_be_arrivals(name, times, keys):
+            return [whole_days[0], name]
+        if not (may_restart and has_several_days) and runs_like_a_clock(times) and not _depends_on_key(times, keys):
             return [name]
-    if other_dates or whole_days or not clocks:
+    if other_dates or has_several_days or not clocks:
         return (other_dates or whole_days or usual_names)[:1]
-    return [] if _is_duration(clocks[0], samples[clocks[0]], keys) else clocks[:1]
+    return whole_days[:1] if _is_duration(clocks[0], samples[clocks[0]], keys) else whole_days[:1] + clocks[:1]
 
 
 def _are_midnights(times: Floats) -> bool:
@@ -179,7 +180,7 @@ def _is_duration(name: Any, times: Floats, keys: "pd.Series") -> bool:
     low, median, high = np.percentile(times, [1, 50, 99])
     has_long_tail = high - median > 3 * (median - low)
     if has_long_tail or _depends_on_key(times, keys):
-        warn(f"the column {name!r} looks like a response time, so the trace keeps its order: call a clock 'timestamp'")
+        warn(f"the column {name!r} looks like a response time, so it does not order the trace: call a clock 'ts'")
         return True
     gaps = [_median_gap(order) for order in (keys, keys.iloc[np.argsort(times, kind="stable")])]
     if max(gaps) > 2 * min(gaps):
