@@ -54,6 +54,7 @@ def utilisation(plan):
     return plan._model.model.under(10_000).utilisation.median
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("listing", [status, ring])
 @pytest.mark.parametrize("counts", [{US: 6, EU: 3}, {EU: 3, US: 9}, {US: 7, EU: 3}], ids=str)
 def test_the_stated_nodes_of_a_region_resize_a_listing(listing, counts):
@@ -107,6 +108,7 @@ def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
         targets={"utilisation": "70%"},
     )
     assert plan.evaluate().holds == holds
+    assert any("its listing has 6" in note for note in plan.with_values({"stores.db.zones": 7}).notes)
 
 
 @pytest.mark.parametrize(
@@ -126,7 +128,7 @@ def test_listed_tokens_cannot_move_to_other_sites(regions, keys):
 def test_more_zones_than_racks_only_warn_if_no_zone_must_fail():
     plan = listed(status([US], racks=1), zones=3)
     assert plan.evaluate().holds
-    assert any("cluster.zones has 3 zones, but the listing has 1" in note for note in plan.notes)
+    assert any("states 3 zones, but its listing has 1" in note for note in plan.notes)
 
 
 def test_a_plain_list_of_nodes_takes_the_stated_zones():
@@ -147,6 +149,7 @@ def fill(plan):
     return plan._model.model.fullest_disk
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize(("regions", "racks"), [([US], 1), ([US], 3), ([US, EU], 2)])
 def test_without_ownership_the_fullest_disk_is_the_listed_one(regions, racks):
     plan = by_load(LOADS, regions, racks)

@@ -29,7 +29,7 @@ MIN_LOAD_BYTES = 1e9
 """The median `Load` below which system tables and unflushed writes hide the shares of the data."""
 
 MIN_CURRENT_LOAD = 0.1
-"""Share of the median `Load` per token below which a figure is stale, as that of a new node is until the next gossip."""
+"""Share of the median `Load` per token below which a figure is stale, as a new node's is until the next gossip."""
 
 SUPPORTED_FORMATS = (
     "nodetool ring or status, CLUSTER NODES, SLOTS or SHARDS, etcdctl member list, or a table of node and zone"
@@ -217,7 +217,7 @@ def _load_bytes(text: str) -> float:
 
 
 def _loads_of(nodes: list[_CassandraNode], bytes_by_member: dict[Member, float]) -> tuple[float, ...]:
-    """Return the bytes of each node; nothing if they are too few. An unknown or stale figure follows the tokens."""
+    """Return the bytes of each node; nothing if they show no imbalance. A stale figure follows the tokens."""
     loads: dict[Member, float] = {}
     has_data = False
     for region in {node.member.region for node in nodes}:
@@ -228,7 +228,7 @@ def _loads_of(nodes: list[_CassandraNode], bytes_by_member: dict[Member, float])
             is_current = is_large and bytes_by_member[member] >= MIN_CURRENT_LOAD * per_token * count
             loads[member] = bytes_by_member[member] if is_current else per_token * count
         has_data |= is_large
-    return tuple(loads[node.member] for node in nodes) if has_data else ()
+    return tuple(loads[node.member] for node in nodes) if has_data and len(set(loads.values())) > 1 else ()
 
 
 def _parse_etcd_members(text: str) -> Listing:

@@ -323,7 +323,7 @@ class SystemDescription(BaseDescription):
         links = self._code_links
         warnings = [*inverted_target_warnings(self.system.availability), *drift_notes(links), *self._timeline.warnings]
         notes = as_notes(warnings, "warning")
-        notes += as_notes(code_notes(links), "warning")
+        notes += as_notes([*code_notes(links), *self._listing_notes()], "warning")
         notes += as_notes(self._timeline.file_notes, "file")
         notes += [*self._defaults(), *dict.fromkeys(self._machine_type_notes())]
         notes += store_data_notes(self.system, self._tables.get("stores", {}))
@@ -333,6 +333,11 @@ class SystemDescription(BaseDescription):
         )
         notes += as_notes(self._multi_region_notes())
         return NoteTexts.of(notes)
+
+    def _listing_notes(self) -> Iterator[str]:
+        for name, part in self.system.parts.items():
+            if isinstance(part.rules, StoreRules) and (listing := part.rules.design.listing):
+                yield from (f'Store "{name}": {note}' for note in listing.notes)
 
     def _machine_type_notes(self) -> Iterator[Note]:
         """Say which classes of caches and queues are not offered, and which of their prices are not verified."""

@@ -241,10 +241,10 @@ class PlanTables(StrictTable):
             return listing
         if not listing._places_data and zones <= min(map(sum, listing.sizes)):
             return listing._in_zones(zones)
-        conflict = _layout_conflict("zones", counted(zones, "zone"), str(listed_zones))
         if zones < listed_zones or "zone" in self.targets().lost or isinstance(cluster.zones, dict):
-            raise InputError(conflict)
-        return replace(listing, notes=(*listing.notes, f"Warning: {conflict}."))  # fewer zones err on the safe side
+            raise InputError(_layout_conflict("zones", counted(zones, "zone"), str(listed_zones)))
+        note = f"The plan states {zones} zones, but its listing has {listed_zones}. The listed zones count."
+        return replace(listing, notes=(*listing.notes, note))  # fewer zones err on the safe side
 
     def _listed_sizes(self, listing: Listing) -> tuple[tuple[int, ...], ...]:
         """Return the nodes per zone of each region: those of a listing, unless the plan states other counts."""
