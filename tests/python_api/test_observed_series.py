@@ -8,9 +8,11 @@ from functools import partial
 import numpy as np
 import pandas as pd
 import pytest
+from click.testing import CliRunner
 
 from scalemodel import Plan, read_plan
 from scalemodel._toml import toml
+from scalemodel.cli import main
 from scalemodel.errors import BAD_INPUT, InputError
 from scalemodel.measured import fit_cpu
 from scalemodel.sweep import sweep
@@ -176,6 +178,16 @@ def test_a_reading_far_below_the_peak_draws_a_warning(rate, share):
     assert f"only {share}" in observed(rate, 0.4).evaluate().file_warnings[0]
     system = Plan.of(**SYSTEM).replace(**{"web.observed.rate": rate, "db.observed.rate": rate})
     assert f"of db and web was observed at only {share}" in system.evaluate().file_warnings[0]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["check", "forecast", "optimize", "compare --vary nodes=3,4"])
+def test_commands_warn_once_of_a_quiet_reading(tmp_path, command):
+    plan = observed(4000, 0.2).replace(growth=0.1)
+    path = tmp_path / "plan.toml"
+    path.write_text("\n".join(f"{key} = {toml(plan.value(key))}" for key in (*TABLES, "observed")), encoding="utf-8")
+    output = CliRunner().invoke(main, [*command.split(), str(path)]).output
+    assert " ".join(output.split()).count("only 33% of the planned peak") == 1
 
 
 def test_events_and_growth_do_not_make_a_reading_quiet():

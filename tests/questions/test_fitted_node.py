@@ -114,7 +114,7 @@ def test_steps_give_the_capacity_contention_and_idle_latency_of_one_node(stepped
     assert rows["value"]["cluster.capacity"] == pytest.approx(900, rel=0.02)
     assert rows["value"]["latency.contention"] == pytest.approx(1.5, rel=0.1)
     low, value, high, _ = rows.loc["latency.read.p50"]
-    assert value == pytest.approx(0.05, rel=0.05)
+    assert value == pytest.approx(0.045, rel=0.05)  # both replicas beat their median in a quarter of the requests
     margin = 0.4 * 1.645 * 0.5 / math.sqrt(stepped.samples["read"].requests)  # the range is 0.4 medians wide
     assert (1 - low / value, high / value - 1) == pytest.approx((margin, margin), rel=0.15)
     assert stepped.tables["placement"] == {"replicas": 2}

@@ -58,11 +58,11 @@ def _file_fields(plan: Any) -> dict[str, Any]:
     if plan is None:
         return {}
     readings = [reading.to_dict() for reading in plan._timeline.readings]
-    return {"files": readings, "file_warnings": plan.evaluate().file_warnings if readings else []}
+    return {"files": readings, "file_warnings": plan.evaluate().file_warnings if readings or plan._calibrated else []}
 
 
 def _file_lines(plan: Any) -> list[str]:
-    if plan is None or not plan._timeline.readings:
+    if plan is None or not (plan._timeline.readings or plan._calibrated):
         return []
     evaluation = plan.evaluate()
     return [*evaluation.files_read, *evaluation.file_warnings]

@@ -362,8 +362,8 @@ class FittedNode(Shown):
         rows = [(fitted_value.key, *fitted_value.estimate, fitted_value.note) for fitted_value in self.known]
         for side, percentiles in self._percentiles.items():
             for name, seconds in percentiles.items():
-                idle_share = self._idle_share(side, self._contention or 0.0)
-                low, high = (idle_share * end for end in confidence_interval(self.samples[side], PERCENTILES[name]))
+                scale = seconds / self._measured_percentiles[side][name]
+                low, high = (scale * end for end in confidence_interval(self.samples[side], PERCENTILES[name]))
                 note = f"seconds; {format_count(self.samples[side].requests)} requests"
                 rows.append((f"latency.{side}.{name}", min(low, seconds), seconds, max(high, seconds), note))
         return pd.DataFrame(rows, columns=["key", "low", "value", "high", "known"])

@@ -175,7 +175,9 @@ class ComparedOption:
         if self.has_no_size:
             return ()
         sizing_notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
-        return NoteTexts.of([*as_notes([*sizing_notes, *self.speed_notes], "warning"), *self.evaluation._assumptions()])
+        reading_warnings = self.evaluation.file_warnings if self.evaluation._calibrated else []
+        warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
+        return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
 
     @cached_property
     def _failure(self) -> tuple[Wording, Check] | None:
