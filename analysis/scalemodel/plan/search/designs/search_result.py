@@ -122,10 +122,8 @@ class SearchSummary:
     def pays_for_safety(self) -> bool:
         """Whether a cheaper design was passed over because it can lose acknowledged writes."""
         best = proposal_rank(self.proposal)
-        ranks = map(proposal_rank, self.rivals)
-        return any(
-            rank.write_safety_lost > best.write_safety_lost and rank.objective < best.objective for rank in ranks
-        )
+        risky_rivals = (rival for rival in self.rivals if rival._write_safety_lost > best.write_safety_lost)
+        return any(proposal_rank(rival).objective < best.objective for rival in risky_rivals)
 
     @cached_property
     def options(self) -> Options:
