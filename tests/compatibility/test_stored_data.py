@@ -58,7 +58,9 @@ def shows_its_inputs(folder):
     """Return whether the manifest of a recorded sweep shows that its inputs are unchanged."""
     if folder.name in REINTERPRETED_SWEEPS:
         return False
-    return "stated" in load(folder / "manifest.json") or folder.name in ("scalars", "laws")
+    manifest = load(folder / "manifest.json")
+    has_object_of_method = isinstance(manifest["bound"].get("0"), dict)
+    return "stated" in manifest or has_object_of_method or folder.name in ("scalars", "laws")
 
 
 def contents_of(folder):
@@ -81,7 +83,7 @@ def rows_in(folder):
     return pd.concat(map(pd.read_parquet, sorted(folder.glob("block-*"))))
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("release", "name"), recorded_sweeps(are_searches=True), indirect=["release"])
 def test_searches_keep_their_files_and_answer_as_in_a_new_folder(release, name, new_search):
     folder = release / "sweeps" / name

@@ -16,6 +16,7 @@ import re
 import shlex
 import shutil
 import sqlite3
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -79,7 +80,8 @@ def write(folder: Path, project: Path) -> None:
         )
     for earlier in stored.RELEASES[: stored.RELEASES.index(folder)]:
         _leave_out(folder, earlier)
-    example_sweeps.write(folder, project)
+    # Only as a script does it mark its rows as stored.
+    subprocess.run([sys.executable, example_sweeps.__file__, folder, project], check=True)
 
 
 def write_tables(folder: Path) -> None:
