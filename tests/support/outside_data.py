@@ -12,6 +12,7 @@ UNPUBLISHED_SOURCES = {
     "../golden/jump_hash.csv": "the unit tests of dgryski/go-jump, Guava and the package jump-consistent-hash",
     "clusters/machines_2026-07.csv": "the machine types and list prices of AWS, GCP and Azure in July 2026",
     "clusters/managed_machines.csv": "AWS's list prices of managed databases and caches in December 2025",
+    "distributions/hdr_histograms.csv": "the logs in src/test/resources of HdrHistogram/HdrHistogram",
     "latency/cloud_rtt.csv": "the folders latency_aws and latency_gcp of vitorenesduarte/fantoch",
     "load/nasa_http_1995_per_minute.csv.gz": "the trace NASA-HTTP of the Internet Traffic Archive",
 }

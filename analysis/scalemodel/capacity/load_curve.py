@@ -13,11 +13,13 @@ from .._arrays import Floats
 from .._lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..latency import Latency
-from ..latency.data import convert_latencies
+from ..latency.data import Interpolated, convert_latencies
 from .waiting import waiting_tail
 
 _MAX_UTILISATION = 0.999
 _TABLE_UTILISATIONS = np.append(0.0, -np.expm1(np.linspace(np.log(0.95), np.log(1 - _MAX_UTILISATION), 20)))
+_TIME_DECADES = 8  # the usual span of the time grid, from a thousandth of the mean
+_MAX_EXTRA_DECADES = 48  # by which the grid starts earlier if a heavy tail puts the mean far above most responses
 _MAX_JUMPS = 8  # point masses of the service time that are added to the time grid
 _NARROW_RATIO = 1.9  # a service time with a lower ratio of p99 to median falls between the points of the time grid
 _NARROW_STRETCHES = np.geomspace(1, 20, 600)  # resolve a narrow service time wherever contention moves it
@@ -188,7 +190,7 @@ class LoadCurve(Shown, ArrayHolder):
         """Uniform grids of ``-log(1 - utilisation)`` and of ``log(time)``, and the flattened log tails on them."""
         load_grid = np.linspace(0, -np.log1p(-_MAX_UTILISATION), 70)
         first, last = np.log(self._times[[0, -1]])
-        log_time_grid = np.linspace(first, last, 800)
+        log_time_grid = np.linspace(first, last, 100 * self._decades)
         return (
             load_grid,
             log_time_grid,
@@ -212,11 +214,20 @@ class LoadCurve(Shown, ArrayHolder):
         return np.geomspace(0.99 * max(lowest, median / 4), 1.01 * highest, 100)
 
     @cached_property
+    def _decades(self) -> int:
+        """The powers of ten that the time grid spans. At most a tenth of the responses come before its start."""
+        service = self._own_service
+        starts = service.mean() * 1e-3 * 0.1 ** np.arange(_MAX_EXTRA_DECADES)
+        return _TIME_DECADES + int(np.count_nonzero(service.cdf(starts) - service.cdf(0.0) > 0.1))
+
+    @cached_property
     def _times(self) -> Floats:
-        jumps = self._own_service.atoms[0][:_MAX_JUMPS]
-        log_grid = self._own_service.mean() * np.geomspace(1e-3, 1e5, 160)
+        service = self._own_service
+        jumps = service.atoms[0][:_MAX_JUMPS]
+        log_grid = service.mean() * np.geomspace(1e5 / 10.0**self._decades, 1e5, 20 * self._decades)
+        bends = service.times if isinstance(service, Interpolated) and len(service.times) > 2 else np.empty(0)
         return np.unique(
-            np.concatenate([log_grid, self._narrow_times, jumps[jumps > 0], jumps[jumps > 0] * (1 - 1e-6)])
+            np.concatenate([log_grid, self._narrow_times, bends, jumps[jumps > 0], jumps[jumps > 0] * (1 - 1e-6)])
         )
 
     @property

@@ -314,12 +314,13 @@ class Interpolated(Latency):
 
     @cached_property
     def _score_line(self) -> tuple[Floats, Floats, Floats]:
-        """The log times, their normal scores, and the slope of each segment. The outer slopes repeat for the tails."""
+        """The log times, their normal scores, and the slope of each segment and of both tails. A slope is 1 / sigma."""
         log_times = np.log(self.times)
         scores = np.where(self.p > 0.5, -ndtri(1 - self.p), ndtri(self.p))
         with np.errstate(divide="ignore"):
             slopes = np.diff(scores) / np.diff(log_times)
-        return log_times, scores, np.concatenate([slopes[:1], slopes, slopes[-1:]])
+            overall_slope = (scores[-1] - scores[0]) / (log_times[-1] - log_times[0])
+        return log_times, scores, np.concatenate([slopes[:1], slopes, [max(slopes[-1], overall_slope)]])
 
     def _score(self, t: Floats, left: bool) -> tuple[Floats, Floats]:
         """Return the normal score of each time, and its slope by the logarithm of the time."""
@@ -389,7 +390,8 @@ def from_percentiles(percentiles: Mapping[float, Any] | ArrayData) -> Interpolat
     """Return a latency that has exactly the given percentiles, such as those on a dashboard.
 
     The distribution is log-normal between neighbouring percentiles and beyond the outermost ones. With two percentiles
-    it is the log-normal distribution through both. Values beyond the highest percentile are extrapolated.
+    it is the log-normal distribution through both. Beyond the highest percentile, the last segment continues, but no
+    more steeply than from the first percentile to the last: a step from normal responses to pauses does not repeat.
 
     Parameters
     ----------
