@@ -88,6 +88,9 @@ def headroom(
             limits.append(LoadLimit(check.target, check.situation, load / check.situation.load))
     order = {situation: index for index, situation in enumerate(binding_situations)}
     tightest = min(limits, key=lambda limit: (float(f"{limit.factor:.9g}"), order[limit.situation]))
+    if math.isclose(tightest.factor, 1.0, abs_tol=TOLERANCE):  # the error of a limit must not contradict its check
+        is_missed = Check(model, tightest.target, tightest.situation).missed
+        tightest = tightest._replace(factor=min(tightest.factor, 1 - 1e-9) if is_missed else max(tightest.factor, 1.0))
     return _tightest_by_bisection(tightest, sorted(checks_to_bisect, key=lambda check: -order[check.situation]))
 
 

@@ -18,6 +18,7 @@ from typing import NamedTuple
 import numpy as np
 
 from .._arrays import Floats
+from .._special import root
 from ..latency import Latency
 from .load_curve import LoadCurve
 from .uneven_nodes import MAX_NODES, PLACEMENTS, KeyLoads, Layout, Lost, NodeLoads, Operations, Quorum, node_loads
@@ -33,6 +34,9 @@ LOAD_QUANTILES = np.array([0, 0.2, 0.4, 0.6, 0.75, 0.85, 0.92, 0.96, 0.985, 1.0]
 
 MAX_SHORT_GRID = 150
 """On a longer grid, such as that of several regions, a single quantile is bracketed before it is interpolated."""
+
+MAX_SOLVED_QUANTILES = 16
+"""More quantiles at once, as for a chart or a sample, are only interpolated."""
 
 LOAD_STEPS = np.linspace(0, 1, 33)
 """The grid of loads at which the share of late requests is evaluated, in two passes of increasing precision."""
@@ -237,7 +241,7 @@ class Asked(NamedTuple):
 
 
 class Smooth(Latency):
-    """A latency defined by a vectorised survival function. Quantiles are interpolated on a grid of times."""
+    """A latency defined by a vectorised survival function. A quantile is the time at which it reaches a share."""
 
     @abstractmethod
     def _late(self, t: Floats) -> Floats:
@@ -272,6 +276,29 @@ class Smooth(Latency):
         return np.maximum(self._late(t - step) - self._late(t + step), 0.0) / (2 * step)
 
     def _quantile(self, p: Floats, q: Floats) -> Floats:
+        estimates = self._interpolated_quantile(q)
+        if q.size > MAX_SOLVED_QUANTILES:
+            return estimates
+        return np.array(list(map(self._solved_quantile, q.tolist(), estimates.tolist())))
+
+    def _solved_quantile(self, late_share: float, estimate: float) -> float:
+        """Return the time after which a share is late, so that a limit is judged alike by `quantile` and by `sf`."""
+        if math.isinf(estimate):
+            return estimate
+
+        @cache
+        def excess(seconds: float) -> float:
+            return float(self._late(np.array([seconds]))[0]) - late_share
+
+        is_too_early = excess(estimate) > 0
+        grid = self._grid
+        for bound in (grid[grid > estimate] if is_too_early else grid[grid < estimate][::-1]).tolist():
+            if (excess(bound) > 0) != is_too_early:
+                return root(excess, estimate, bound, xtol=0.0, rtol=1e-10)
+        return estimate
+
+    def _interpolated_quantile(self, q: Floats) -> Floats:
+        """Estimate from the grid after which times some shares are late."""
         if q.size == 1 and len(self._grid) > MAX_SHORT_GRID:
             log_times, log_survival = self._log_survival_at(self._grid_around(q.item()))
         else:
