@@ -177,8 +177,13 @@ class Listing:
             members.append(member._replace(zone=place.zone, region=place.region))
         return sorted_by_place(replace(self, members=tuple(members)))
 
-    def shards(self, replicas: Sequence[int]) -> Shards | None:
-        """Return the table of shards, given the replicas in each region; None if the listing does not determine it."""
+    def shards(self, replicas: Sequence[int], *, apart: bool = True) -> Shards | None:
+        """Return the table of shards, given the replicas in each region; None if the listing does not determine it.
+
+        Unless the replicas are kept `apart`, a ring ignores its racks.
+        """
+        if not apart:
+            return replace(self, members=tuple(member._replace(zone="") for member in self.members)).shards(replicas)
         if self._loads:
             return self._ring_by_load(replicas)
         if self.ownership or self.token_counts:

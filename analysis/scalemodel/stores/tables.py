@@ -59,13 +59,15 @@ def cluster_tables(
     zone_of = np.concatenate([np.repeat(np.arange(len(region)), region) for region in zones])
     shards_per_search = _shards_per_search(placing, len(zone_of) / sum(replicas))
     partitions = placing.partitions
-    if listing is not None and (listed_shards := listing.shards(replicas)) is not None:
+    if listing is not None and (listed_shards := listing.shards(replicas, apart=placing.apart)) is not None:
         shards = listed_shards
     elif partitions and placing.shards and not shards_per_search:
         shards, zone_of = groups(zones, replicas, placing.apart)
         shards = unequal_groups(shards, partitions)
     elif partitions and partitions <= MAX_RANGES and not (placing.hosted or placing.successors):
-        shards, zone_of = partitioned(zones, replicas, partitions, staggered=bool(shards_per_search))
+        shards, zone_of = partitioned(
+            zones, replicas, partitions, staggered=bool(shards_per_search), apart=placing.apart
+        )
     elif placing.shards and shards_per_search:
         shards, zone_of = _index_layout(zones, replicas, shards_per_search, apart=placing.apart)
     elif placing.shards:
@@ -144,8 +146,8 @@ def _index_layout(
         return groups(zones, replicas, apart)
     copies_per_node = shard_count * sum(replicas) / sum(map(sum, zones))
     if shard_count.is_integer() and shard_count <= MAX_RANGES and not math.isclose(copies_per_node, 1):
-        return partitioned(zones, replicas, int(shard_count), staggered=True)
-    return overlapping(zones, replicas, min(copies_per_node, 1.0))
+        return partitioned(zones, replicas, int(shard_count), staggered=True, apart=apart)
+    return overlapping(zones, replicas, min(copies_per_node, 1.0), apart=apart)
 
 
 def _partition_limits(placing: Placing, reads: Needs, item_bytes: float, region_share: float) -> tuple[Limit, ...]:

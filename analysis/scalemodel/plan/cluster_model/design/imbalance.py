@@ -76,7 +76,7 @@ def with_imbalance(
     if listing is not None and is_listed and (listing.slots or listing._has_shares):
         return cluster
     if listing is not None and listing._has_shares and len(listing.members) > sum(replicas):
-        return _like_listing(cluster, listing, replicas)
+        return _like_listing(cluster, listing, replicas, apart=placing.apart)
     return _like_scheme(cluster, placing, replicas) if _may_be_uneven(placing) else cluster
 
 
@@ -107,19 +107,19 @@ def _allocated_excess(placing: Placing) -> float:
 
 
 @array_cache(maxsize=256)
-def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...]) -> Cluster:
+def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...], *, apart: bool) -> Cluster:
     """Keep the listed ratio of the fullest node to the mean, in each rack with a full copy, or else each region."""
     listed_sizes = [size for sizes in listing.sizes for size in sizes]
-    listed_racks = np.split(_listed_shares(listing, replicas), np.cumsum(listed_sizes)[:-1])
+    listed_racks = np.split(_listed_shares(listing, replicas, apart=apart), np.cumsum(listed_sizes)[:-1])
     keeps_tokens = listing.ring and (np.bincount(cluster.nodes.zone, minlength=len(listed_sizes)) <= listed_sizes).all()
     if keeps_tokens:  # and with them the neighbours, which take the load of a failed node
         remaining_ring = listing._select(_remaining_nodes(cluster, listed_racks))
-        cluster = replace(cluster, shards=remaining_ring.shards(replicas) or cluster.shards)
+        cluster = replace(cluster, shards=remaining_ring.shards(replicas, apart=apart) or cluster.shards)
     ownership = np.zeros(len(cluster.nodes))
     first_rack = 0
     for sizes, copies in zip(listing.sizes, replicas, strict=True):
         racks = first_rack + np.arange(len(sizes))
-        for pool in _pools(racks, copies):
+        for pool in _pools(racks, copies if apart else min(copies, 1)):
             nodes = _fullest_first(cluster, pool)
             if keeps_tokens:
                 nodes = nodes[np.argsort(-cluster.held[nodes].round(9), kind="stable")]
@@ -140,8 +140,10 @@ def _remaining_nodes(cluster: Cluster, listed_racks: list[Floats]) -> list[int]:
 
 
 @array_cache(maxsize=16)
-def _listed_shares(listing: Listing, replicas: tuple[int, ...]) -> Floats:
-    shards = listing.shards([min(copies, sum(sizes)) for sizes, copies in zip(listing.sizes, replicas, strict=True)])
+def _listed_shares(listing: Listing, replicas: tuple[int, ...], *, apart: bool) -> Floats:
+    shards = listing.shards(
+        [min(copies, sum(sizes)) for sizes, copies in zip(listing.sizes, replicas, strict=True)], apart=apart
+    )
     assert shards is not None
     return node_shares(shards.members, shards.share, len(listing.members))
 
