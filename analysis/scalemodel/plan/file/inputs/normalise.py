@@ -120,7 +120,8 @@ def check_scheme(placement: Mapping[str, Any], regions: int, tables: type[BaseMo
     elif not _is_default_scheme(scheme, options):
         from ....placement import scheme_options  # imported on use: most plans have the default options
 
-        allowed_options = [option for option in scheme_options(scheme) if option != "weights"]
+        known_options = () if scheme == "redis_slots" else scheme_options(scheme)
+        allowed_options = [option for option in known_options if option != "weights"]
     if "number_of_replicas" in options:
         raise InputError(misleading_key_message("placement.number_of_replicas", tables))
     if unknown := [key for key in options if key not in allowed_options]:
