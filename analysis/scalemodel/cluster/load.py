@@ -155,6 +155,11 @@ class Profile(ArrayHolder):
     parts: "tuple[tuple[float, Profile], ...]" = field(default=(), repr=False)
     """Where several tables share the nodes: each table's share of the requests, and its own profile."""
 
+    @property
+    def _request_shares(self) -> Floats:
+        """The shares of this table's requests that reach the nodes as reads and as writes."""
+        return self.hot.sum(axis=1) + self.others
+
     def busiest_in(self, confidence: float) -> float:
         """Return a quantile of the busiest node's utilisation over the placements."""
         return float(np.sort(self.most)[round(confidence * (len(self.most) - 1))])

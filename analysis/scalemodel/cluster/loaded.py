@@ -1,13 +1,14 @@
 """A cluster under a load: the utilisation of its nodes and the latency of its requests, for one table or several."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 
 import numpy as np
 
 from .._array_cache import array_cache
+from .._arrays import Floats
 from .._lazy import Axes, pd
 from ..capacity import LoadCurve
 from ..display import Shown, axes, format_count, format_share
@@ -119,23 +120,32 @@ class Loaded(Shown):
         """Mean utilisation of the nodes that are up."""
         return self.profile.mean * self._load_factor
 
-    @cached_property
+    @property
     def reads(self) -> ClusterLatency | None:
         """Latency of the reads that reach the nodes, or None if the node latency is unknown."""
         return self.reads_from(self.profile.cluster.first_region)
 
-    @cached_property
+    @property
     def writes(self) -> ClusterLatency | None:
         """Latency of writes, until enough members have acknowledged them."""
         return self.writes_from(self.profile.cluster.first_region)
 
     def reads_from(self, region: int) -> ClusterLatency | None:
         """Return the read latency for the clients of a region."""
-        return self._latency(self.read, self.profile.cluster.reads, region)
+        if ("reads", region) not in self._latencies:
+            self._latencies["reads", region] = self._latency(self.read, self.profile.cluster.reads, region)
+        return self._latencies["reads", region]
 
     def writes_from(self, region: int) -> ClusterLatency | None:
         """Return the write latency for the clients of a region."""
-        return self._latency(self.write or self.read, self.profile.cluster.writes, region)
+        if ("writes", region) not in self._latencies:
+            idle_latency = self.write or self.read
+            self._latencies["writes", region] = self._latency(idle_latency, self.profile.cluster.writes, region)
+        return self._latencies["writes", region]
+
+    @cached_property
+    def _latencies(self) -> dict[tuple[str, int], ClusterLatency | None]:
+        return {}
 
     def _latency(self, idle_latency: Latency | None, route: Route, region: int) -> ClusterLatency | None:
         if idle_latency is None:
@@ -196,6 +206,13 @@ def together(parts: Sequence[tuple[float, Profile]]) -> tuple[Profile, ...]:
         )
         for _, table in parts
     )
+
+
+def loaded_tables(cases: Sequence[Loaded]) -> Iterator[tuple[Loaded, Floats]]:
+    """Yield the tables that are `together` with the first case, each with its shares of all reads and writes."""
+    first = cases[0].profile
+    for share, table in first.parts or ((1.0, first),):
+        yield next(case for case in cases if case.profile.cluster is table.cluster), share * table._request_shares
 
 
 def _repeated(profile: Profile, placements: int) -> Profile:

@@ -168,10 +168,11 @@ class ResponseTimes:
             outcome = outcome.delayed_by(queue.wait(holding_time))
         return all_of_identical(outcome, copies) if copies > 1 else outcome
 
-    def attempt(self, name: str) -> Outcome:
-        """Return the outcome of one attempt to call a component."""
+    def attempt(self, name: str, *, write: bool = False) -> Outcome:
+        """Return the outcome of one attempt to call a component, or to write to a store with its own rules."""
         part = self.system.parts[name]
-        return self._single_call(part).with_timeout(part.timeout, self._step)
+        outcome = self._store_outcome(part, write=True) if write else self._single_call(part)
+        return outcome.with_timeout(part.timeout, self._step)
 
     def _with_timeout_and_retries(self, part: Part, outcome: Outcome) -> Outcome:
         return outcome.with_timeout(part.timeout, self._step).with_retries(part.attempts)

@@ -29,6 +29,9 @@ WIDTH_FACTOR = 4.0
 MIN_GRID_USE = 1 / (1.5 * WIDTH_FACTOR)
 """A distribution that covers a smaller share of its grid is read from a narrower grid."""
 
+MIN_PERCENTILE_CELLS = 8
+"""A percentile within fewer cells, such as the median of a latency with long pauses, is read from a narrower grid."""
+
 MAX_GRID_CHANGES = 14
 MAX_ITERATIONS = 60
 """Limit of the fixed-point iteration for failure rates and users."""
@@ -51,11 +54,14 @@ class ResponseTime:
         Probability that a request has been served by each grid point.
     failed : float
         Share of the requests that fail.
+    _start : ResponseTime, optional
+        The start of the distribution on a narrower grid.
     """
 
     step: float
     ended: Floats
     failed: float
+    _start: "ResponseTime | None" = None
 
     @property
     def served(self) -> float:
@@ -67,6 +73,8 @@ class ResponseTime:
         index = int(np.searchsorted(self.ended, share))
         if index >= len(self.ended):
             return math.inf
+        if index < MIN_PERCENTILE_CELLS and self._start is not None:
+            return self._start.quantile(share)
         low = self.ended[index - 1] if index else 0.0
         fraction = (share - low) / (self.ended[index] - low)
         return float(max((index - 0.5 + fraction) * self.step, 0.0))
@@ -285,11 +293,14 @@ class SystemState:
             calls = arrivals(self._network.system, self.load, self.nodes, failures, self.cold)
             model = self._network.response_times(calls, self.lost, self._network.first_width(width), SharedResults())
             previous_failures = failures
-            failures = {part.name: _failure_rates(part, model.attempt(part.name)) for part in parts_with_timeout}
+            failures = {part.name: _failure_rates(part, model) for part in parts_with_timeout}
             converged = self._network.iterate(model)
             if converged and all(
-                abs(failures[name].attempt - previous_failures.get(name, FailureRates()).attempt) < TOLERANCE
+                abs(rates.attempt - previous.attempt) < TOLERANCE
                 for name in failures
+                for rates, previous in zip(
+                    failures[name]._sides, previous_failures.get(name, FailureRates())._sides, strict=True
+                )
             ):
                 break
         return calls, model, failures
@@ -351,7 +362,7 @@ class SystemState:
             while not current.fits and width_exponent < MAX_GRID_CHANGES and not current.overloaded:
                 width_exponent += 1
                 current = self._on_grid(outcome_of, width_exponent)
-            return current.response
+            return self._with_start(current.response, outcome_of, width_exponent)
         while width_exponent > -MAX_GRID_CHANGES and current.grid_use < MIN_GRID_USE:
             shrink_steps = max(1, int(math.log(MIN_GRID_USE / max(current.grid_use, 1 / CELLS), WIDTH_FACTOR)))
             candidate = self._on_grid(outcome_of, width_exponent - shrink_steps)
@@ -359,7 +370,16 @@ class SystemState:
                 break
             width_exponent = width_exponent - shrink_steps
             current = candidate
-        return current.response
+        return self._with_start(current.response, outcome_of, width_exponent)
+
+    def _with_start(
+        self, response: ResponseTime, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int
+    ) -> ResponseTime:
+        """Return a response time with as many narrower grids as its median needs."""
+        if response.ended[MIN_PERCENTILE_CELLS - 1] < 0.5 or width_exponent <= -MAX_GRID_CHANGES:
+            return response
+        start = self._on_grid(outcome_of, width_exponent - 2).response
+        return replace(response, _start=self._with_start(start, outcome_of, width_exponent - 2))
 
     def _on_grid(self, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int) -> "_OnGrid":
         model = self._grid(width_exponent)
@@ -401,9 +421,15 @@ def _p999(latency: Latency) -> float:
     return latency.quantile(0.999)
 
 
-def _failure_rates(part: Part, outcome: Outcome) -> FailureRates:
-    failed = 0.0 if outcome.failed is None else min(max(float(masses(outcome.failed).sum()), 0.0), 1.0)
-    return FailureRates(failed, failed**part.attempts)
+def _failure_rates(part: Part, model: ResponseTimes) -> FailureRates:
+    def rates_of(outcome: Outcome) -> FailureRates:
+        failed = 0.0 if outcome.failed is None else min(max(float(masses(outcome.failed).sum()), 0.0), 1.0)
+        return FailureRates(failed, failed**part.attempts)
+
+    rates = rates_of(model.attempt(part.name))
+    if part.rules is None or not model.arrivals[part.name].writes:
+        return rates
+    return replace(rates, _writes=rates_of(model.attempt(part.name, write=True)))
 
 
 __all__ = ["FULL", "ResponseTime", "SystemState"]

@@ -97,6 +97,12 @@ class FailureRates:
 
     attempt: float = 0.0
     call: float = 0.0
+    _writes: "FailureRates | None" = field(default=None, repr=False)
+
+    @property
+    def _sides(self) -> "tuple[FailureRates, FailureRates]":
+        """The rates of reads and of writes. They differ only for a store with its own rules."""
+        return self, self._writes or self
 
 
 def arrivals(
@@ -122,18 +128,19 @@ def arrivals(
     """
     arrivals_by_component = {name: Arrivals() for name in system.parts}
 
-    def retries(name: str) -> float:
-        return sum(failure_rates.get(name, FailureRates()).attempt ** k for k in range(1, system.parts[name].attempts))
+    def retries(name: str, *, write: bool = False) -> float:
+        failures = failure_rates.get(name, FailureRates())._sides[write]
+        return sum(failures.attempt**k for k in range(1, system.parts[name].attempts))
 
     def add_calls(steps: Steps, rate: float) -> None:
         for step in steps:
             served_share = 1.0
             for call in step:
-                failures = failure_rates.get(call.to, FailureRates())
+                failures = failure_rates.get(call.to, FailureRates())._sides[call.write]
                 target = arrivals_by_component[call.to]
                 batch_rate = rate * call.share
                 calls = call.times * (nodes[call.to] if call.every_node else 1)
-                retry_calls = calls * retries(call.to)
+                retry_calls = calls * retries(call.to, write=call.write)
                 target.rate += batch_rate * (calls + retry_calls)
                 target.writes += batch_rate * (calls + retry_calls) * call.write
                 if call.caller or call.latency or system.parts[call.to].server.pooler:

@@ -4,6 +4,7 @@ import math
 from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
+from statistics import fmean
 from typing import Self
 
 from ..._planner.checks import COST, Measurement, Metric, Target, holds
@@ -24,7 +25,7 @@ from ..cluster_model.state.resources import has_rate_quota
 from ..cluster_model.state.state import Model
 from .bills import bills_of, named_bill, with_priced_speeds, with_sized_volumes
 from .connections import connection_use, is_described
-from .store_component import StoreRules, store_cluster
+from .store_component import StoreRules, seen_from, store_cluster
 from .subsystems import islands
 
 PERCENTILES = {"p50": 0.5, "p99": 0.99, "p999": 0.999}
@@ -216,7 +217,25 @@ class MeasuredSystem:
         state = self.state_of(request.service, situation)
         system = self._group_of(request.service).system
         uptime = availability(system, request, {name: state.rate(name) for name in system.parts})
-        return uptime * state.response(request.name).served
+        return uptime * self.served_share(request, situation)
+
+    def served_share(self, request: Request, situation: Situation) -> float:
+        """Return the share of a request of which no call fails, over all regions."""
+        return fmean(state.response(request.name).served for state in self.regional_states(request, situation))
+
+    def regional_states(self, request: Request, situation: Situation) -> list[SystemState]:
+        """Return the state as seen from each region that receives a request; only one if their timeouts are alike."""
+        group = self._group_of(request.service)
+        views = (group, *group._remote_views)[: group.system.parts[request.service].regions]
+        return [view.state(situation) for view in views]
+
+    @cached_property
+    def _remote_views(self) -> "tuple[MeasuredSystem, ...]":
+        """The group as seen from each region after the first, if a longer way to a store can cause timeouts."""
+        parts = self.system.parts
+        has_timeouts = any(math.isfinite(part.timeout) for part in parts.values())
+        regions = max((parts[name].regions for name in self.stores), default=1) if has_timeouts else 1
+        return tuple(MeasuredSystem(seen_from(self.system, region), self.whole) for region in range(1, regions))
 
     def at_mean(self, situation: Situation) -> Situation:
         """Return the mean load of the workload that has a situation as its peak."""

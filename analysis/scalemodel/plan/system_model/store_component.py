@@ -9,6 +9,7 @@ from typing import Any
 import numpy as np
 
 from ..._array_cache import array_cache
+from ...capacity import Smooth
 from ...latency import Histogram, Latency
 from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries
 from ...services.saturation import without_queueing_delay
@@ -54,11 +55,14 @@ class StoreRules:
         Supplies the keys. The request rate and read fraction come from the system.
     spreads_to : int
         For a small store whose plan names no zones, the zones that it has by default when it has enough nodes.
+    _caller_region : int
+        The region from which latencies are seen.
     """
 
     design: Design = field(repr=False)
     workload: Workload = field(repr=False)
     spreads_to: int = 0
+    _caller_region: int = field(default=0, repr=False)
 
     @property
     def step(self) -> int:
@@ -136,8 +140,8 @@ def _store_response(store: StoreRules, reads: float, writes: float, lost: tuple[
     reads = reads if rate else IDLE_READ_RATE
     response = StoreResponse(
         utilisation=state.utilisation.median,
-        reads=_as_histogram(state.reads),
-        writes=_as_histogram(state.writes),
+        reads=_as_histogram(state._slowest("reads", store._caller_region)),
+        writes=_as_histogram(state._slowest("writes", store._caller_region)),
         resource=state.named_bottleneck,
     )
     has_unanswered_calls = (reads and response.reads is None) or (writes and response.writes is None)
@@ -185,11 +189,11 @@ def _lacks_replicas(store: StoreRules, reads: float, writes: float, lost: tuple[
     return math.isinf(_store_response(store, NEGLIGIBLE_LOAD * reads, NEGLIGIBLE_LOAD * writes, lost).utilisation)
 
 
-def _as_histogram(latency: Latency | None) -> Latency | None:
+def _as_histogram(latency: Smooth | None) -> Latency | None:
     """Return a latency as a histogram, which is fast to evaluate; None if the latency is infinite."""
     if latency is None:
         return None
-    low, high = float(latency.quantile(0.001)), float(latency.quantile(0.9999))
+    low, high = (latency._interpolated_quantile(np.array([late_share])).item() for late_share in (0.999, 1e-4))
     if not math.isfinite(high):
         return None
     for end in (high, 1.5 * high):  # a percentile of equally long responses may be read a little too low
@@ -197,6 +201,7 @@ def _as_histogram(latency: Latency | None) -> Latency | None:
         shares = np.maximum(np.diff(latency.cdf(edges)), 0.0)
         if shares.any():
             break
+    shares[-1] += max(1 - shares.sum(), 0.0)  # without the slowest calls, every percentile would be too low
     return Histogram(edges, shares)
 
 
@@ -262,6 +267,16 @@ def with_design(part: Part, design: Design) -> Part:
     return replace(
         part, nodes=design.nodes, zones=design.zones, rules=replace(part.rules, design=design, spreads_to=spreads_to)
     )
+
+
+def seen_from(system: System, region: int) -> System:
+    """Return a system with the latencies that its stores have for callers in a region."""
+    stores = {
+        name: replace(part, rules=replace(part.rules, _caller_region=region))
+        for name, part in system.parts.items()
+        if isinstance(part.rules, StoreRules) and region < part.regions
+    }
+    return replace(system, parts={**system.parts, **stores})
 
 
 def with_earlier_shards(part: Part, earlier_part: Part | None) -> Part:

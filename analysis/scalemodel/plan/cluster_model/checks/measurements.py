@@ -20,7 +20,6 @@ from ..state.rebuilding import judged_disk
 from ..state.resources import has_rate_quota
 from ..state.split_partitions import split_further
 from ..state.state import NEGLIGIBLE_SHARE, Model, State
-from ..state.through_cache import ThroughCache
 from .situations import ClusterSituation, cannot_lose, demand_of
 from .targets import MEASURES, Targets
 
@@ -181,10 +180,10 @@ def meets(state: State, name: str, targets: Targets) -> bool | None:
         value = measure.of(state, targets)
         return None if value is None else Target(METRICS[name], limit).allows(value)
     side, share = measure.percentile
-    latency = getattr(state, side)
-    if latency is None:
+    if not (latencies := state._judged_latencies(side)):
         return None
-    return float(latency.sf(limit)) <= (1 - share) * (1 + 1e-9) and not excess_timeouts(state, name)
+    is_fast_enough = all(float(latency.sf(limit)) <= (1 - share) * (1 + 1e-9) for latency in latencies)
+    return is_fast_enough and not excess_timeouts(state, name)
 
 
 def excess_timeouts(state: State, name: str) -> float:
@@ -194,8 +193,11 @@ def excess_timeouts(state: State, name: str) -> float:
     if percentile is None or clients is None or clients._timeout is None or state.utilisation.median >= 1:
         return 0.0
     side, share = percentile
-    calls = state._calls._replace(shares=np.array([1 - state.hit_ratio, 0.0] if side == "reads" else [0.0, 1.0]))
-    failed_share = calls.failed_share(state._call_load.granted)
+    shares = np.array([1 - state.hit_ratio, 0.0] if side == "reads" else [0.0, 1.0])
+    failed_share = max(
+        state._calls.failed_share_from(case, case.profile.cluster.first_region, shares, state._call_load.granted)
+        for case in state.cases
+    )
     return failed_share if failed_share > 1 - share else 0.0
 
 
@@ -261,10 +263,7 @@ def _highest_rates(
                 rates[name] = full_rate * getattr(targets, name) / share_used if share_used else math.inf
         elif measure.percentile is not None and not (model.expires or model._reacts_to_latency):
             side, share = measure.percentile
-            if (slowest_latency := getattr(state, side)) is not None:
-                latencies = [case_latency for case in state.cases if (case_latency := getattr(case, side)) is not None]
-                if isinstance(slowest_latency, ThroughCache):
-                    latencies = [replace(slowest_latency, nodes=nodes) for nodes in latencies]
+            if latencies := state._judged_latencies(side):
                 timeout = design.clients._timeout if design.clients else None
                 seconds = min(getattr(targets, name), timeout or math.inf)
                 room = min(latency.room(seconds, (1 - share) * (1 + 1e-9)) for latency in latencies)

@@ -301,8 +301,7 @@ def availability_text(share: float, digits: int = 2, target: float | None = None
 
 def _percentile(side: str, share: float) -> Callable[[State, Targets], float | None]:
     def of(state: State, _: Targets) -> float | None:
-        latency = getattr(state, side)
-        return None if latency is None else float(latency.quantile(share))
+        return max((float(latency.quantile(share)) for latency in state._judged_latencies(side)), default=None)
 
     return of
 

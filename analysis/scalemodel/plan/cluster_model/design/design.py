@@ -450,8 +450,9 @@ class Design(EvenCluster):
         for table in self.others:
             replicas = table.replicas or self.replicas
             level = table.consistency or self.consistency
+            by_region = self.replicas_in if replicas == self.replicas else ()
             table_design = replace(
-                self, replicas=replicas, consistency=level, others=(), replicas_in=(), listing=self._listed_ring
+                self, replicas=replicas, consistency=level, others=(), replicas_in=by_region, listing=self._listed_ring
             )
             parts.append((table.share, table_design, table.read_fraction))
         return (1 - math.fsum(table.share for table in self.others), self, None), *parts

@@ -1,6 +1,6 @@
 """The hedged reads and the retries of clients under a steady load, and the requests that time out nevertheless."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -8,6 +8,7 @@ import numpy as np
 
 from ...._arrays import Floats
 from ....cluster import ClusterLatency, Loaded, Profile
+from ....cluster.loaded import loaded_tables
 from ....cluster.resources import READ_TASKS, ResourceDemand, resource_profile
 
 if TYPE_CHECKING:
@@ -81,60 +82,72 @@ class SteadyCalls(NamedTuple):
     policy : Policy
     timeout : float, optional
         None if timeouts do not count.
-    nodes : Loaded
-    shares : float64[2]
-        The shares of all requests that read from the nodes, and that write.
+    cases : tuple of Loaded
+        Each table after each loss that may be the worst; the busiest first.
     """
 
     policy: "Policy"
     timeout: float | None
-    nodes: Loaded
-    shares: Floats
+    cases: tuple[Loaded, ...]
 
     @property
     def _attempts(self) -> int:
         return self.policy.retries.attempts if self.policy.retries else 1
 
-    def _is_far_from(self, timeout: float) -> bool:
-        """Return whether even two responses of the busiest node, one after the other, hardly ever take that long."""
-        nodes = self.nodes
-        seconds = np.asarray(timeout / 2 - 2 * nodes.profile.cluster.trips.max())
-        utilisation = np.asarray(nodes.utilisation.high)
-        curves = (nodes._node_curve(latency, 0.5) for latency in (nodes.read, nodes.write) if latency is not None)
-        return all(curve.late(utilisation, seconds) < NEGLIGIBLE_TIMEOUTS for curve in curves)
+    def _sources(self) -> Iterator[tuple[Loaded, int, Floats]]:
+        """Yield each table and region of clients, with the shares of all requests that are its reads and writes."""
+        for nodes, shares in loaded_tables(self.cases):
+            clients = nodes.profile.cluster.clients
+            for region in np.flatnonzero(clients).tolist():
+                yield nodes, region, clients[region] * shares
 
-    @property
-    def _timeouts(self) -> Floats:
-        """The shares of the attempts to read and to write that time out."""
-        if self.timeout is None or self._is_far_from(self.timeout):
+    def _timeouts(self, nodes: Loaded, region: int, shares: Floats) -> Floats:
+        """Return the shares of the attempts to read and to write that time out, where there are such requests."""
+        if self.timeout is None or _is_far_from(nodes, self.timeout):
             return np.zeros(2)
-        late_shares = [_late_share(latency, self.timeout) for latency in (self.nodes.reads, self.nodes.writes)]
-        return np.where(self.shares > 0, late_shares, 0.0)
+        sides = zip((nodes.reads_from, nodes.writes_from), shares, strict=True)
+        return np.array([_late_share(latency(region), self.timeout) if share else 0.0 for latency, share in sides])
+
+    def failed_share_from(self, nodes: Loaded, region: int, shares: Floats, granted: float) -> float:
+        """Return the part of some reads and writes of which every attempt times out, if a share of them may retry."""
+        timeouts = self._timeouts(nodes, region, shares)
+        return float(shares @ (granted * timeouts**self._attempts + (1 - granted) * timeouts))
 
     def failed_share(self, granted: float) -> float:
-        """Return the share of all requests of which every attempt times out, if a share of them may retry."""
-        timeouts = self._timeouts
-        return float(self.shares @ (granted * timeouts**self._attempts + (1 - granted) * timeouts))
+        """Return the share of the requests to all tables and from all regions of which every attempt times out."""
+        return min(sum(self.failed_share_from(*source, granted) for source in self._sources()), 1.0)
 
     @property
     def load(self) -> CallLoad:
         """The load that the clients cause at the latencies of the nodes. A hedge reads one more member."""
-        nodes = self.nodes
-        timeouts = self._timeouts
-        retries = (timeouts[:, None] ** np.arange(1, self._attempts)).sum(axis=1)
-        hedges = np.zeros(2)
-        if nodes._hedge and self.shares[0]:
-            hedges[0] = (1 + retries[0]) * _late_share(nodes.reads, nodes._hedge.delay)
-        granted = 1.0
-        if self.policy.budget is not None:
-            income = self.policy.budget._kernel_budget()
-            earned = self.shares @ (income.request + income.success * (1 - timeouts))
-            spent = self.shares @ (hedges + retries * (1 - income.late_success * (1 - timeouts)))
-            granted = float(earned / spent) if spent > earned else 1.0
-        cluster = nodes.profile.cluster
-        members_read = max(sum(count for count, _ in cluster.reads.needs[cluster.first_region]), 1)
-        reads, writes = (1 + granted * (retries + hedges / members_read)).tolist()
+        requests = np.zeros(2)
+        extra_calls = np.zeros(2)
+        earned = 0.0
+        spent = 0.0
+        for nodes, region, shares in self._sources():
+            timeouts = self._timeouts(nodes, region, shares)
+            retries = (timeouts[:, None] ** np.arange(1, self._attempts)).sum(axis=1)
+            hedges = np.zeros(2)
+            if nodes._hedge and shares[0]:
+                hedges[0] = (1 + retries[0]) * _late_share(nodes.reads_from(region), nodes._hedge.delay)
+            members_read = max(sum(count for count, _ in nodes.profile.cluster.reads.needs[region]), 1)
+            requests += shares
+            extra_calls += shares * (retries + hedges / members_read)
+            if self.policy.budget is not None:
+                income = self.policy.budget._kernel_budget()
+                earned += float(shares @ (income.request + income.success * (1 - timeouts)))
+                spent += float(shares @ (hedges + retries * (1 - income.late_success * (1 - timeouts))))
+        granted = earned / spent if spent > earned else 1.0
+        reads, writes = (1 + granted * extra_calls / np.maximum(requests, 1e-300)).tolist()
         return CallLoad(reads, writes, granted)
+
+
+def _is_far_from(nodes: Loaded, timeout: float) -> bool:
+    """Return whether even two responses of the busiest node, one after the other, hardly ever take that long."""
+    seconds = np.asarray(timeout / 2 - 2 * nodes.profile.cluster.trips.max())
+    utilisation = np.asarray(nodes.utilisation.high)
+    curves = (nodes._node_curve(latency, 0.5) for latency in (nodes.read, nodes.write) if latency is not None)
+    return all(curve.late(utilisation, seconds) < NEGLIGIBLE_TIMEOUTS for curve in curves)
 
 
 def _late_share(latency: ClusterLatency | None, seconds: float) -> float:

@@ -7,10 +7,18 @@ from functools import lru_cache
 from ...._array_cache import array_cache
 from ....cache import CheResult
 from ....cluster import Cluster, Keys, Profile, profile, together
-from ....workload import Popularity
+from ....workload import Popularity, Workload
 from .design import Design
 
 _keys = lru_cache(maxsize=64)(Keys.of)
+
+
+def overall_read_fraction(design: Design, workload: Workload) -> float:
+    """Return the share of reads among the requests to all tables."""
+    main = workload.read_fraction
+    return main + math.fsum(
+        table.share * (table.read_fraction - main) for table in design.others if table.read_fraction is not None
+    )
 
 
 def at_nodes(

@@ -18,6 +18,7 @@ from ....cluster.resources import ResourceDemand, total_demand
 from ....stores.resources import PAGE_CACHE_SHARE
 from ....workload import Popularity, Uniform, Workload
 from ..design.design import Design
+from ..design.load_profiles import overall_read_fraction
 from ..state.resources import CACHE_SIZES_PER_DECADE, CPU, cpu_demand, io_resources, page_cache_misses, stored_bytes
 from ..state.state import State
 
@@ -107,7 +108,7 @@ class MachineLoads:
 
     def nodes_if_even(self, state: State) -> Floats:
         """Return the fully used nodes that a load needs with perfect balance, and with all data in the page cache."""
-        read_fraction = state.model.workload.read_fraction
+        read_fraction = overall_read_fraction(state.model.design, state.model.workload)
         rates = state.rate * read_fraction * (1 - state.hit_ratio), state.rate * (1 - read_fraction)
         tasks = np.array([total_demand(state.model.design.tables, demand, *rates) for demand in UNIT_DEMANDS])
         tasks[COLD_TASKS] = 0.0

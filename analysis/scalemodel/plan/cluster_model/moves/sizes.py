@@ -13,6 +13,7 @@ from ..checks.measurements import IDLE_LOAD, SURVIVAL_TARGET, MeasuredCluster, h
 from ..checks.situations import ClusterSituation, situations
 from ..checks.targets import MEASURES, Targets
 from ..design.design import Design
+from ..design.load_profiles import overall_read_fraction
 from ..state.index_shards import max_useful_nodes
 from ..state.key_availability import counted_failovers
 from ..state.resources import PER_NODE_QUOTAS
@@ -247,7 +248,7 @@ def nodes_if_balanced(design: Design, workload: Workload, targets: Targets) -> f
     model = Model(design, workload)
     tables = design.tables
     limit = targets.utilisation or 1.0
-    read_fraction = workload.read_fraction
+    read_fraction = overall_read_fraction(design, workload)
     nodes_for_load = 0.0
     for situation in situations(design, workload, targets):
         if not situation.asked or situation.lost is not None:

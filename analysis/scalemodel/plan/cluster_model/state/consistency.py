@@ -218,6 +218,8 @@ def _miss_probability(
     local_acks, remote_wait = _write_waits(cluster, live_replicas, writer)
     if followers_serve_late:
         local_acks = min(local_acks, 1)
+    if followers_serve_late and not cluster.writes.after_leader:
+        remote_wait = 0.0  # the followers of a log learn of the commit only after the last acknowledgement
     # The followers start after the leader, so it has the write and cannot lose a race against them.
     leader_is_first = cluster.writes.to == "leader" and (
         cluster.writes.after_leader or (local_acks == 1 and not remote_wait) or cluster.reads.to == "followers"

@@ -13,6 +13,7 @@ from ....workload import Workload
 from ...values.catalogue import Volume
 from ...values.price_list import VOLUME_PRICE, machines, memory_price
 from ..design.design import Design
+from ..design.load_profiles import overall_read_fraction
 from .resources import (
     DISK_BANDWIDTH,
     DISK_OPERATIONS,
@@ -127,7 +128,7 @@ def volume_performance(design: Design, workload: Workload, hits: CheResult | Non
     if node._volume_speeds is not None and None in stated_limits.values():
         return node._volume_speeds(design, workload)
     peak = workload.load.peak()
-    read_fraction = workload.read_fraction
+    read_fraction = overall_read_fraction(design, workload)
     rates = peak * read_fraction * (1.0 if hits is None else hits.miss_ratio), peak * (1 - read_fraction)
     provisioned_by_resource = {}
     for resource in io_resources(design, workload, 1 / design.nodes, hits):
@@ -167,10 +168,11 @@ def io_operations(design: Design, workload: Workload, hits: CheResult | None) ->
     size = workload.mean_object_size / design.node.compression_ratio
     cached_share = BUFFER_CACHE_SHARE * memory / (size * workload.popularity.n)
     pages = design.placing.io_per_read * math.ceil(size / PAGE_BYTES)
-    reads = workload.read_fraction * (1.0 if hits is None else hits.miss_ratio)
+    read_fraction = overall_read_fraction(design, workload)
+    reads = read_fraction * (1.0 if hits is None else hits.miss_ratio)
     per_read = pages * page_cache_misses(workload.popularity, cached_share, hits)
     per_write = pages * page_cache_misses(workload.popularity, cached_share) + math.ceil(size / LOG_WRITE_BYTES)
-    return reads * per_read + (1 - workload.read_fraction) * per_write
+    return reads * per_read + (1 - read_fraction) * per_write
 
 
 def io_costs(design: Design, workload: Workload, hits: CheResult | None) -> tuple[float, float]:
@@ -192,7 +194,7 @@ def io_costs(design: Design, workload: Workload, hits: CheResult | None) -> tupl
 def _write_cost(design: Design, workload: Workload) -> float:
     """Return what a provider charges for the bytes that are written."""
     size = sent_bytes(design, workload) or 0.0
-    yearly_bytes_written = workload.load.mean() * years * (1 - workload.read_fraction) * size
+    yearly_bytes_written = workload.load.mean() * years * (1 - overall_read_fraction(design, workload)) * size
     price = engine_write_price(design.machine_system)
     if price is not None and has_list_unit_prices(design):
         return max(yearly_bytes_written - MONTHS_PER_YEAR * price.free_bytes_per_month, 0.0) * price.per_byte
@@ -204,9 +206,10 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
     size = sent_bytes(design, workload)
     if size is None or not design.traffic_prices:
         return 0.0
-    node_read_fraction = workload.read_fraction * miss_ratio
+    read_fraction = overall_read_fraction(design, workload)
+    node_read_fraction = read_fraction * miss_ratio
     reads, writes = crossed(design.tables)
-    write_fraction = 1 - workload.read_fraction
+    write_fraction = 1 - read_fraction
     free_copies = writes.replicated if service_terms(design).free_replication else 0.0
     cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
     cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions

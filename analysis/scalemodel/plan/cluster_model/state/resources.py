@@ -17,6 +17,7 @@ from ....workload import Popularity, Uniform, Workload
 from ..design.calibration import Calibration
 from ..design.design import Design
 from ..design.guessed_size import size_role
+from ..design.load_profiles import overall_read_fraction
 
 CPU = "CPU"
 CPU_CREDITS = "CPU credits"
@@ -273,6 +274,32 @@ def _disk(design: Design, workload: Workload, data_share: float, hits: CheResult
     return Resource(DISK_OPERATIONS, operation_demand, *node.iops_limits, missing_keys, "cluster.iops"), bandwidth
 
 
+def missing_resource_keys(design: Design, workload: Workload) -> dict[str, tuple[str, ...]]:
+    """Return the keys without which the network, the disks or the cache cannot be checked, by resource."""
+    resources = io_resources(design, workload, data_share=1.0)
+    missing_keys: dict[str, tuple[str, ...]] = {}
+    for resource in resources:
+        keys = resource.demand_keys if resource.demand is None else ()
+        if resource.lacks_supply:
+            keys = (resource.supply_key if design.machine else "cluster.machine", *keys)
+        if keys:
+            missing_keys[resource.name] = keys
+    on_volume = design.node.on_volume and not design.placing.in_memory
+    storage_grows = design.placing.has_shared_volume or (on_volume and not missing_data_keys(workload))
+    is_fill_unknown = design.disk is None or bool(missing_data_keys(workload))
+    if resources and is_fill_unknown and (design.disk is not None or not storage_grows):
+        disk_keys = (
+            () if design.disk is not None or on_volume else ("cluster.disk" if design.machine else "cluster.machine",)
+        )
+        data_keys = missing_data_keys(workload)
+        if design.placing.sequential and workload.popularity is None:
+            data_keys = ("workload.retention",)
+        missing_keys[MEMORY if design.placing.in_memory else DISK_SPACE] = disk_keys + data_keys
+    if design.cache is not None and workload.popularity is None:
+        missing_keys["cache"] = ("workload.objects",)
+    return missing_keys
+
+
 def missing_data_keys(workload: Workload) -> tuple[str, ...]:
     """Return the keys without which the size of the data is unknown."""
     inputs = {"workload.objects": workload.popularity, "workload.object_bytes": workload.object_size}
@@ -311,7 +338,7 @@ def _lru_misses(popularity: Popularity, cached_share: float, hits: CheResult | N
 def units_per_request(design: Design, workload: Workload, miss_ratio: float) -> tuple[float, float]:
     """Return the read units in the busiest region and the write units in each region, for a mean request."""
     partition = design.placing.partition
-    read_fraction = workload.read_fraction
+    read_fraction = overall_read_fraction(design, workload)
     assert partition is not None
     reads, writes = design.tables.limits
     return read_fraction * miss_ratio * reads.reads * partition.reads, (
@@ -334,13 +361,14 @@ def quota_amounts(
     elif largest_node is not None:
         usage["max_volume"] = largest_node / (design.placing.max_fill or 1.0)
     if (size := sent_bytes(design, workload)) is not None:
-        write_bandwidth = peak * (1 - workload.read_fraction) * size
+        read_fraction = overall_read_fraction(design, workload)
+        write_bandwidth = peak * (1 - read_fraction) * size
         usage["max_item"] = size
         usage["max_shard_writes"] = write_bandwidth * design.replicas / design.nodes
         usage["max_ingress"] = write_bandwidth / design.nodes
         if design.placing.partitions:
             usage["max_partition_rate"] = write_bandwidth / design.placing.partitions
-        usage["max_egress"] = peak * workload.read_fraction * size / design.nodes
+        usage["max_egress"] = peak * read_fraction * size / design.nodes
     if design.placing.partition is not None:
         reads, writes = units_per_request(design, workload, miss_ratio)
         usage |= {"max_read_units": peak * reads, "max_write_units": peak * writes}

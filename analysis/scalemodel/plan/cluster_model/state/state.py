@@ -6,20 +6,22 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import zip_longest
+from typing import cast
 
 import numpy as np
 
 from ...._mapping import without_none
 from ....cache import CheResult, ExpiringResult
 from ....cluster import Band, Cluster, ClusterLatency, Loaded, Profile, fullest
+from ....cluster.loaded import loaded_tables
 from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
-from ....latency import Constant, Latency
+from ....latency import Constant
 from ....stores.quotas import QuotaUse
 from ....workload import ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
 from ..design.extra_calls import SINGLE_CALLS, CallLoad, SteadyCalls, settled_load
-from ..design.load_profiles import table_profiles, unit_profile
+from ..design.load_profiles import overall_read_fraction, table_profiles, unit_profile
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import ConnectionLoad, missing_connection_keys
 from .consistency import always_fresh, stale_share
@@ -38,7 +40,7 @@ from .resources import (
     Resource,
     cpu_demand,
     io_resources,
-    missing_data_keys,
+    missing_resource_keys,
     quota_amounts,
     quota_uses,
     stored_bytes,
@@ -227,30 +229,7 @@ class Model:
     @cached_property
     def unchecked(self) -> Mapping[str, tuple[str, ...]]:
         """The resources that cannot be checked, each with the keys that the plan lacks for it."""
-        design = self.design
-        resources = io_resources(self.design, self.workload, data_share=1.0)
-        missing_keys: dict[str, tuple[str, ...]] = {}
-        for resource in resources:
-            keys = resource.demand_keys if resource.demand is None else ()
-            if resource.lacks_supply:
-                keys = (resource.supply_key if design.machine else "cluster.machine", *keys)
-            if keys:
-                missing_keys[resource.name] = keys
-        on_volume = design.node.on_volume and not design.placing.in_memory
-        storage_grows = design.placing.has_shared_volume or (on_volume and not missing_data_keys(self.workload))
-        if resources and self.disks is None and (design.disk is not None or not storage_grows):
-            disk_keys = (
-                ()
-                if design.disk is not None or on_volume
-                else ("cluster.disk" if design.machine else "cluster.machine",)
-            )
-            data_keys = missing_data_keys(self.workload)
-            if design.placing.sequential and self.workload.popularity is None:
-                data_keys = ("workload.retention",)
-            missing_keys[self.space] = disk_keys + data_keys
-        if design.cache is not None and self.popularity is None:
-            missing_keys["cache"] = ("workload.objects",)
-        return missing_keys | missing_connection_keys(design)
+        return missing_resource_keys(self.design, self.workload) | missing_connection_keys(self.design)
 
     def nodes_if_even(self, rate: float, limit: float) -> float:
         """Return the nodes needed at a rate with perfect balance, which is a lower bound."""
@@ -258,7 +237,7 @@ class Model:
         workload = self.workload
         tables = self.design.tables
         hits = self.hits(rate)
-        read_fraction = workload.read_fraction
+        read_fraction = overall_read_fraction(design, workload)
         rates = rate * read_fraction * (1.0 if hits is None else hits.miss_ratio), rate * (1 - read_fraction)
         operations = cpu_demand(design, workload) or ResourceDemand(read=1.0, write=tables.writes.cost)
         capacity = design.speed * float(np.mean(tables.nodes.capacity)) * len(tables.nodes) / design.nodes
@@ -369,7 +348,7 @@ class State:
     @cached_property
     def connections(self) -> ConnectionLoad:
         """The calls in flight, against the pools and the connection limit."""
-        reads = self.model.workload.read_fraction
+        reads = overall_read_fraction(self.model.design, self.model.workload)
         return ConnectionLoad(self.model.design, self._operations, self.rate, reads * (1 - self.hit_ratio), 1 - reads)
 
     @cached_property
@@ -384,8 +363,7 @@ class State:
     def _calls(self) -> SteadyCalls:
         clients = self.model.design.clients
         assert clients is not None
-        shares = np.array([self.connections.read_share, self.connections.write_share])
-        return SteadyCalls(clients.policy, clients._timeout, self.loaded, shares)
+        return SteadyCalls(clients.policy, clients._timeout, self.cases)
 
     def _profiles_of(self, demand: ResourceDemand) -> tuple[Profile, ...]:
         return tuple(resource_profile(operations, demand) for operations in self._operations)
@@ -509,19 +487,23 @@ class State:
         return max(case.profile.busiest_in(confidence) * case.rate / case.capacity for case in self.cases)
 
     @cached_property
-    def reads(self) -> Latency | None:
+    def reads(self) -> ClusterLatency | ThroughCache | None:
         """Read latency, including cache hits."""
-        node_latency = self._slowest("reads")
-        return None if node_latency is None else self._with_cache(node_latency)
+        return self._slowest("reads")
 
-    def _with_cache(self, node_latency: ClusterLatency) -> Latency:
+    def _with_cache(self, node_latency: ClusterLatency) -> ClusterLatency | ThroughCache:
         """Return the latency of reads through the cache, if there is one. A cold cache still adds its lookup time."""
         design = self.model.design
         if design.cache is None:
             return node_latency
         return ThroughCache(design.latency.hit or Constant(0.0), self.hit_ratio, node_latency)
 
-    def latencies_from(self, side: str, region: int) -> list[Latency]:
+    def _judged_latencies(self, side: str) -> list[ClusterLatency | ThroughCache]:
+        """Return the latency of "reads" or "writes" for each table and loss. A target applies to all of them."""
+        latencies = [latency for case in self.cases if (latency := getattr(case, side)) is not None]
+        return list(map(self._with_cache, latencies)) if side == "reads" else latencies
+
+    def latencies_from(self, side: str, region: int) -> list[ClusterLatency | ThroughCache]:
         """Return the latency of "reads" or "writes" from a region, after each loss that leaves it with clients."""
         cases = [case for case in self.cases if case.profile.cluster.clients[region] > 0]
         if side == "writes":
@@ -531,14 +513,14 @@ class State:
     @cached_property
     def writes(self) -> ClusterLatency | None:
         """Write latency, until enough replicas have acknowledged the write."""
-        return self._slowest("writes")
+        return cast("ClusterLatency | None", self._slowest("writes"))
 
-    def _slowest(self, side: str) -> ClusterLatency | None:
-        """Return how long reads or writes take after the loss that makes them slowest."""
-        latencies = [latency for case in self.cases if (latency := getattr(case, side)) is not None]
+    def _slowest(self, side: str, region: int = 0) -> ClusterLatency | ThroughCache | None:
+        """Return the latency of the table and the loss with the highest p99; by default, where targets are judged."""
+        latencies = (self.latencies_from(side, region) if region else []) or self._judged_latencies(side)
         if len(latencies) < 2:
             return next(iter(latencies), None)
-        return max(latencies, key=lambda latency: float(latency.quantile(0.99)))
+        return max(latencies, key=lambda latency: latency._interpolated_quantile(np.array([0.01])).item())
 
     @cached_property
     def unanswered(self) -> float:
@@ -546,7 +528,7 @@ class State:
 
         These requests have lost their quorum or wait at an overloaded node.
         """
-        read_fraction = self.model.workload.read_fraction
+        read_fraction = overall_read_fraction(self.model.design, self.model.workload)
         worst_share = self.without_quorum
         for case in self.cases:
             if case.reads is not None and read_fraction > 0:
@@ -558,7 +540,7 @@ class State:
     @property
     def without_quorum(self) -> float:
         """Fraction of the keys without a read or write quorum."""
-        read_fraction = self.model.workload.read_fraction
+        read_fraction = overall_read_fraction(self.model.design, self.model.workload)
         reads, writes = (max(profile.unserved[side] for profile in self._operations) for side in (0, 1))
         share = max(reads if read_fraction > 0 else 0.0, writes if read_fraction < 1 else 0.0, 0.0)
         return share if share < 1 - 1e-12 else 1.0  # a sum over shards may be off by its rounding
@@ -583,12 +565,16 @@ class State:
 
     def stale_reads(self, after: float) -> float | None:
         """Return the share of the reads that miss a write of a given age; None where it cannot be known."""
-        design = self.model.design
-        writes = self.writes
+        stale_shares = []
+        read_shares = []
+        for (_, design, _), (nodes, shares) in zip(self.model.design.parts, loaded_tables(self.cases), strict=True):
+            writes = nodes.writes
+            if writes is None and not always_fresh(design):
+                return None
+            stale_shares.append(0.0 if writes is None else stale_share(design, nodes.profile.cluster, writes, after))
+            read_shares.append(shares[0])
+        stale_at_nodes = float(np.average(stale_shares, weights=read_shares if any(read_shares) else None))
         hits = self.hits
-        if not always_fresh(design) and writes is None:
-            return None
-        stale_at_nodes = 0.0 if writes is None else stale_share(design, self.loaded.profile.cluster, writes, after)
         if hits is None:
             return stale_at_nodes
         stale_hits = 0.0
