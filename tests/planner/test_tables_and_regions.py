@@ -69,6 +69,13 @@ def test_stale_reads_count_by_the_share_of_each_table():
     assert figure(plan, "stale_reads") == pytest.approx(0.3 * 2 / 3, rel=0.01)
 
 
+def test_a_table_of_a_hosted_store_cannot_have_other_replicas():
+    with pytest.raises(ValueError, match="keeps 3 replicas of all tables"):
+        Plan.of(
+            system="spanner", workload={"rate": 1}, cluster={"nodes": 3}, tables={"a": {"share": 0.1, "replicas": 1}}
+        )
+
+
 def test_the_writes_of_a_table_are_billed():
     workload = {"rate": 1_000, "objects": 1_000_000, "object_bytes": "1 kB"}
     tables = {"log": {"share": 0.5, "read_fraction": 0}}

@@ -1,6 +1,7 @@
 """Series from monitoring as one table of simultaneous samples, and the busiest of those samples."""
 
 from collections.abc import Mapping
+from typing import Literal
 
 import numpy as np
 from numpy.typing import NDArray
@@ -13,6 +14,13 @@ from ..errors import InputError
 BUSIEST_SHARE = 0.05
 MIN_BUSIEST_SAMPLES = 3
 """The median of three samples ignores one outlier."""
+
+_STEPS_BY_METHOD: Mapping[Literal["nearest", "pad", "backfill"], float] = {
+    "nearest": 0.5,
+    "pad": 0.9999,
+    "backfill": 0.9999,
+}
+"""How far from its label a sample of a step can lie."""
 
 
 def busiest(load: Floats) -> NDArray[np.intp]:
@@ -65,7 +73,7 @@ def _at_times_of(coarsest: "pd.Series", column: "pd.Series") -> "pd.Series":
     Tools label a step with its middle, its start or its end. The reading that fits the values best is used.
     """
     candidates = []
-    for method, steps in (("nearest", 0.5), ("pad", 0.9999), ("backfill", 0.9999)):
+    for method, steps in _STEPS_BY_METHOD.items():
         rows = coarsest.index.get_indexer(column.index, method, tolerance=steps * _step(coarsest))
         candidates.append(column.groupby(rows).mean().reindex(range(len(coarsest))).set_axis(coarsest.index))
     return max(candidates, key=lambda means: means.cov(coarsest, min_periods=2))

@@ -92,6 +92,8 @@ def cluster_tables(
     capacity = np.full(len(zone_of), np.inf if placing.partition else node_capacity)
     majority = {True: "leaders", False: "", "primaries": "leaders"}.get(placing.elects, placing.elects)
     read_target = {"first": "leader", "replicas": "followers"}.get(placing.reads_from, "any")
+    if placing.successors and sum(replicas) == 1:  # the further members of a shard do not have its data
+        read_target = "leader"
     read_check = "majority" if placing.fresh is True else placing.fresh or ""
     local_writes = placing.partition is not None and len(zones) > 1  # each region of a global table has its leader
     return Cluster(

@@ -70,14 +70,14 @@ class TimeColumns:
 
     def _samples(self, block: Any, names: list[Any], usual_names: list[Any]) -> dict[Any, Floats]:
         """Return the first times of each column that has a time in most rows."""
-        samples = {}
+        samples: dict[Any, Floats] = {}
         for name in names:
             with suppress(InputError, pa.ArrowException, OverflowError, IndexError):
                 rows = _first_rows(block[name])
                 if name in usual_names or _ARRIVAL_NAME.fullmatch(plain(name)) or _are_dates(rows):
                     times = self._seconds_of(name, rows)
                     if 2 * np.isfinite(times).sum() > len(times):
-                        samples[name] = pd.Series(times).where(np.isfinite(times)).ffill().bfill().to_numpy()
+                        samples[name] = pd.Series(times).where(np.isfinite(times)).ffill().bfill().to_numpy(np.float64)
         return samples
 
     def _seconds_of(self, name: Any, column: Any) -> Floats:

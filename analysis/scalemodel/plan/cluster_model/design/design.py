@@ -302,6 +302,8 @@ class Design(EvenCluster):
         for side in ("reads", "writes"):  # reject levels that need more replicas than there are
             self.needed(side)
         if placing.hosted:
+            if any(table.replicas not in (None, self.replicas) for table in self.others):
+                raise InputError(f"the provider keeps {self.replicas} replicas of all tables: remove those of a table")
             return
         if self.nodes < region_count * self.zones and not self.nodes_in:
             raise InputError(
@@ -517,7 +519,7 @@ class Design(EvenCluster):
     @cached_property
     def topology(self) -> Topology:
         """The nodes and where they are."""
-        if self.listed is not None:
+        if self.listed is not None and not self.placing.hosted:
             nodes = self.listed.members
             places = {"region": [member.region for member in nodes]} if self.regions else {}
             places["zone"] = [f"{member.region}{member.zone}" or "a" for member in nodes]

@@ -216,6 +216,8 @@ def check_that_no_size_meets(cluster: MeasuredCluster) -> Check | None:
         situation = ClusterSituation.under(cluster.workload, check.situation)
         if not check.binding or name in ("cost", "recovery"):
             continue
+        if name == "utilisation" and math.isfinite(check.used):  # a lower load meets it
+            continue
         if check.target == SURVIVAL_TARGET:
             if any(cluster.demand.exhausted(lost) in ("zone", "region") for lost in cluster.demand.tolerated):
                 return check

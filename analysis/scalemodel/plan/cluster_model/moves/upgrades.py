@@ -171,10 +171,10 @@ def _upgrades(
     if choice.shrink:
         unlimited_cluster = unlimited_cluster.minimal() or unlimited_cluster
     min_nodes = max(min_nodes, unlimited_cluster.design.nodes)
-    smallest = cluster.with_nodes(min_nodes)
-    may_keep_machine = not choice.shrink and not adds_undersized_nodes(current, smallest.design)
-    if may_keep_machine and holds(smallest, without_cost(cluster)):
-        return
+    if not choice.shrink:
+        smallest = cluster.with_nodes(min_nodes)
+        if not adds_undersized_nodes(current, smallest.design) and holds(smallest, without_cost(cluster)):
+            return
     for relief in _reliefs(cluster, choice):
         search = HardwareSearch(with_remedies(cluster, relief), choice, min_nodes)
         best_upgrades = search.best_of_each_class(max_cost)

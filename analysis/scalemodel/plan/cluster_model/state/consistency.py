@@ -149,7 +149,8 @@ def _followers_serve_late(design: Design) -> bool:
     """
     placing = design.placing
     can_miss_leader = sum(design.needed("reads").values()) < design.replicas - placing.standbys
-    return placing.led and (placing.ships_after_flush or placing.sequential) and can_miss_leader
+    has_consensus_log = placing.elects == "members" and not (placing.ships_after_apply or placing.partition)
+    return placing.led and (placing.ships_after_flush or placing.sequential or has_consensus_log) and can_miss_leader
 
 
 def stale_share(design: Design, cluster: Cluster, writes: ClusterLatency, after: float) -> float:

@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import lru_cache
-from typing import NamedTuple, Self
+from typing import Any, NamedTuple, Self
 
 import numpy as np
 
@@ -95,7 +95,8 @@ class Guarantees(NamedTuple):
 
     def ignoring(self, levels: Iterable[Level]) -> Self:
         """Return the guarantees without the failures survived at some levels, which another clause covers."""
-        return self._replace(**{f"{level}s": 0 for level in levels})
+        counts: dict[str, Any] = {f"{level}s": 0 for level in levels}
+        return self._replace(**counts)
 
     @property
     def strength(self) -> tuple[int, ...]:

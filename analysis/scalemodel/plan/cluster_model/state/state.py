@@ -15,7 +15,7 @@ from ....cache import CheResult, ExpiringResult
 from ....cluster import Band, Cluster, ClusterLatency, Loaded, Profile, fullest
 from ....cluster.loaded import loaded_tables
 from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
-from ....latency import Constant
+from ....latency import Constant, Latency
 from ....stores.quotas import QuotaUse
 from ....workload import ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL
@@ -487,7 +487,7 @@ class State:
         return max(case.profile.busiest_in(confidence) * case.rate / case.capacity for case in self.cases)
 
     @cached_property
-    def reads(self) -> ClusterLatency | ThroughCache | None:
+    def reads(self) -> Latency | None:
         """Read latency, including cache hits."""
         return self._slowest("reads")
 

@@ -82,7 +82,7 @@ def _rounded(value: float) -> float:
 
 
 def _mismatch(cpu: "pd.Series", at_peak: float, table: str) -> str:
-    usual_high = cpu.quantile(USUAL_HIGH_QUANTILE)
+    usual_high = float(cpu.quantile(USUAL_HIGH_QUANTILE))
     if at_peak >= MIN_SHARE_OF_USUAL_HIGH * usual_high:
         return ""
     return (

@@ -250,7 +250,7 @@ class SystemSearch:
         proposals = (
             self.propose(combination, model.system) for combination, model in sorted(feasible_models, key=rank)
         )
-        rivals = []
+        rivals: list[Fix[Any]] = []
         for proposal in filter(None, proposals):
             rivals += filter(None, [proposal, self._in_safer_zones(proposal)])
             if not rivals[-1]._write_safety_lost:
