@@ -15,7 +15,7 @@ from scalemodel.plan.cluster_model.state.cache_refill import (
     overloading_stampede,
     refill,
 )
-from scalemodel.plan.cluster_model.state.consistency import _miss_probability
+from scalemodel.plan.cluster_model.state.consistency import _Contacted, _miss_probability
 from scalemodel.workload import HotSet
 
 CONSTANT = {"read": {"constant": "4 ms"}, "contention": 0}
@@ -128,6 +128,13 @@ def test_a_write_reaches_another_region_after_half_a_round_trip():
 def test_a_read_2_ms_after_a_write_in_the_first_region(writes, reader, contacted, stale):
     tables = round_model(cluster=TWO_REGIONS, consistency=LOCAL_ONE | {"writes": writes}).design.tables
     share = _miss_probability(
-        tables, (3, 3), 0, reader, contacted, Exponential(0.02), 0.002, followers_serve_late=False
+        tables,
+        (3, 3),
+        0,
+        reader,
+        _Contacted(contacted, leader=0.0),
+        Exponential(0.02),
+        0.002,
+        followers_serve_late=False,
     )
     assert share == pytest.approx(stale, rel=0.005)

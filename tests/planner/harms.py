@@ -179,13 +179,24 @@ CURES = [
         ("only reads",),
         ("all in sync", "writes to all", "slow disk", "slow writes", "writes time out", "write quota", "slow failover"),
     ),
-    Cure("A log can be read from its last replica.", ("only reads",), ("no spread", "two zones"), ("kafka", "msk")),
+    Cure(
+        "Reads of one replica need no quorum.",
+        ("only reads",),
+        ("no spread", "two zones"),
+        ("kafka", "msk", *WITHOUT_NODES),
+    ),
     Cure(
         "Another region has further zones and replicas.",
         MORE_REGIONS,
         ("one zone", "two zones", "all in sync", "replicas together"),
     ),
     Cure("Replicas in different regions share no zone.", MORE_REGIONS, ("no spread",), ACROSS_REGIONS),
+    Cure(
+        "Secondaries apply a write while it waits for a distant majority.",
+        MORE_REGIONS,
+        ("reads on followers",),
+        ("mongodb",),
+    ),
     Cure("A region without clients has no timeouts.", ("an idle region",), ("remote clients time out",)),
     Cure("A cache serves the reads of a hot key.", ("a cache", "an expiring cache"), ("hot key",)),
     Cure(

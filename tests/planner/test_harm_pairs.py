@@ -52,6 +52,7 @@ def test_a_harm_stays_beside_two_facts(store, judge, count, tmp_path):
         ("dynamodb", "a table over the write quota", "growth", "cluster"),
         ("kafka", "reads on followers", "a second region", "cluster"),
         ("etcd", "reads on followers", "an idle region", "cluster"),
+        ("rds", "reads on followers", "a second region", "cluster"),
         ("memcached", "hot key", "any replica", "cluster"),
         ("spanner", "errors", "a listing", "cluster"),
         ("postgresql", "few IOPS", "observed CPU", "base"),

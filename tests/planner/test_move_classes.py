@@ -129,7 +129,8 @@ def test_a_search_states_the_tradeoff_that_evaluate_states():
         consistency="QUORUM",
         targets={"tolerate": "region"},
     )
-    best = plan.optimize("nodes", consistency=["LOCAL_QUORUM"])
+    assert "cluster.zones" in plan.optimize("nodes", consistency=["LOCAL_QUORUM"]).change  # which keeps more writes
+    best = plan.optimize("nodes", consistency=["LOCAL_QUORUM"], zones=[1])
     [in_same_zones] = (option for option in plan.evaluate().options if "cluster.zones" not in option.change)
     assert best.tradeoffs == in_same_zones.tradeoffs
     assert best.tradeoffs == [  # each region is one zone, and its quorum is 2 of 3

@@ -84,6 +84,34 @@ def test_the_writes_of_a_table_are_billed():
     assert split.evaluate().cost == pytest.approx(mixed.evaluate().cost)
 
 
+def test_the_replicas_of_a_table_add_traffic():
+    def traffic(**tables):
+        workload = {"rate": 5_000, "read_fraction": 0.5, "objects": 1_000_000, "object_bytes": "1 kB"}
+        cluster = {"nodes": 9, "zones": 3, "machine": "i4i.xlarge"}
+        return Plan.of(system="tidb", workload=workload, cluster=cluster, **tables).evaluate().model.costs["traffic"]
+
+    expected = 0.8 * traffic() + 0.2 * traffic(placement={"replicas": 5})
+    assert traffic() < traffic(tables={"ledger": {"share": 0.2, "replicas": 5}}) == pytest.approx(expected)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("timeout", "tables"),
+    [("80 ms", {}), ("500 ms", {"latency": {"read": {"p50": "1 ms", "p99": "3 ms", "p999": "2 s"}}})],
+)
+def test_a_longer_timeout_is_the_fix_that_keeps_the_writes(timeout, tables):
+    plan = Plan.of(
+        system="mysql",
+        workload={"rate": 4_000, "peak": 2, "read_fraction": 0.8},
+        cluster={"nodes": 3, "regions": ["us-east-1", "us-east-2", "us-west-2"], "machine": "r6i.4xlarge"},
+        consistency={"writes": "sync"},
+        clients={"timeout": timeout, "attempts": 1},
+        targets={"tolerate": "region", "availability": "99.9%"},
+        **tables,
+    )
+    assert list(plan.evaluate().fix.change) == ["clients.timeout"]
+
+
 @pytest.mark.slow
 def test_a_service_that_is_farther_from_its_store_than_the_timeout_is_not_served():
     store = {"system": "postgresql", "nodes": 6, "capacity": 20_000, "timeout": "50 ms", "attempts": 1}

@@ -266,3 +266,12 @@ def test_both_plans_have_the_cpu_of_the_peak_of_a_generated_week(seed):
     fitted = tomllib.loads(fit_cpu(8 * cpu, 0.8 * rate, 0.2 * rate).to_toml())["cluster"]
     assert cpu_at(plan.replace(observed={"rate": rate, "cpu": cpu, **SIZE})) == pytest.approx(peak_cpu, rel=0.1)
     assert cpu_at(plan.replace(**fitted)) == pytest.approx(peak_cpu, rel=0.1)
+
+
+def test_new_cpu_times_replace_an_observed_cpu():
+    tables = {"system": "redis", "workload": {"rate": 30_000}, "cluster": {"nodes": 6, "machine": "r6i.large"}}
+    observed = {"rate": 30_000, "nodes": 6, "machine": "r6i.large", "cpu": "50%"}
+    times = {"read": "45 us", "write": "45 us", "per_kb": 0}
+    measured_twice = Plan.of(**tables, observed=observed).replace(cpu=times).evaluate()
+    assert measured_twice.headroom == pytest.approx(Plan.of(**tables).replace(cpu=times).evaluate().headroom)
+    assert "observed.cpu is not used" in str(measured_twice)

@@ -265,6 +265,8 @@ class ClusterModel(MeasuredCluster):
         """Propose a small cache, client settings, fewer shards, another billing mode, a pooler, or uneven zones."""
         yield from map(self.remedy_of, savings(self.design, self.workload, self.stated_targets))
         yield from map(self.remedy_of, new_poolers(self))
+        if resized._write_safety_lost(self):  # the new nodes may only avoid timeouts, by acknowledging from nearby
+            yield from map(self.remedy_of, longer_timeout(self))
         design = resized.design
         if design.step > 1 and not design.placing.shards and design.placing.scheme != "cassandra":  # racks grow alike
             min_nodes = max(design.nodes - design.step, self.design.nodes) + 1

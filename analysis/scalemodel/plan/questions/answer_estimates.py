@@ -6,6 +6,12 @@ busiest resource, or if the answer sizes the cluster.
 
 Under another guess, `cache-size` compares its chosen size with no cache, and with caches of 0.01%, 1%, 10%, half and
 all of the objects.
+
+The verdict, `check` and `compare` try the guesses that affect a target. The advice tries the same on the recommended
+design. It changes if that design fails, or if today's, a smaller or a 10% cheaper one lasts until the horizon.
+
+A question or a forecast tries the guesses that name it, and those that decide the verdict or the advice. It changes if
+its decision does, or if its figure (for an availability, the downtime) moves by a quarter.
 """
 
 import math

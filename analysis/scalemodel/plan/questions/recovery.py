@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
@@ -51,6 +51,9 @@ BREAKER_DRAWBACK = "an open breaker also rejects requests that the nodes could s
 LIMIT_DRAWBACK = "the limit depends on the number of client processes"
 NO_RETRY_DRAWBACK = "users see every transient failure"
 """The drawbacks of the settings."""
+
+_simulated_outage = lru_cache(maxsize=8)(after_stall)
+"""Most guesses leave the inputs of the simulation as they are."""
 
 
 class Change(NamedTuple):
@@ -140,7 +143,7 @@ class RecoveryByClients(AnswerWithFix):
     @cached_property
     def _as_planned(self) -> Recovery:
         clients = self.clients
-        return after_stall(
+        return _simulated_outage(
             *self.loads, clients.policy, stall=self.outage, clients=clients.processes, within=MAX_RECOVERY_TIME
         )
 

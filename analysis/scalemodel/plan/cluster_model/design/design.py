@@ -298,7 +298,9 @@ class Design(EvenCluster):
                     f'[{{ between = ["{self.regions[0]}", "{region}"], seconds = "70 ms" }}]'
                 )
         if self.others and not 0 <= math.fsum(table.share for table in self.others) < 1:
-            raise InputError("the shares of the tables must add up to less than 100%: lower a share")
+            raise InputError(
+                "the shares of the tables must add up to less than 100%: the plan itself is the remaining table"
+            )
         for side in ("reads", "writes"):  # reject levels that need more replicas than there are
             self.needed(side)
         if placing.hosted:

@@ -9,8 +9,8 @@ from ...._planner.checks import Check, Target, checks, holds
 from ...._planner.sizing import MAX_SIZES_SCANNED
 from ....capacity import MOST_TIMES
 from ....workload import Workload
-from ..checks.measurements import IDLE_LOAD, SURVIVAL_TARGET, MeasuredCluster, highest_rates
-from ..checks.situations import ClusterSituation, situations
+from ..checks.measurements import IDLE_LOAD, SURVIVAL_TARGET, MeasuredCluster
+from ..checks.situations import situations
 from ..checks.targets import MEASURES, Targets
 from ..design.design import Design
 from ..design.load_profiles import overall_read_fraction
@@ -213,7 +213,6 @@ def check_that_no_size_meets(cluster: MeasuredCluster) -> Check | None:
     """Return a check that is missed at any load, cannot be measured, or needs more zones or regions."""
     for check in checks(cluster):
         name = check.target.metric.name
-        situation = ClusterSituation.under(cluster.workload, check.situation)
         if not check.binding or name in ("cost", "recovery"):
             continue
         if name == "utilisation" and math.isfinite(check.used):  # a lower load meets it
@@ -224,10 +223,7 @@ def check_that_no_size_meets(cluster: MeasuredCluster) -> Check | None:
         elif name == "quota" and check.missed and (quota := cluster.model.closest_quota):
             if quota.key not in (*PER_NODE_QUOTAS, "max_cluster_nodes") and not cluster.design.placing.everywhere:
                 return check
-        elif check.missed and (
-            check.met is None
-            or highest_rates(situation.then(cluster.model), cluster.limits, situation.lost).get(name) == 0
-        ):
+        elif check.missed and (check.met is None or cluster.max_load(check.target, check.situation) == 0):
             return check
     return None
 

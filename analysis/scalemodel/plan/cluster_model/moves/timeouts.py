@@ -20,7 +20,7 @@ MAX_TIMEOUT_SHARE = 0.1
 
 
 def longer_timeout(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
-    """Yield the shortest timeout that hardly counts against any target, if the plan's own does."""
+    """Yield the shortest timeout that hardly counts against any target, or else the longest, if the plan's counts."""
     clients = cluster.design.clients
     target = cluster.limits.availability
     if clients is None or clients._timeout is None:
@@ -35,7 +35,8 @@ def longer_timeout(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
         return target is None or failed_share <= MAX_TIMEOUT_SHARE * (1 - target)
 
     longer_timeouts = [timeout for timeout in TIMEOUTS if timeout > clients._timeout]
-    if not is_enough(clients._timeout) and (timeout := next(filter(is_enough, longer_timeouts), None)):
+    if longer_timeouts and not is_enough(clients._timeout):
+        timeout = next(filter(is_enough, longer_timeouts), longer_timeouts[-1])
         text = format_time(timeout)
         change = {"clients.timeout": text}
         yield design_remedy(CLIENT_SETTINGS, f"a timeout of {text}", change, partial(_with_timeout, timeout=timeout))

@@ -257,7 +257,7 @@ def _write_waits(cluster: Cluster, live_replicas: Sequence[int], writer: int) ->
             if place in (-1, region)
             for _ in range(replicas)
         )
-        trips += replica_trips[:count] if count else replica_trips
+        trips += replica_trips[: count or cluster.promotable or None]
     return trips.count(0.0), max(trips, default=0.0)
 
 

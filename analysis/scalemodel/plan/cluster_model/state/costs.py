@@ -206,7 +206,15 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
     size = sent_bytes(design, workload)
     if size is None or not design.traffic_prices:
         return 0.0
-    read_fraction = overall_read_fraction(design, workload)
+    price = math.fsum(
+        share * _traffic_price(table, workload.read_fraction if reads is None else reads, miss_ratio)
+        for share, table, reads in design.parts
+    )
+    return workload.load.mean() * years * size * price
+
+
+def _traffic_price(design: Design, read_fraction: float, miss_ratio: float) -> float:
+    """Return the price of the traffic for each byte of a request to one table."""
     node_read_fraction = read_fraction * miss_ratio
     reads, writes = crossed(design.tables)
     write_fraction = 1 - read_fraction
@@ -214,8 +222,7 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
     cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
     cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions
     prices = design.traffic_prices
-    price = cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)
-    return workload.load.mean() * years * size * price
+    return cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)
 
 
 def billed_by_units(design: Design) -> bool:

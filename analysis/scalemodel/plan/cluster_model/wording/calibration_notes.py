@@ -106,7 +106,7 @@ def samples_text(component: CalibratedComponent) -> str:
     for key, value in component.sampled.items():
         keys_by_source.setdefault(value.source, []).append(joined(key, value.text and f"({value.text})"))
     clauses = "; ".join(f"{listed(keys)} as {source}" for source, keys in keys_by_source.items())
-    return clauses and f"Observation{component.of_name}: read {clauses}."
+    return clauses and f"Observation{component.of_name}: took {clauses}."
 
 
 def dropped_warning(component: CalibratedComponent) -> str:

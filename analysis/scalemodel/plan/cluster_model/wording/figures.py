@@ -270,7 +270,9 @@ def _availability(model: Model) -> Iterator[ReportedValue]:
         "downtime a year of a key",
         (model.yearly_unavailability or 0.0) * years,
         "s",
-        "of reads or writes",
+        "of reads or writes, with timeouts"
+        if model.design.clients and model.design.clients._timeout
+        else "of reads or writes",
     )
     if failover_share := counted_failovers(model.design, model.workload.read_fraction):
         yield ReportedValue("availability", "yearly downtime from failovers", failover_share * years, "s")

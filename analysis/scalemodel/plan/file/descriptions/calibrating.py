@@ -300,9 +300,17 @@ def in_force(calibration: Calibration, tables: Mapping[str, Any]) -> Calibration
     Another store keeps only the data and the cache hits. A change that states an input replaces its correction.
     """
     is_other_store = tables.get("system") != calibration.design_tables.get("system")
-    return calibration.without(
-        {key for key in MEASUREMENTS if rivals_of(key, tables) or (is_other_store and key not in ("disk", "hits"))}
-    )
+    replaced = {
+        key for key in MEASUREMENTS if rivals_of(key, tables) or (is_other_store and key not in ("disk", "hits"))
+    }
+    # A factor on the default CPU times would count twice on times that a change states first, such as fitted ones.
+    if calibration.plan_tables and _states_cpu_times(tables) and not _states_cpu_times(calibration.plan_tables):
+        replaced.add("cpu")
+    return calibration.without(replaced)
+
+
+def _states_cpu_times(tables: Mapping[str, Any]) -> bool:
+    return any(value_of(tables, f"cluster.cpu.{side}") is not None for side in ("read", "write"))
 
 
 def with_defined_values(tables: Mapping[str, Any], calibration: Calibration) -> dict[str, Any]:
