@@ -198,6 +198,8 @@ CURES = [
         ("mongodb",),
     ),
     Cure("A region without clients has no timeouts.", ("an idle region",), ("remote clients time out",)),
+    Cure("A spare replica answers while another pauses.", ("a hedge",), ("pauses",)),
+    Cure("Replicas share the reads of a hot key.", ("any replica",), ("hot key",)),
     Cure("A cache serves the reads of a hot key.", ("a cache", "an expiring cache"), ("hot key",)),
     Cure(
         "The observed disks served the load, which outranks the guessed operations per request.",

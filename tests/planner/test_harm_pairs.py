@@ -53,6 +53,7 @@ def test_a_harm_stays_beside_two_facts(store, judge, count, tmp_path):
         ("kafka", "reads on followers", "a second region", "cluster"),
         ("etcd", "reads on followers", "an idle region", "cluster"),
         ("rds", "reads on followers", "a second region", "cluster"),
+        ("etcd", "a table that writes to all", "only reads", "system"),
         ("memcached", "hot key", "any replica", "cluster"),
         ("spanner", "errors", "a listing", "cluster"),
         ("postgresql", "few IOPS", "observed CPU", "base"),

@@ -77,7 +77,8 @@ class TimeColumns:
                 if name in usual_names or _ARRIVAL_NAME.fullmatch(plain(name)) or _are_dates(rows):
                     times = self._seconds_of(name, rows)
                     if 2 * np.isfinite(times).sum() > len(times):
-                        samples[name] = pd.Series(times).where(np.isfinite(times)).ffill().bfill().to_numpy(np.float64)
+                        gapless_times = pd.Series(times).where(np.isfinite(times)).ffill().bfill()
+                        samples[name] = np.asarray(gapless_times, np.float64)
         return samples
 
     def _seconds_of(self, name: Any, column: Any) -> Floats:

@@ -25,7 +25,7 @@ from ..cluster_model.moves.sizes import min_valid_size
 from ..cluster_model.state.connection_load import product_of
 from ..cluster_model.state.index_shards import with_shards_of
 from ..cluster_model.state.split_partitions import split_further
-from ..cluster_model.state.state import Model
+from ..cluster_model.state.state import NEGLIGIBLE_SHARE, Model
 from ..cluster_model.state.state import State as ClusterState
 
 NEGLIGIBLE_LOAD = 1e-6
@@ -147,7 +147,7 @@ def _store_response(store: StoreRules, reads: float, writes: float, lost: tuple[
     has_unanswered_calls = (reads and response.reads is None) or (writes and response.writes is None)
     if (
         lost
-        and has_unanswered_calls
+        and (has_unanswered_calls or state.without_quorum > NEGLIGIBLE_SHARE)
         and (not FULL <= response.utilisation < math.inf or _lacks_replicas(store, reads, writes, lost))
     ):
         return response._replace(utilisation=math.inf, resource="")

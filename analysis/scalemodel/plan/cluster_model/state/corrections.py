@@ -142,8 +142,8 @@ def caps_of(state: State, measured_keys: Collection[str]) -> tuple[Correction, .
     ceilings = {DISK_OPERATIONS: ceiling}
     if not design.placing.sequential or size_role(state.model.workload) == "load":
         ceilings[DISK_BANDWIDTH] = ceiling
-    # A failure can at most move the work of all nodes to one.
-    guessed = [name for name in ceilings if name not in measured and utilisations.get(name, 0) * design.nodes > ceiling]
+    max_growth = max(table.replicas for _, table, _ in design.parts)  # the last replica takes the work of all
+    guessed = [name for name in ceilings if name not in measured and utilisations.get(name, 0) * max_growth > ceiling]
     if measured and guessed:
         for name, failure_ceiling in _ceilings_in_failures(state, guessed, measured):
             ceilings[name] = min(ceilings[name], failure_ceiling)
