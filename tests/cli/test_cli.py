@@ -324,12 +324,14 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
 def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())
-    assert re.match(r"Sized for the next 12 months\. .*: 27 nodes, 2 replicas, consistency ONE, i4i\.xlarge", told)
+    assert re.match(
+        r"Sized for the next 12 months\. .*: 60 nodes, 3 replicas, consistency LOCAL_QUORUM, i4i\.xlarge", told
+    )
     assert re.search(r"^now +\S.* 24 ", designs, re.M)
     assert "the busiest node exceeds 70% utilisation" in told
     best = json.loads(run("optimize", "--json", EXAMPLE).stdout)
     assert best["holds"]
-    assert "27 nodes of i4i.xlarge, 2 replicas, ONE" in best["title"]
+    assert "60 nodes of i4i.xlarge, 3 replicas, LOCAL_QUORUM" in best["title"]
     assert best["now"]["nodes"] == 24
     assert "the busiest node exceeds 70% utilisation" in best["now"]["broken"]
     front = json.loads(run("pareto", "--json", "--objectives", "cost,stale_reads", EXAMPLE).stdout)

@@ -52,8 +52,9 @@ def agrees(plan):
 def test_the_tradeoffs_of_the_cheapest_design_are_reported():
     plan = shared_plan(ROOT / "data" / "designs" / "session_store.toml")
     best = optimize(plan.savings, plan.workload, plan.targets).design
-    assert (best.replicas, str(best.consistency)) == (2, "ONE")
-    reason = plan.recommend().reasons[2]  # after the guesses and the finding
-    assert "a node failure can lose acknowledged writes" in reason
+    assert (best.replicas, str(best.consistency)) == (3, "LOCAL_QUORUM")  # writes at ONE are cheaper, but can be lost
+    with_stale_reads = plan.with_values({"explore.consistency": [["ONE", "LOCAL_QUORUM"], "LOCAL_QUORUM"]})
+    reason = with_stale_reads.recommend().reasons[2]  # after the guesses and the finding
+    assert "can lose acknowledged writes" not in reason
     assert "reads may be stale" in reason
     assert "Moves tried: nodes, " in reason
