@@ -11,7 +11,17 @@ import numpy as np
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
-from reference.simulated_failures import Replica, Risks, Rule, at_least, local_majority, majority, simulate_downtime
+from reference.simulated_failures import (
+    DOMAIN_OUTAGES_PER_YEAR,
+    YEAR,
+    Replica,
+    Risks,
+    Rule,
+    at_least,
+    local_majority,
+    majority,
+    simulate_downtime,
+)
 
 from scalemodel.plan import Plan
 
@@ -39,10 +49,12 @@ class Agreement(NamedTuple):
     model: float
     simulated: float
     error: float
+    repeated_stalls: float
+    """The model's excess for Kafka. No key says how often a zone fails, so each of its replicas counts as a stall."""
 
     @property
     def errors_apart(self) -> float:
-        return abs(self.model - self.simulated) / self.error
+        return abs(self.model - self.repeated_stalls - self.simulated) / self.error
 
 
 def random_tables(seed: int) -> dict[str, Any]:
@@ -62,8 +74,6 @@ def random_tables(seed: int) -> dict[str, Any]:
         nodes = replicas if has_few_nodes else {region: int(rng.integers(6, 16)) for region in regions}
         cluster = {"regions": nodes, "zones": min(zone_count, *nodes.values())}
     down = {"node": rng.uniform(0.002, 0.01), "zone": rng.uniform(1e-4, 1e-3)}
-    if system == "kafka":  # the model counts a stall for each replica, also if one zone takes several of them
-        down["zone"] = 0.0
     if len(regions) > 1:
         down["region"] = rng.uniform(2e-5, 2e-4)
     placement = {} if has_few_nodes and system != "mongodb" else {"replicas": replicas}
@@ -102,7 +112,10 @@ def agreement(seed: int) -> Agreement:
     ]
     _, key, client = max(candidates)
     [(simulated, error)] = simulate_downtime(key, [client], rule, risks, YEARS, seed + 1_000_000)
-    return Agreement(tables, 1 - plan.evaluate().availability, simulated, error)
+    further_replicas_in_zones = len(key) - len(set(key)) if risks.followers_stall else 0
+    repeated_stalls = further_replicas_in_zones * DOMAIN_OUTAGES_PER_YEAR * takeover / YEAR
+    model = 1 - plan.evaluate().availability
+    return Agreement(tables, model=model, simulated=simulated, error=error, repeated_stalls=repeated_stalls)
 
 
 def main(count: int) -> None:
@@ -115,6 +128,7 @@ def main(count: int) -> None:
     print(f"{count} plans: {(apart <= 2).sum()} within 2 standard errors, {(apart <= 3).sum()} within 3")
     print(f"largest distance: {apart.max():.1f} standard errors")
     print(f"model / simulation: median {np.median(ratios):.3f}, from {ratios.min():.3f} to {ratios.max():.3f}")
+    print(f"largest excess by repeated stalls: {max(r.repeated_stalls / r.simulated for r in results):.0%}")
     print(f"median standard error: {np.median([result.error / result.simulated for result in results]):.1%}")
 
 
