@@ -11,7 +11,7 @@ from paths import ROOT
 
 from scalemodel import stores
 from scalemodel.cli import main
-from scalemodel.cluster.load import work
+from scalemodel.cluster.operations import work
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.cluster_model.state.guarantees import guarantees_of

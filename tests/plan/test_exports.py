@@ -9,7 +9,8 @@ import subprocess
 import sys
 import time
 import xml.etree.ElementTree as ET
-from itertools import pairwise
+from collections import Counter
+from itertools import pairwise, permutations
 
 import numpy as np
 import pytest
@@ -271,8 +272,8 @@ def test_kubernetes_gets_the_autoscaler_that_was_modelled():
 
 
 def test_the_autoscaler_leaves_room_for_a_zone_that_the_plan_tolerates():
-    """Two zones then carry what three did, and each node half as much again: 70% / 1.5. With 12 nodes in a zone, the
-    other 11 carry what one of them did.
+    """Two zones then carry what three did, and each node half as much again: 70% / 1.5. One failed node adds that
+    half only for the keys that it shares with another.
     """
     tables = {
         "system": "cassandra",
@@ -284,7 +285,11 @@ def test_the_autoscaler_leaves_room_for_a_zone_that_the_plan_tolerates():
         plan = Plan.of(**tables, targets={"utilisation": "70 %", "tolerate": tolerate})
         targets[tolerate] = autoscaler(plan).target
     assert targets["zone"] == pytest.approx(0.7 / 1.5, abs=0.015)
-    assert targets["node"] == pytest.approx(0.7 * 11 / 12, abs=0.015)
+    sized_plan = Plan.of(**tables, targets={"utilisation": "70 %", "tolerate": "node"})
+    members = sized_plan.replace(nodes=autoscaler(sized_plan).max_replicas).design.tables.shards.members
+    shared_ranges = Counter(pair for replicas in members.tolist() for pair in permutations(replicas, 2))
+    largest_shared_part = max(shared_ranges.values()) / np.bincount(members.ravel()).mean()
+    assert targets["node"] == pytest.approx(0.7 / (1 + largest_shared_part / 2), abs=0.01)
 
 
 def test_thresholds_and_planned_lines_are_those_of_the_plan():

@@ -103,12 +103,10 @@ def test_a_target_is_just_met_at_the_highest_rate(changes, lost):
     assert rates["utilisation"] == pytest.approx(
         rates["utilisation"] / model.under(rates["utilisation"], lost).utilisation.median
     )
-    # With a TTL, the misses change with the rate. Another placement can then be the median, which moves a p99 by 0.4%.
-    above = 1.01 if "ttl" in changes.get("cache", {}) else 1.003
     for name in ("read_p99", "write_p99"):
         assert meets(model.under(0.997 * rates[name], lost), name, targets)
         assert rates[name] >= 0.99 * rates["utilisation"] or not meets(
-            model.under(above * rates[name], lost), name, targets
+            model.under(1.003 * rates[name], lost), name, targets
         )
 
 

@@ -24,6 +24,8 @@ WORKLOAD = {"rate": 30_000, "read_fraction": 0.7, "objects": 400_000_000, "objec
         ("redis", {}, "node"),
         ("elasticsearch", {}, "zone"),
         ("kafka", {}, None),
+        ("kafka", {"placement": {"partitions": 36}}, "node"),
+        ("cassandra", {}, "node"),
     ],
 )
 def test_the_utilisation_of_all_machines_is_that_of_each_alone(system, tables, lost):

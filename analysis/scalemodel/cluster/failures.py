@@ -5,7 +5,7 @@ from collections.abc import Iterable
 import numpy as np
 
 from .._arrays import Bools
-from .load import work
+from .operations import work
 from .routes import Wait, serve
 from .tables import Cluster
 
@@ -15,13 +15,21 @@ SAME_HARM_TOLERANCE = 0.01
 MAX_EVALUATED_FAILURES = 4
 """The number of failures that are evaluated in full."""
 
+OtherTables = tuple[tuple[float, Cluster], ...]
+"""Further tables on the same nodes, each with its share of all requests."""
+
 
 def worst(cluster: Cluster, losses: Iterable[Bools]) -> tuple[Cluster, ...]:
     """Return the cluster after each failure that is not dominated in lost quorums, load and distance."""
+    return worst_with_tables(cluster, losses, ())
+
+
+def worst_with_tables(cluster: Cluster, losses: Iterable[Bools], others: OtherTables) -> tuple[Cluster, ...]:
+    """Return `worst` for a table that shares its nodes with others, whose harm counts too."""
     candidates: list[tuple[tuple[float, ...], Cluster]] = []
     for lost in losses:
         degraded = cluster.without(lost)
-        harm = _harm(degraded)
+        harm = _harm(degraded, others)
         if any(_no_worse(harm, other_harm) for other_harm, _ in candidates):
             continue
         candidates = [loss for loss in candidates if any(a > b for a, b in zip(loss[0], harm, strict=True))] + [
@@ -37,20 +45,23 @@ def _no_worse(harm: tuple[float, ...], other: tuple[float, ...]) -> bool:
     return all(a <= b + SAME_HARM_TOLERANCE * max(b, SAME_HARM_TOLERANCE) for a, b in pairs)
 
 
-def _harm(cluster: Cluster) -> tuple[float, ...]:
+def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
     """Return the keys without a quorum, the busiest node's load, how far requests travel, and how many must respond."""
-    operations = work(cluster)
-    members = cluster.shards.members.ravel()
-    share = cluster.shards.share
-    loads = [
-        float(
-            (
-                np.bincount(members, (share[:, None] * member_work).ravel(), len(cluster.nodes))
-                / cluster.nodes.capacity
-            ).max()
-        )
-        for member_work in (operations.reads, operations.writes)
-    ]
+    main_share = 1 - sum(share for share, _ in others)
+    tables = [(main_share, cluster), *((share, other.without(cluster.down)) for share, other in others)]
+    unserved = []
+    loads = np.zeros((2, len(cluster.nodes)))
+    waits = []
+    for share, table in tables:
+        operations = work(table)
+        unserved += list(operations.unserved @ table.shards.share)
+        loads += share * np.array([table.on_nodes(operations.reads), table.on_nodes(operations.writes)])
+        waits += _delays_and_needs(table)
+    return (*unserved, *(loads / cluster.nodes.capacity).max(axis=1), *waits)
+
+
+def _delays_and_needs(cluster: Cluster) -> list[float]:
+    """Return for reads and for writes the delay of a quorum, and the share of the asked members that it needs."""
     delays_and_needs = []
     for route in (cluster.reads, cluster.writes):
         waits = serve(cluster, route, cluster.up, client=cluster.first_region).waits
@@ -60,7 +71,7 @@ def _harm(cluster: Cluster) -> tuple[float, ...]:
                 (float((wait.need / np.maximum((wait.asked > 0).sum(axis=1), 1)).mean()) for wait in waits), default=0.0
             )
         )
-    return (*(operations.unserved @ cluster.shards.share), *loads, *delays_and_needs)
+    return delays_and_needs
 
 
 def _mean_quorum_delay(wait: Wait) -> float:

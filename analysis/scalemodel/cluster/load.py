@@ -5,18 +5,19 @@ the same random numbers, and results are medians over these placements.
 """
 
 import math
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple, Self
 
 import numpy as np
 
-from .._array_cache import ArrayHolder, array_cache, counted_property
+from .._array_cache import ArrayHolder, array_cache
 from .._arrays import Bools, Floats, Ints
 from ..streams import stream
 from ..workload import Popularity
-from .routes import reads_of_one_key, refuses, refuses_without, serve
-from .tables import Cluster, Route, Shards
+from .extra_failure import ExtraFailure, handover_of, worst_failure
+from .operations import Requests, Work, work
+from .tables import Cluster, Shards
 
 MAX_PLACEMENTS = 400
 """The number of hot key placements. The median load of the busiest node then has a standard error of about 1%."""
@@ -28,9 +29,6 @@ MAX_HOT_KEYS = 32
 
 MAX_CELLS = 1_000_000
 """Placements times nodes: large clusters get fewer placements, whose busiest nodes differ less."""
-
-MAX_HANDOVER_CELLS = 1_000_000
-"""Lost nodes times their shards times the replicas, as far as they are in memory at once."""
 
 
 class Band(NamedTuple):
@@ -59,69 +57,6 @@ class Keys(NamedTuple):
         groups = popularity.groups()
         p = groups.probabilities
         return cls(groups.counts.astype(float), reading * p, (1 - reading) * p)
-
-
-class Work(NamedTuple):
-    """The operations that clients in all regions cause on each member, and the unserved requests.
-
-    Attributes
-    ----------
-    reads, writes : float64[shards, replicas]
-        Operations of one read, and of one write.
-    unserved : float64[2, shards]
-        Share of the reads, and of the writes, that have too few members.
-    hot_reads : float64[shards, replicas]
-        Operations of one read of a hot key. Over many keys, a fixed order of the members evens out to `reads`.
-    """
-
-    reads: Floats
-    writes: Floats
-    unserved: Floats
-    hot_reads: Floats
-
-
-@array_cache(maxsize=64)
-def work(cluster: Cluster) -> Work:
-    """Sum the operations that clients cause on each member that is up."""
-    example_shards, kind_of_shard = cluster._kinds_of_shards
-    by_kind = _work_by_kind(cluster, cluster.up[example_shards], refuses(cluster))
-    reads = by_kind.reads[kind_of_shard]
-    return Work(
-        reads=reads,
-        writes=by_kind.writes[kind_of_shard],
-        unserved=by_kind.unserved.take(kind_of_shard, axis=1),
-        hot_reads=by_kind.hot_reads[kind_of_shard] if cluster.reads.keeps_order else reads,
-    )
-
-
-def _work_by_kind(cluster: Cluster, up: Bools, refused: bool = False) -> Work:
-    """Return the work with a row for each kind of shard, given which of its members are up."""
-    work_by_route = []
-    unserved = []
-    hot_reads = None
-    example_shards = cluster._kinds_of_shards[0]
-    for route in (cluster.reads, cluster.writes):
-        by_client = [
-            (share, serve(cluster, route, up, example_shards, i)) for i, share in _client_shares(cluster, route)
-        ]
-        work_by_route.append(
-            sum((share * served.work for share, served in by_client), start=np.zeros(up.shape)) * (not refused)
-        )
-        unserved.append(1 - sum(share * served.ok for share, served in by_client) * (not refused))
-        if route.keeps_order and not refused:
-            ordered_reads = (share * reads_of_one_key(cluster, served, up) for share, served in by_client)
-            hot_reads = sum(ordered_reads, start=np.zeros(up.shape))
-    reads, writes = work_by_route
-    return Work(
-        reads=reads, writes=writes, unserved=np.array(unserved), hot_reads=reads if hot_reads is None else hot_reads
-    )
-
-
-def _client_shares(cluster: Cluster, route: Route) -> list[tuple[int, float]]:
-    """Return the client regions that are routed differently, with their shares of the requests."""
-    if route.to == "leader" or (route.every and len(set(route.needs)) == 1):
-        return [(cluster.first_region, 1.0)]
-    return [(i, share) for i, share in enumerate(cluster.clients.tolist()) if share]
 
 
 @dataclass(frozen=True, eq=False)
@@ -170,6 +105,8 @@ class Profile(ArrayHolder):
     """Sums over the other keys of their squared reads, twice reads times writes, and squared writes."""
     parts: "tuple[tuple[float, Profile], ...]" = field(default=(), repr=False)
     """Where several tables share the nodes: each table's share of the requests, and its own profile."""
+    _is_eligible: Bools | None = field(default=None, repr=False)
+    """The nodes of which `lost` is the worst, in each placement. None if no node is lost, or the caller named it."""
 
     @property
     def _request_shares(self) -> Floats:
@@ -220,24 +157,6 @@ def _draw_hot_shards(shards: Shards, placements: int) -> Ints:
     return np.searchsorted(np.cumsum(shards.share)[:-1], stream(2).random((placements, MAX_HOT_KEYS)), "right")
 
 
-class Requests(NamedTuple):
-    """The requests for the hot keys, and for all others, as shares of all requests; reads, then writes."""
-
-    hot: Floats
-    """``float64[2, keys]``"""
-    others: Floats
-    """``float64[2]``"""
-    squares: Floats
-    """Sums over the other keys of their squared reads, twice reads times writes, and squared writes."""
-    shard: Ints
-    """The shard of each hot key, or -1 if it is random, ``int64[keys]``."""
-
-    @property
-    def total_shares(self) -> Floats:
-        """Share of all requests that reads a key at the nodes, and writes it."""
-        return self.hot.sum(axis=1) + self.others
-
-
 def _split_hot_keys(cluster: Cluster, keys: Keys) -> Requests:
     """Separate the hot keys from the others. A read of all shards belongs to no key."""
     replicas = cluster.shards.members.shape[1]
@@ -279,33 +198,56 @@ def _placement_count(cluster: Cluster) -> int:
     return int(np.clip(MAX_CELLS // len(cluster.nodes), MIN_PLACEMENTS, MAX_PLACEMENTS))
 
 
-class PlacedLoad(ArrayHolder):
+class PlacedLoad(NamedTuple):
     """The load before one more node fails. The profiles for a failure in each region, and for none, share it."""
 
-    def __init__(self, cluster: Cluster, keys: Keys, placements: int) -> None:
-        self.cluster = cluster
-        self.requests = _split_hot_keys(cluster, keys)
-        named_shards = self.requests.shard
-        random_shards = _draw_hot_shards(cluster.shards, placements)[:, : len(named_shards)]
-        self.hot_shards = np.where(named_shards < 0, random_shards, named_shards)
-        self.loads, self.hot_key_loads = node_loads(cluster, work(cluster), self.requests, self.hot_shards)
-
-    @property
-    def extra_failure(self) -> "ExtraFailure":
-        """The loss of one more node."""
-        return ExtraFailure(self.cluster, handover_of(self.cluster), self.requests, self.hot_shards)
-
-    @counted_property
-    def work_for_busiest(self) -> Floats:
-        """The work that each node's failure hands to the busiest node, ``float64[placements, nodes]``."""
-        utilisation = self.loads * (1 / self.cluster.nodes.capacity)
-        return self.extra_failure.work_handed_to(utilisation.argmax(axis=1))
+    requests: Requests
+    hot_shards: Ints
+    loads: Floats
+    hot_key_loads: Floats
 
 
 @array_cache(maxsize=2)
 def _placed_load(cluster: Cluster, key_table: bytes, placements: int) -> PlacedLoad:
     """Take the `Keys` as bytes, because arrays cannot be hashed."""
-    return PlacedLoad(cluster, Keys(*np.frombuffer(key_table).reshape(3, -1)), placements)
+    requests = _split_hot_keys(cluster, Keys(*np.frombuffer(key_table).reshape(3, -1)))
+    random_shards = _draw_hot_shards(cluster.shards, placements)[:, : len(requests.shard)]
+    hot_shards = np.where(requests.shard < 0, random_shards, requests.shard)
+    loads, hot_key_loads = node_loads(cluster, work(cluster), requests, hot_shards)
+    return PlacedLoad(requests=requests, hot_shards=hot_shards, loads=loads, hot_key_loads=hot_key_loads)
+
+
+class SharedTable(NamedTuple):
+    """One of the tables on the same nodes, with its share of the requests."""
+
+    share: float
+    cluster: Cluster
+    keys: Keys
+
+
+def _worst_node(tables: Sequence[SharedTable], region: int, placements: int) -> tuple[Ints, Bools]:
+    """Return the node whose loss is worst for all tables together in each placement, and the eligible nodes."""
+    loads = np.zeros((placements, len(tables[0].cluster.nodes)))
+    failures = []
+    for share, cluster, keys in tables:
+        placed = _placed_load(cluster, np.array(keys, float).tobytes(), placements)
+        loads += share * placed.loads
+        requests = placed.requests._replace(hot=share * placed.requests.hot, others=share * placed.requests.others)
+        failures.append(ExtraFailure(cluster, handover_of(cluster), requests, placed.hot_shards))
+    most_fragile = max(failures, key=lambda failure: round(float(failure.handover.unserved.max()), 9))
+    is_eligible = most_fragile.eligible(region)
+    return worst_failure(loads, failures, is_eligible, 1 / tables[0].cluster.nodes.capacity), is_eligible
+
+
+def shared_profiles(tables: Sequence[SharedTable], worst_of: int | None) -> list[tuple[float, Profile]]:
+    """Return the share and the `profile` of each table. All lose the node that is worst for their sum."""
+    if worst_of is None:
+        return [(share, profile(cluster, keys)) for share, cluster, keys in tables]
+    lost, is_eligible = _worst_node(tables, worst_of, max(_placement_count(table.cluster) for table in tables))
+    return [
+        (share, replace(profile(cluster, keys, worst_of, lost), _is_eligible=is_eligible))
+        for share, cluster, keys in tables
+    ]
 
 
 def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Ints | None = None) -> Profile:
@@ -317,16 +259,14 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
     base_work = work(cluster)
     placement_count = max(_placement_count(cluster), 0 if lost is None else len(lost))
     inverse_capacity = 1 / cluster.nodes.capacity
-    placed = _placed_load(cluster, np.array(keys, float).tobytes(), placement_count)
-    requests = placed.requests
-    hot_shards = placed.hot_shards
-    loads = placed.loads
-    hot_key_loads = placed.hot_key_loads
+    requests, hot_shards, loads, hot_key_loads = _placed_load(cluster, np.array(keys, float).tobytes(), placement_count)
     unserved = base_work.unserved @ cluster.shards.share
+    is_eligible = None
     if worst_of is not None:
-        extra_failure = placed.extra_failure
-        lost = extra_failure.worst(placed.work_for_busiest, worst_of) if lost is None else lost
+        if lost is None:
+            lost, is_eligible = _worst_node([SharedTable(1.0, cluster, keys)], worst_of, placement_count)
         lost = np.broadcast_to(lost, placement_count)
+        extra_failure = ExtraFailure(cluster, handover_of(cluster), requests, hot_shards)
         loads = extra_failure.shifted(loads, lost)
         unserved = extra_failure.handover.unserved[:, lost].max(axis=1)
     utilisation = np.maximum(loads, 0.0) * inverse_capacity
@@ -357,6 +297,7 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
         others=requests.others,
         lost=lost,
         squares=requests.squares,
+        _is_eligible=is_eligible,
     )
 
 
@@ -378,11 +319,6 @@ def _rows_equal(table: Floats) -> bool:
     cells = table.ravel()
     width = table.shape[1]
     return bool((cells[width:] == cells[:-width]).all())
-
-
-def _true_indices(mask: Bools) -> tuple[Ints, ...]:
-    """Return the same as `numpy.nonzero`, which is slow for several dimensions."""
-    return np.unravel_index(np.flatnonzero(mask), mask.shape)
 
 
 def band_of(busiest: Floats) -> Band:
@@ -424,152 +360,3 @@ def _other_key_loads(cluster: Cluster, operations: Work, requests: Requests, pla
     loads *= mean_loads
     loads += np.sqrt(variance) * deviates
     return loads
-
-
-class Handover(NamedTuple):
-    """The extra operations of each member when another member fails, and the requests left unserved.
-
-    Attributes
-    ----------
-    reads, writes, hot_reads : float64[lost, kinds of shard, replicas]
-        Further operations, as in `Work`. A row per shard would take gigabytes for hundreds of replicas.
-    refused : bool[nodes]
-        Whether the whole cluster refuses requests without that node.
-    unserved : float64[2, nodes]
-        Share of the reads, and of the writes.
-    """
-
-    reads: Floats
-    writes: Floats
-    hot_reads: Floats
-    refused: Bools
-    unserved: Floats
-
-
-@array_cache(maxsize=32)
-def without_each_member(cluster: Cluster) -> tuple[tuple[Bools, Work], ...]:
-    """Return which members are up, and their work, by kind of shard: without its first member, and so on."""
-    replicas = cluster.shards.members.shape[1]
-    example_shards = cluster._kinds_of_shards[0]
-    masks = [cluster.up[example_shards] & (np.arange(replicas) != failed_slot) for failed_slot in range(replicas)]
-    return tuple((up, _work_by_kind(cluster, up)) for up in masks)
-
-
-@array_cache(maxsize=32)
-def handover_of(cluster: Cluster) -> Handover:
-    """Compute the effect of failing each member of each shard in turn."""
-    base_work = work(cluster)
-    members = cluster.shards.members
-    share = cluster.shards.share
-    nodes = len(cluster.nodes)
-    kind_of_shard = cluster._kinds_of_shards[1]
-    work_after_loss = [operations for _, operations in without_each_member(cluster)]
-    unserved = np.tile((base_work.unserved @ share)[:, None], nodes)
-    for failed_slot, operations in enumerate(work_after_loss):
-        for side in (0, 1):
-            newly_unserved = operations.unserved[side][kind_of_shard] - base_work.unserved[side]
-            unserved[side] += np.bincount(members[:, failed_slot], share * newly_unserved, nodes)
-    refused = refuses_without(cluster)
-    unserved[:, refused] = 1.0
-    return Handover(**added_work(cluster, base_work, work_after_loss), refused=refused, unserved=unserved)
-
-
-def added_work(cluster: Cluster, base_work: Work, work_after_loss: list[Work]) -> dict[str, Floats]:
-    """Return the operations of a `Handover`, from the work by shard and that by kind after each loss."""
-    example_shards = cluster._kinds_of_shards[0]
-    return {
-        name: np.stack([getattr(after, name) for after in work_after_loss]) - getattr(base_work, name)[example_shards]
-        for name in ("reads", "writes", "hot_reads")
-    }
-
-
-class ExtraFailure(NamedTuple):
-    """The loss of one more node, which hands its work to those that share keys with it."""
-
-    cluster: Cluster
-    handover: Handover
-    requests: Requests
-    hot_shards: Ints
-
-    def worst(self, work_for_busiest: Floats, region: int) -> Ints:
-        """Choose the node to lose in each placement, of a region or of any.
-
-        If a failure leaves keys unserved, the choice is among the nodes that leave the most, preferably one with the
-        hottest key. Otherwise it is the node that hands the most work to the busiest node.
-        """
-        members = self.cluster.shards.members
-        eligible = ~self.cluster.down & ((region < 0) | (self.cluster.nodes.region == region))
-        unserved = np.where(eligible, self.handover.unserved.max(axis=0), -1.0)
-        score = work_for_busiest.copy()
-        if unserved.max() > 0 and self.hot_shards.shape[1]:  # losing the hottest key fails the most requests
-            np.put_along_axis(score, members[self.hot_shards[:, 0]], np.inf, axis=1)
-        score[:, unserved < unserved.max() * (1 - 1e-3) - 1e-12] = -np.inf
-        return score.argmax(axis=1)
-
-    def work_handed_to(self, busiest_node: Ints) -> Floats:
-        """Return the work that each node's failure hands to one node of each placement."""
-        members = self.cluster.shards.members
-        nodes = len(self.cluster.nodes)
-        distinct_busiest, busiest_index = np.unique(busiest_node, return_inverse=True)
-        shard, slot, weight = self._shards_of(distinct_busiest)
-        score = np.zeros((len(distinct_busiest), nodes))
-        for failed_node, extra_work in self._after_each_failure(shard, slot, self.requests.others, self.handover.reads):
-            cells = failed_node + nodes * np.arange(len(distinct_busiest))[:, None]
-            score += np.bincount(cells.ravel(), (weight * extra_work).ravel(), score.size).reshape(score.shape)
-        score = score[busiest_index]
-        holders = members.take(self.hot_shards, axis=0)
-        row, key, slot = _true_indices(holders == busiest_node[:, None, None])
-        shard = self.hot_shards[row, key]
-        hot_requests = self.requests.hot.take(key, axis=1)
-        for failed_node, extra_work in self._after_each_failure(shard, slot, hot_requests, self.handover.hot_reads):
-            np.add.at(score.ravel(), nodes * row + failed_node, extra_work)
-        return score
-
-    def _after_each_failure(
-        self, shard: Ints, slot: Ints, requests: Floats, extra_reads: Floats
-    ) -> Iterator[tuple[Ints, Floats]]:
-        """Fail each member of some shards in turn. Yield its node, and the extra work of the member in `slot`."""
-        members = self.cluster.shards.members
-        cells = self.cluster._kinds_of_shards[1].take(shard) * members.shape[1] + slot
-        for failed_nodes, reads, writes in zip(members.T, extra_reads, self.handover.writes, strict=True):
-            yield failed_nodes.take(shard), requests[0] * reads.take(cells) + requests[1] * writes.take(cells)
-
-    def shifted(self, loads: Floats, lost: Ints) -> Floats:
-        """Return the loads without one more node in each placement, whose partners do its work."""
-        members = self.cluster.shards.members
-        nodes = len(self.cluster.nodes)
-        lost_nodes, lost_index = np.unique(lost, return_inverse=True)
-        step = max(MAX_HANDOVER_CELLS // (self.cluster.places.shape[1] * members.shape[1]), 1)
-        extra_loads = [self._other_key_work(lost_nodes[i : i + step]) for i in range(0, len(lost_nodes), step)]
-        loads = np.add(loads, np.concatenate(extra_loads)[lost_index], order="C")
-        row, key, failed_slot = _true_indices(members.take(self.hot_shards, axis=0) == lost[:, None, None])
-        shard = self.hot_shards[row, key]
-        reads, writes = self._extra_work(failed_slot, shard, self.handover.hot_reads)
-        extra_work = self.requests.hot[0, key, None] * reads + self.requests.hot[1, key, None] * writes
-        np.add.at(loads.ravel(), (nodes * row[:, None] + members.take(shard, axis=0)).ravel(), extra_work.ravel())
-        loads[np.arange(len(loads)), lost] = 0.0
-        return np.where(self.handover.refused[lost][:, None], 0.0, loads)
-
-    def _other_key_work(self, lost_nodes: Ints) -> Floats:
-        """Return the work for all keys but the hot ones that each lost node hands over, ``float64[lost, nodes]``."""
-        nodes = len(self.cluster.nodes)
-        shard, failed_slot, weight = self._shards_of(lost_nodes)
-        reads, writes = self._extra_work(failed_slot, shard, self.handover.reads)
-        extra_work = self.requests.others[0] * reads + self.requests.others[1] * writes
-        cells = self.cluster.shards.members.take(shard, axis=0) + nodes * np.arange(len(lost_nodes))[:, None, None]
-        extra_loads = np.bincount(cells.ravel(), (weight[..., None] * extra_work).ravel(), len(lost_nodes) * nodes)
-        return np.asarray(extra_loads, np.float64).reshape(len(lost_nodes), nodes)
-
-    def _extra_work(self, failed_slot: Ints, shard: Ints, extra_reads: Floats) -> list[Floats]:
-        """Return the extra reads and writes of the members of some shards, each of which has lost one member."""
-        _, kinds, replicas = self.handover.reads.shape
-        rows = failed_slot * kinds + self.cluster._kinds_of_shards[1].take(shard)
-        return [
-            extra_work.reshape(-1, replicas).take(rows, axis=0) for extra_work in (extra_reads, self.handover.writes)
-        ]
-
-    def _shards_of(self, nodes: Ints) -> tuple[Ints, Ints, Floats]:
-        """Return the shards of some nodes, their places in them, and the shares of keys; 0 where a node has fewer."""
-        positions = self.cluster.places[nodes]
-        shard, slot = np.divmod(np.maximum(positions, 0), self.cluster.shards.members.shape[1])
-        return shard, slot, np.where(positions >= 0, self.cluster.shards.share[shard], 0.0)

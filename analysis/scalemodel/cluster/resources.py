@@ -5,27 +5,24 @@ with its placements of the hot keys, so that another machine or object size cost
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
 import numpy as np
 
 from .._array_cache import array_cache
-from .._arrays import Bools, Floats
-from .load import (
+from .._arrays import Bools, Floats, Ints
+from .extra_failure import (
     ExtraFailure,
-    Handover,
-    Profile,
-    Requests,
-    Work,
     added_work,
-    band_of,
+    after_failure,
     handover_of,
-    node_loads,
     without_each_member,
-    work,
+    worst_failure,
 )
+from .load import Profile, band_of, node_loads
+from .operations import Requests, Work, work
 from .tables import Cluster
 
 
@@ -60,6 +57,7 @@ class ResourceDemand(NamedTuple):
 
 
 READ_TASKS = ("read", "response", "cold_read")
+COLD_TASKS = ("cold_read", "cold_write")
 
 
 def _task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
@@ -85,33 +83,57 @@ def _task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work
     return operations._replace(reads=zeros, writes=writes, hot_reads=zeros)
 
 
+def _requests(profile: Profile, *, is_cold: bool) -> tuple[Requests, Ints]:
+    """Return the requests of a table, and the shards of their hot keys. Cold tasks have no hot keys."""
+    squares = np.zeros(3) if profile.squares is None else profile.squares
+    if is_cold:
+        no_shards = profile.where[:, :0]
+        return Requests(profile.hot[:, :0], profile._request_shares, np.zeros(3), no_shards[0]), no_shards
+    return Requests(profile.hot, profile.others, squares, profile.where[0]), profile.where
+
+
 @array_cache(maxsize=2048)
 def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
-    """Count a task for one request per second: on each node, and on each replica of the hottest key."""
+    """Count a task of one request, before `profile.lost` fails: by node, and by replica of the hottest key."""
     cluster = profile.cluster
-    hot_shards = profile.where
-    squares = np.zeros(3) if profile.squares is None else profile.squares
-    requests = Requests(profile.hot, profile.others, squares, hot_shards[0])
-    if task.startswith("cold"):
-        hot_shards = hot_shards[:, :0]
-        requests = Requests(profile.hot[:, :0], requests.total_shares, np.zeros(3), hot_shards[0])
     base_work = _task_work(cluster, cluster.up, work(cluster), task)
-    loads, hot_key_loads = node_loads(cluster, base_work, requests, hot_shards)
-    if profile.lost is not None:
-        work_after_loss = [_task_work(cluster, up, operations, task) for up, operations in without_each_member(cluster)]
-        failures = handover_of(cluster)
-        added = added_work(cluster, base_work, work_after_loss)
-        handover = Handover(**added, refused=failures.refused, unserved=failures.unserved)
-        loads = ExtraFailure(cluster, handover, requests, hot_shards).shifted(loads, profile.lost)
+    loads, hot_key_loads = node_loads(cluster, base_work, *_requests(profile, is_cold=task in COLD_TASKS))
     return np.maximum(loads, 0.0), hot_key_loads[:, :1].sum(axis=1)
 
 
-@array_cache(maxsize=64)
-def resource_profile(profile: Profile, demand: ResourceDemand) -> Profile:
-    """Return a profile with the loads of one resource in place of the operations."""
+@array_cache(maxsize=256)
+def _task_handover(cluster: Cluster, task: str) -> dict[str, Floats]:
+    """Return how much more often each member does a task when another member fails."""
+    base_work = _task_work(cluster, cluster.up, work(cluster), task)
+    work_after_loss = [_task_work(cluster, up, operations, task) for up, operations in without_each_member(cluster)]
+    return added_work(cluster, base_work, work_after_loss)
+
+
+def _extra_failures(table: Profile, demand: ResourceDemand) -> Iterator[ExtraFailure]:
+    """Yield how a failure hands over one table's use of a resource: that of tasks with hot keys, then of cold ones."""
+    cluster = table.cluster
+    used_tasks = {task: amount for task, amount in demand._asdict().items() if amount}
+    for is_cold in (False, True):
+        amounts = {task: amount for task, amount in used_tasks.items() if (task in COLD_TASKS) == is_cold}
+        if amounts:
+            added = {
+                name: sum(amount * _task_handover(cluster, task)[name] for task, amount in amounts.items())
+                for name in ("reads", "writes", "hot_reads")
+            }
+            yield ExtraFailure(cluster, handover_of(cluster)._replace(**added), *_requests(table, is_cold=is_cold))
+
+
+@array_cache(maxsize=256)
+def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: ResourceDemand | None = None) -> Profile:
+    """Return a profile with the loads of one resource in place of the operations.
+
+    If the profile has lost its worst node, the result loses the node that is worst for this resource, or for
+    the demand `worst_for`. Only results that lose the same node can be added.
+    """
+    tables = profile.parts or ((1.0, profile),)
     loads = np.zeros_like(profile.loads)
     hottest = 0.0
-    for share, table in profile.parts or ((1.0, profile),):
+    for share, table in tables:
         hot_key_loads = np.zeros((1, 1))
         for task, amount in zip(ResourceDemand._fields, demand, strict=True):
             if amount:
@@ -119,21 +141,33 @@ def resource_profile(profile: Profile, demand: ResourceDemand) -> Profile:
                 loads += share * amount * node_loads_of_task
                 hot_key_loads = hot_key_loads + share * amount * replica_loads
         hottest = max(hottest, float(hot_key_loads.max(axis=1).mean()))
+    lost = profile.lost
+    if lost is not None and any(demand):
+        failures = [failure for share, table in tables for failure in _extra_failures(table, demand.scaled(share))]
+        if worst_for is not None:
+            lost = resource_profile(profile, worst_for).lost
+            assert lost is not None
+        elif profile._is_eligible is not None:
+            lost = worst_failure(loads, failures, profile._is_eligible, np.ones(loads.shape[1]), known=[lost])
+        loads = np.maximum(after_failure(loads, failures, lost), 0.0)
     busiest = loads.max(axis=1)
     mean = float(loads.sum()) / len(loads) / max(profile.up, 1)
-    return replace(profile, busiest=band_of(busiest), mean=mean, hottest=hottest, most=busiest, loads=loads)
+    return replace(profile, busiest=band_of(busiest), mean=mean, hottest=hottest, most=busiest, loads=loads, lost=lost)
 
 
 @array_cache(maxsize=64)
 def busiest_resource(profiles: Sequence[Profile]) -> Profile:
     """Return a profile in which each node is as busy as its busiest resource.
 
-    Each quantile of the busiest node's load is the largest of that quantile over the resources.
+    Each quantile of the busiest node's load is the largest of that quantile over the resources. Each resource has
+    its own worst failure, and the bottleneck's node is the one that counts as lost.
     """
     if len(profiles) == 1:
         return profiles[0]
     bottleneck = max(profiles, key=lambda profile: profile.busiest.median)
     loads = np.maximum.reduce([profile.loads for profile in profiles])
+    if bottleneck.lost is not None:
+        loads[np.arange(len(loads)), bottleneck.lost] = 0.0
     hottest = max(profile.hottest for profile in profiles)  # a cached key loads the CPU, but not the busier disk
     if np.array_equal(loads, bottleneck.loads):
         return bottleneck if hottest == bottleneck.hottest else replace(bottleneck, hottest=hottest)

@@ -13,7 +13,7 @@ from ..._arrays import Ints
 from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import ELECTION_TIMERS, KeyChange
-from ...cluster.load import work
+from ...cluster.operations import work
 from ...cluster.tables import Shards
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ...errors import InputError

@@ -14,7 +14,7 @@ from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import CONSISTENCY, HOT_KEY_CACHE, KeyChange
 from ..._planner.rule import saves
-from ...cluster.load import work
+from ...cluster.operations import work
 from ...display import PALETTE, Shown, axes, format_count, format_share, plot_text
 from ...stores.placing import Consistency
 from ...workload import Uniform

@@ -7,6 +7,7 @@ from functools import lru_cache
 from ...._array_cache import array_cache
 from ....cache import CheResult
 from ....cluster import Cluster, Keys, Profile, profile, together
+from ....cluster.load import SharedTable, shared_profiles
 from ....workload import Popularity, Workload
 from .design import Design
 
@@ -52,11 +53,9 @@ def unit_profile(
     read_fraction: float,
     hits: CheResult | None,
     worst_of: int | None,
-    same_failure_as: Profile | None = None,
 ) -> Profile:
     """Return the load on the nodes at one request per second."""
-    lost = None if same_failure_as is None else same_failure_as.lost
-    return profile(*at_nodes(cluster, popularity, read_fraction, hits), worst_of, lost)
+    return profile(*at_nodes(cluster, popularity, read_fraction, hits), worst_of)
 
 
 @array_cache(maxsize=128)
@@ -69,16 +68,11 @@ def table_profiles(
     worst_of: int | None,
 ) -> tuple[Profile, ...]:
     """Return the profile of each table, including the load of the others, with the same nodes down."""
-    main_profile = unit_profile(cluster, popularity, read_fraction, hits, worst_of)
-    profiles = []
+    tables = []
     for share, table_design, table_read_fraction in design.parts:
-        tables = table_design.tables if cluster.lost is None else table_design.tables.without(cluster.lost)
-        arguments = (
-            popularity,
-            read_fraction if table_read_fraction is None else table_read_fraction,
-            hits,
-            worst_of,
-            main_profile,
-        )
-        profiles.append((share, main_profile if table_design is design else unit_profile(tables, *arguments)))
-    return together(profiles)
+        layout = cluster if table_design is design else table_design.tables
+        if table_design is not design and cluster.lost is not None:
+            layout = layout.without(cluster.lost)
+        share_of_reads = read_fraction if table_read_fraction is None else table_read_fraction
+        tables.append(SharedTable(share, *at_nodes(layout, popularity, share_of_reads, hits)))
+    return together(shared_profiles(tables, worst_of))

@@ -128,7 +128,10 @@ class MachineLoads:
         return np.max(list(self.by_resource(state, confidence, disk_reads=disk_reads).values()), axis=0)
 
     def by_resource(self, state: State, confidence: float = 0.5, *, disk_reads: bool = True) -> dict[str, Floats]:
-        """Return `utilisation` for each resource, CPU first. Far below the bottleneck, it is that of the mean node."""
+        """Return `utilisation` for each resource, CPU first. Far below the bottleneck, it is that of the mean node.
+
+        All machines lose the node that is worst for the machine with the highest use of the resource.
+        """
         task_factors = np.ones((len(self.page_caches), len(TASKS)))
         task_factors[:, COLD_TASKS] = self._miss_ratios(state) if disk_reads else 0.0
         highest_use = np.zeros(len(self.page_caches))
@@ -138,7 +141,9 @@ class MachineLoads:
             tasks = np.flatnonzero(shares.any(axis=0))
             task_shares = shares[:, tasks]
             resource_use = np.zeros(len(self.page_caches))
-            for profiles in zip(*(state._profiles_of(UNIT_DEMANDS[task]) for task in tasks), strict=True):
+            largest_demand = ResourceDemand(*shares[shares.sum(axis=1).round(15).argmax()].tolist())
+            task_profiles = (state._profiles_of(UNIT_DEMANDS[task], worst_for=largest_demand) for task in tasks)
+            for profiles in zip(*task_profiles, strict=True):
                 use = task_shares @ [profile.mean for profile in profiles]
                 may_be_highest = task_shares @ [profile.most.max() for profile in profiles] > highest_use
                 if may_be_highest.any():

@@ -9,7 +9,8 @@ import numpy as np
 from .... import _check
 from ...._array_cache import array_cache
 from ...._arrays import Bools
-from ....cluster import Cluster, worst
+from ....cluster import Cluster
+from ....cluster.failures import OtherTables, worst_with_tables
 from ....cluster.tables import Coordinator
 from ....errors import InputError
 from ....stores import store_of
@@ -78,8 +79,8 @@ def losses(design: "Design", lost: Lost | None) -> tuple[tuple[Loss, ...], bool]
 
 
 @array_cache(maxsize=256)
-def after_losses(cluster: Cluster, lost: tuple[Loss, ...]) -> tuple[Cluster, ...]:
-    """Return the cluster after the worst candidates of the failures."""
+def after_losses(cluster: Cluster, lost: tuple[Loss, ...], others: OtherTables = ()) -> tuple[Cluster, ...]:
+    """Return the cluster after the candidates of the failures that are worst for it and the other tables."""
     if lost and lost[0].coordinator is not None:
         cluster = replace(cluster, coordinator=lost[0].coordinator)
     clusters: tuple[Cluster, ...] = (cluster,)
@@ -87,7 +88,9 @@ def after_losses(cluster: Cluster, lost: tuple[Loss, ...]) -> tuple[Cluster, ...
         if loss.part == "node":  # keep all candidates, because the worst depends on which node fails next
             clusters = tuple(current.without(node) for current in clusters for node in loss.of(current))[:MAX_CASES]
         else:
-            clusters = tuple(survivor for current in clusters for survivor in worst(current, loss.of(current)))
+            clusters = tuple(
+                survivor for current in clusters for survivor in worst_with_tables(current, loss.of(current), others)
+            )
     return clusters
 
 

@@ -331,7 +331,8 @@ class State:
         workload = self.model.workload
         domain_losses, extra_node_fails = losses(design, self.lost)
         profiles: list[Profile] = []
-        for cluster in after_losses(self.layout or design.tables, domain_losses):
+        other_tables = tuple((share, table_design.tables) for share, table_design, _ in design.parts[1:])
+        for cluster in after_losses(self.layout or design.tables, domain_losses, other_tables):
             # the worst node of all may be far from the clients by which latency is judged
             regions = (
                 dict.fromkeys((-1, cluster.first_region)) if extra_node_fails and len(design.regions) > 1 else (-1,)
@@ -365,8 +366,8 @@ class State:
         assert clients is not None
         return SteadyCalls(clients.policy, clients._timeout, self.cases)
 
-    def _profiles_of(self, demand: ResourceDemand) -> tuple[Profile, ...]:
-        return tuple(resource_profile(operations, demand) for operations in self._operations)
+    def _profiles_of(self, demand: ResourceDemand, worst_for: ResourceDemand | None = None) -> tuple[Profile, ...]:
+        return tuple(resource_profile(operations, demand, worst_for) for operations in self._operations)
 
     def busiest_use(self, demand: ResourceDemand) -> float:
         """Return how much of a resource the busiest node uses per second, in the unit of the demand."""

@@ -5,6 +5,7 @@ from dataclasses import replace
 import numpy as np
 
 from ...._planner.checks import Check
+from ....cluster import Shards
 from ....display import format_bytes, format_share
 from ....stores.log_segments import Segments
 from ....stores.tables import has_kafka_placement
@@ -26,14 +27,18 @@ def leaders_cause(cluster: ClusterModel, check: Check) -> str:
     if not has_kafka_placement(design.placing):
         return ""
     balanced = cluster.having(replace(design, placing=replace(design.placing, has_balanced_leaders=True)))
-    if Check(balanced, check.target, check.situation).missed:
+    led_share = _largest_led_share(design.tables.shards)
+    is_even = led_share <= _largest_led_share(balanced.design.tables.shards) + 1e-9
+    if is_even or Check(balanced, check.target, check.situation).missed:
         return ""
-    shards = design.tables.shards
-    led_share = float(np.bincount(shards.members[:, 0], shards.share).max())
     return (
         f"In a new topic, one broker leads {format_share(led_share)} of the partitions. Reassigning the leaders evenly "
         "meets this target: then set observed.network."
     )
+
+
+def _largest_led_share(shards: Shards) -> float:
+    return float(np.bincount(shards.members[:, 0], shards.share).max())
 
 
 def segments_cause(model: Model) -> str:
