@@ -368,7 +368,7 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
     assert str(answer.options).splitlines()[:4] == [
         "  option                           nodes  cost/year  headroom  chance",
         "> a cache for the 10 hottest keys     36    $56,300       18%    100%",
-        "    Redesign: reads may be stale, and the cache is another service to run.",
+        "    Redesign: reads may be stale, and each client needs the cache.",
         "  51 nodes                            51    $79,700      < 1%     56%",
     ]
 

@@ -29,6 +29,7 @@ from .layouts import is_synchronous_pair
 from .sizes import MAX_NODES, by_region, size_text
 
 CACHE_TRADEOFF = f"{STALE_READS}, and the cache is another service to run"
+HOT_KEY_CACHE_TRADEOFF = f"{STALE_READS}, and each client needs the cache"
 NO_CACHE_TRADEOFF = "every read reaches the nodes"
 OTHER_WAITS_TRADEOFF = "every client must use the new level"
 SHARDING_TRADEOFF = "the data must be sharded, so the application needs a shard key"

@@ -28,6 +28,7 @@ from ..state.index_shards import even_partitions, max_useful_nodes, min_reindexe
 from ..state.state import Model
 from .changes import (
     CACHE_TRADEOFF,
+    HOT_KEY_CACHE_TRADEOFF,
     MORE_REPLICAS,
     OTHER_ZONES,
     STALE_READS,
@@ -249,7 +250,7 @@ def hot_key_cache(key_count: int) -> Remedy[Design]:
         f"a cache for the {key_count:,} hottest keys",
         {"cache.objects": key_count, "cache.policy": "lfu"},
         partial(_with_fields, cache=Cache(key_count, policy="lfu")),
-        CACHE_TRADEOFF,
+        HOT_KEY_CACHE_TRADEOFF,
         detail=f'cache.objects = {key_count}, cache.policy = "lfu"',
     )
 
