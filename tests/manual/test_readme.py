@@ -76,7 +76,7 @@ def test_its_speed_figures_hold_in_the_table_of_races(race, peer):
         ("2.3 percentage points", "| ½ or 2× | 2.3 points |"),
         ("72 percentage points too low", "72 percentage points too low"),
         ("median factor of 1.4", "| default | 1.40 |"),
-        ("6.7 at worst", "| default | 1.40 | 6.7 |"),
+        ("8.1 at worst", "| default | 1.40 | 8.1 |"),
     ],
 )
 def test_its_errors_are_those_of_the_page_on_accuracy(claim, measurement):
