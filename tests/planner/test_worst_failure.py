@@ -86,6 +86,36 @@ def test_no_zone_is_worse_for_two_tables_than_the_reported_one(seed):
     assert reported.without_quorum == pytest.approx(max(state.without_quorum for state in outages), abs=0.01)
 
 
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize(
+    ("system", "nodes", "placement"),
+    [
+        ("postgresql", 5, {}),
+        *(("kafka", nodes, {"partitions": count}) for nodes in (6, 7, 12) for count in (5, 16, 25)),
+    ],
+)
+def test_no_zone_is_worse_for_the_network_of_leaders(system, nodes, placement):
+    workload = {"rate": 10_000, "object_bytes": "10 kB"} | ({"groups": 4} if placement else {"read_fraction": 0.1})
+    cluster = {"nodes": nodes, "zones": 3, "network": "125 MB/s", "capacity": 1_000_000}
+    plan = Plan.of(system=system, workload=workload, cluster=cluster, placement=placement)
+    model = Model(plan.design, plan.workload)
+    uses = [model.under(10_000, lost).resources["network out"] for lost in ("zone", "a", "b", "c")]
+    assert uses[0] == pytest.approx(max(uses), rel=0.01)
+
+
+def test_a_write_level_does_not_choose_the_failure_of_a_plan_without_writes():
+    def utilisation(writes):
+        plan = Plan.of(
+            system="cassandra",
+            workload={"rate": 20_000, "read_fraction": 1, "objects": 10**8, "alpha": 1.1},
+            cluster={"zones": {"a": 2, "b": 6, "c": 4}, "capacity": 15_000},
+            consistency={"reads": "QUORUM", "writes": writes},
+        )
+        return Model(plan.design, plan.workload).under(20_000, "node").utilisation.median
+
+    assert utilisation("ALL") == pytest.approx(utilisation("QUORUM"))
+
+
 def test_a_broker_takes_over_the_consumers_of_two_partitions():
     """Each broker leads 3 of 36 partitions, and sends each to 2 followers and 4 groups: 18 streams."""
     plan = Plan.of(

@@ -84,6 +84,11 @@ class ExtraFailure(NamedTuple):
     requests: Requests
     hot_shards: Ints
 
+    @property
+    def unserved(self) -> Floats:
+        """The share of the keys that each node's loss leaves without a quorum, for reads or writes that occur."""
+        return np.asarray(self.handover.unserved[self.requests.total_shares > 0].max(axis=0, initial=0.0))
+
     def eligible(self, region: int) -> Bools:
         """Return the nodes of a region, or of any, whose loss may be the worst, ``bool[placements, nodes]``.
 
@@ -91,7 +96,7 @@ class ExtraFailure(NamedTuple):
         """
         nodes = self.cluster.nodes
         is_up_in_region = ~self.cluster.down & ((region < 0) | (nodes.region == region))
-        unserved = np.where(is_up_in_region, self.handover.unserved.max(axis=0), -1.0)
+        unserved = np.where(is_up_in_region, self.unserved, -1.0)
         leaves_most = unserved >= unserved.max() * (1 - 1e-3) - 1e-12
         is_eligible = np.broadcast_to(leaves_most, (len(self.hot_shards), len(nodes)))
         if unserved.max() <= 0 or not self.hot_shards.shape[1]:
@@ -207,20 +212,22 @@ def worst_failure(
     most_work = other_key_work[:, is_eligible.any(axis=0)].max(axis=1)
     most_exposed = receivers[_first_largest(utilisation[:, receivers] + most_work * scale[receivers])]
 
-    def worst_for(receiver: Ints) -> Ints:
+    def worst_for(receiver: Ints) -> tuple[Ints, Floats]:
+        """Return the loss that hands the most to one node of each placement, and that node's utilisation after it."""
         handed = other_key_work[np.searchsorted(receivers, receiver)]
         for failure in failures:
             failure.add_hot_key_work(handed, receiver)
-        return _first_largest(np.where(is_eligible, handed, -np.inf))
+        partner = _first_largest(np.where(is_eligible, handed, -np.inf))
+        utilisation_after = utilisation[rows, receiver] + handed[rows, partner] * scale[receiver]
+        return partner, np.where(partner == receiver, 0.0, utilisation_after)
 
-    partner = worst_for(busiest)
-    candidates = [*known, partner, worst_for(most_exposed), np.where(is_eligible[rows, busiest], busiest, partner)]
-    lost = candidates[0]
-    rivals = [candidate for candidate in candidates if not np.array_equal(candidate, lost)]
-    if not rivals:
-        return lost
-    highest = [(after_failure(loads, failures, candidate) * scale).max(axis=1) for candidate in (lost, *rivals)]
-    return np.array([lost, *rivals])[_first_largest(np.transpose(highest)), rows]
+    def tried(lost: Ints) -> tuple[Ints, Floats]:
+        """Return a loss with the highest utilisation after it, which is 0 if the node is not eligible."""
+        return lost, (after_failure(loads, failures, lost) * scale).max(axis=1) * is_eligible[rows, lost]
+
+    candidates = [*map(tried, known), worst_for(busiest), worst_for(most_exposed), tried(busiest)]
+    losses, utilisations = zip(*candidates, strict=True)
+    return np.array(losses)[_first_largest(np.transpose(utilisations)), rows]
 
 
 def _first_largest(scores: Floats) -> Ints:

@@ -6,6 +6,7 @@ import numpy as np
 
 from .._arrays import Bools
 from .operations import work
+from .resources import task_work
 from .routes import Wait, serve
 from .tables import Cluster
 
@@ -50,14 +51,17 @@ def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
     main_share = 1 - sum(share for share, _ in others)
     tables = [(main_share, cluster), *((share, other.without(cluster.down)) for share, other in others)]
     unserved = []
-    loads = np.zeros((2, len(cluster.nodes)))
+    loads = np.zeros((3, len(cluster.nodes)))
     waits = []
     for share, table in tables:
         operations = work(table)
         unserved += list(operations.unserved @ table.shards.share)
-        loads += share * np.array([table.on_nodes(operations.reads), table.on_nodes(operations.writes)])
+        copies = task_work(table, table.up, operations, "copy").writes  # these load the network of a leader
+        loads += share * np.array([table.on_nodes(tasks) for tasks in (operations.reads, operations.writes, copies)])
         waits += _delays_and_needs(table)
-    return (*unserved, *(loads / cluster.nodes.capacity).max(axis=1), *waits)
+    loads /= cluster.nodes.capacity
+    concentrations = np.linalg.norm(loads, axis=1)  # higher if a hot key is more likely to land on a busy node
+    return (*unserved, *loads.max(axis=1), *waits, *concentrations)
 
 
 def _delays_and_needs(cluster: Cluster) -> list[float]:

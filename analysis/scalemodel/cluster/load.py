@@ -234,7 +234,7 @@ def _worst_node(tables: Sequence[SharedTable], region: int, placements: int) -> 
         loads += share * placed.loads
         requests = placed.requests._replace(hot=share * placed.requests.hot, others=share * placed.requests.others)
         failures.append(ExtraFailure(cluster, handover_of(cluster), requests, placed.hot_shards))
-    most_fragile = max(failures, key=lambda failure: round(float(failure.handover.unserved.max()), 9))
+    most_fragile = max(failures, key=lambda failure: round(float(failure.unserved.max()), 9))
     is_eligible = most_fragile.eligible(region)
     return worst_failure(loads, failures, is_eligible, 1 / tables[0].cluster.nodes.capacity), is_eligible
 

@@ -74,7 +74,8 @@ def work_by_kind(cluster: Cluster, up: Bools, refused: bool = False) -> Work:
         work_by_route.append(
             sum((share * served.work for share, served in by_client), start=np.zeros(up.shape)) * (not refused)
         )
-        unserved.append(1 - sum(share * served.ok for share, served in by_client) * (not refused))
+        served_share = sum((share * served.ok for share, served in by_client), start=np.zeros(len(up)))
+        unserved.append(1 - served_share * (not refused))
         if route.keeps_order and not refused:
             ordered_reads = (share * reads_of_one_key(cluster, served, up) for share, served in by_client)
             hot_reads = sum(ordered_reads, start=np.zeros(up.shape))

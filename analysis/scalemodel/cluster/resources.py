@@ -7,6 +7,7 @@ with its placements of the hot keys, so that another machine or object size cost
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import product
 from typing import NamedTuple
 
 import numpy as np
@@ -59,8 +60,14 @@ class ResourceDemand(NamedTuple):
 READ_TASKS = ("read", "response", "cold_read")
 COLD_TASKS = ("cold_read", "cold_write")
 
+TableProfiles = tuple[tuple[float, Profile], ...]
+"""The tables on the same nodes, each with its share of the requests."""
 
-def _task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
+MIX_STEP = 1.1
+"""Demands whose mixes of tasks differ by less than this factor usually share one search for the worst failure."""
+
+
+def task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
     """Return how often each member does a task for one request, given the members' operations."""
     zeros = np.zeros(up.shape)
     if task == "response":
@@ -96,7 +103,7 @@ def _requests(profile: Profile, *, is_cold: bool) -> tuple[Requests, Ints]:
 def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
     """Count a task of one request, before `profile.lost` fails: by node, and by replica of the hottest key."""
     cluster = profile.cluster
-    base_work = _task_work(cluster, cluster.up, work(cluster), task)
+    base_work = task_work(cluster, cluster.up, work(cluster), task)
     loads, hot_key_loads = node_loads(cluster, base_work, *_requests(profile, is_cold=task in COLD_TASKS))
     return np.maximum(loads, 0.0), hot_key_loads[:, :1].sum(axis=1)
 
@@ -104,17 +111,17 @@ def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
 @array_cache(maxsize=256)
 def _task_handover(cluster: Cluster, task: str) -> dict[str, Floats]:
     """Return how much more often each member does a task when another member fails."""
-    base_work = _task_work(cluster, cluster.up, work(cluster), task)
-    work_after_loss = [_task_work(cluster, up, operations, task) for up, operations in without_each_member(cluster)]
+    base_work = task_work(cluster, cluster.up, work(cluster), task)
+    work_after_loss = [task_work(cluster, up, operations, task) for up, operations in without_each_member(cluster)]
     return added_work(cluster, base_work, work_after_loss)
 
 
-def _extra_failures(table: Profile, demand: ResourceDemand) -> Iterator[ExtraFailure]:
-    """Yield how a failure hands over one table's use of a resource: that of tasks with hot keys, then of cold ones."""
-    cluster = table.cluster
+def _extra_failures(tables: TableProfiles, demand: ResourceDemand) -> Iterator[ExtraFailure]:
+    """Yield how a failure hands over each table's load on a resource: of tasks with hot keys, and of cold ones."""
     used_tasks = {task: amount for task, amount in demand._asdict().items() if amount}
-    for is_cold in (False, True):
-        amounts = {task: amount for task, amount in used_tasks.items() if (task in COLD_TASKS) == is_cold}
+    for (share, table), is_cold in product(tables, (False, True)):
+        cluster = table.cluster
+        amounts = {task: share * amount for task, amount in used_tasks.items() if (task in COLD_TASKS) == is_cold}
         if amounts:
             added = {
                 name: sum(amount * _task_handover(cluster, task)[name] for task, amount in amounts.items())
@@ -123,15 +130,9 @@ def _extra_failures(table: Profile, demand: ResourceDemand) -> Iterator[ExtraFai
             yield ExtraFailure(cluster, handover_of(cluster)._replace(**added), *_requests(table, is_cold=is_cold))
 
 
-@array_cache(maxsize=256)
-def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: ResourceDemand | None = None) -> Profile:
-    """Return a profile with the loads of one resource in place of the operations.
-
-    If the profile has lost its worst node, the result loses the node that is worst for this resource, or for
-    the demand `worst_for`. Only results that lose the same node can be added.
-    """
-    tables = profile.parts or ((1.0, profile),)
-    loads = np.zeros_like(profile.loads)
+def _loads_before_failure(tables: TableProfiles, demand: ResourceDemand) -> tuple[Floats, float]:
+    """Return a resource's load on each node before one more fails, and the load due to the hottest key alone."""
+    loads = np.zeros_like(tables[0][1].loads)
     hottest = 0.0
     for share, table in tables:
         hot_key_loads = np.zeros((1, 1))
@@ -141,15 +142,48 @@ def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: Resour
                 loads += share * amount * node_loads_of_task
                 hot_key_loads = hot_key_loads + share * amount * replica_loads
         hottest = max(hottest, float(hot_key_loads.max(axis=1).mean()))
-    lost = profile.lost
+    return loads, hottest
+
+
+def _rounded_mix(demand: ResourceDemand) -> ResourceDemand:
+    """Return each task's amount relative to the largest, as a power of `MIX_STEP`."""
+    largest = max(demand)
+    return ResourceDemand(*(amount and MIX_STEP ** round(math.log(amount / largest, MIX_STEP)) for amount in demand))
+
+
+@array_cache(maxsize=256)
+def _worst_node_for(tables: TableProfiles, mix: ResourceDemand) -> Ints:
+    """Return the node whose loss is worst for a mix of tasks, in each placement. The profiles' own node wins ties."""
+    main = tables[0][1]
+    assert main.lost is not None
+    if main._is_eligible is None:
+        return main.lost
+    loads = _loads_before_failure(tables, mix)[0]
+    failures = list(_extra_failures(tables, mix))
+    return worst_failure(loads, failures, main._is_eligible, np.ones(loads.shape[1]), known=[main.lost])
+
+
+@array_cache(maxsize=64)
+def _resource_loads(
+    tables: TableProfiles, demand: ResourceDemand, worst_for: ResourceDemand
+) -> tuple[Floats, float, Ints | None]:
+    """Return a resource's load on each node, the load due to the hottest key alone, and the lost node."""
+    loads, hottest = _loads_before_failure(tables, demand)
+    lost = tables[0][1].lost
     if lost is not None and any(demand):
-        failures = [failure for share, table in tables for failure in _extra_failures(table, demand.scaled(share))]
-        if worst_for is not None:
-            lost = resource_profile(profile, worst_for).lost
-            assert lost is not None
-        elif profile._is_eligible is not None:
-            lost = worst_failure(loads, failures, profile._is_eligible, np.ones(loads.shape[1]), known=[lost])
-        loads = np.maximum(after_failure(loads, failures, lost), 0.0)
+        lost = _worst_node_for(tables, _rounded_mix(worst_for))
+        loads = np.maximum(after_failure(loads, list(_extra_failures(tables, demand)), lost), 0.0)
+    return loads, hottest, lost
+
+
+@array_cache(maxsize=64)
+def resource_profile(profile: Profile, demand: ResourceDemand, worst_for: ResourceDemand | None = None) -> Profile:
+    """Return a profile with the loads of one resource in place of the operations.
+
+    If the profile has lost its worst node, the result loses the node that is worst for this resource, or for the
+    demand `worst_for`. Only results that lose the same node can be added.
+    """
+    loads, hottest, lost = _resource_loads(profile.parts or ((1.0, profile),), demand, worst_for or demand)
     busiest = loads.max(axis=1)
     mean = float(loads.sum()) / len(loads) / max(profile.up, 1)
     return replace(profile, busiest=band_of(busiest), mean=mean, hottest=hottest, most=busiest, loads=loads, lost=lost)
@@ -196,7 +230,7 @@ def _tasks_per_request(cluster: Cluster) -> tuple[float, ...]:
     """Count each task over all nodes, for one read or one write."""
     counts = []
     for task in ResourceDemand._fields:
-        task_work = _task_work(cluster, cluster.up, work(cluster), task)
-        per_shard = task_work.reads * (cluster.reads.searched or 1.0) + task_work.writes
+        tasks = task_work(cluster, cluster.up, work(cluster), task)
+        per_shard = tasks.reads * (cluster.reads.searched or 1.0) + tasks.writes
         counts.append(float(cluster.shards.share @ per_shard.sum(axis=1)))
     return tuple(counts)
