@@ -4,7 +4,7 @@
 - Requests: producers and consumers connect to the partition's leader. With acks=all, a message is acknowledged when
   all in-sync replicas have it. It is rejected if fewer than min.insync.replicas are in sync.
 - Failover: the controllers run separately and promote another in-sync replica. One in-sync replica is enough. A failed
-  follower stalls writes with acks=all for as long.
+  follower stalls writes with acks=all for one failover time.
 - Limits: network, disks, and partitions per broker. Every replica writes each message. Consumer groups and followers
   read it from the leader.
 - Growth: one broker at a time, after partitions are reassigned. A single partition does not get faster.
