@@ -184,6 +184,8 @@ def holds(plan: Tables) -> bool | None:
 MOST_NODES = 200
 """A larger advised size is not simulated: its ring takes minutes."""
 
+UNSIMULATED_KEYS = {"cache.objects", "placement.reads_from"}
+
 
 def advised(plan: Tables, answer: Evaluation) -> tuple[bool | None, bool | None]:
     """Return whether the advised size passes in the simulation, and whether one step less fails there.
@@ -192,7 +194,7 @@ def advised(plan: Tables, answer: Evaluation) -> tuple[bool | None, bool | None]
     than the size, and for what the simulation does not know, such as a cache.
     """
     advice = answer.change
-    if advice.design is None or advice.design.nodes > MOST_NODES or "cache.objects" in advice.change:
+    if advice.design is None or advice.design.nodes > MOST_NODES or UNSIMULATED_KEYS & advice.change.keys():
         return None, None
     enough = changed(plan, advice.change)
     passes = holds(enough)
