@@ -380,7 +380,12 @@ def _rounded(number: float, digits: int) -> str:
 
 
 def no_bar(progress: bool) -> bool:
-    """Return whether progress is hidden: it is not wanted, or there is neither a terminal nor a user at a notebook."""
+    """Return whether progress is hidden: it is not wanted, or there is neither a terminal nor a user at a notebook.
+
+    A call that takes more than a second shows a line of progress, in a terminal or below the cell. Pass
+    ``progress=False``, where a function has it, to hide the line. Nothing is shown in pipes, in worker processes, with
+    the environment variable ``CI`` or ``TERM=dumb``, or when nbval, nbconvert or papermill runs a notebook.
+    """
     return not progress or current_screen() is None
 
 
