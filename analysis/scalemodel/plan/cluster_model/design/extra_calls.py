@@ -55,7 +55,10 @@ class CallLoad(NamedTuple):
         if not operations.cluster.limits:
             single = ResourceDemand(read=1.0, write=operations.cluster.writes.cost)
             with_extra = resource_profile(operations, self.applied_to(single))
-            factor = with_extra.busiest.median / resource_profile(operations, single).busiest.median
+            single_use = resource_profile(operations, single).busiest.median
+            if not single_use:  # the cluster refuses all requests, because another table has lost a shard
+                return operations
+            factor = with_extra.busiest.median / single_use
         loads = {name: getattr(operations, name) * factor for name in ("busiest", "mean", "hottest", "most", "loads")}
         return replace(operations, **loads)
 
