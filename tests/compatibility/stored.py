@@ -24,7 +24,7 @@ from scalemodel.sweep import sweep
 
 RELEASES = [
     Path(__file__).parent / commit
-    for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88", "bb086687", "80568f56", "e6d36b37")
+    for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88", "bb086687", "80568f56", "e6d36b37", "5863d554")
 ]
 """Folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""
 
@@ -37,6 +37,9 @@ def releases_with(name: str) -> Any:
     folders = [folder for folder in RELEASES if (folder / name).exists()]
     return pytest.mark.parametrize("release", folders, indirect=True, ids=lambda folder: folder.name)
 
+
+RECOMPUTED_SEARCH = "election_designs"
+"""The search of 0.5.0 that the folder of 0.6.0 keeps, with the subfolder in which 0.6.0 computed it again."""
 
 KEYS = [f"user:{number}" for number in range(12)]
 
@@ -74,7 +77,21 @@ def sweeps() -> dict[str, Callable[..., Any]]:
         studies |= _sweeps_of_data_in_memory()
     if Path("change_study.py").exists():
         studies |= _sweeps_of_interpreted_inputs()
+    if Path("series_study.py").exists():
+        studies |= _sweeps_of_observed_series()
     return studies
+
+
+def _sweeps_of_observed_series() -> dict[str, Callable[..., Any]]:
+    """Return the studies whose plans observe Series, which a later release may reduce to another reading."""
+    import input_study
+    import series_study
+
+    def sweep_plan(plan_of: Callable[[], Plan], store: Path) -> pd.DataFrame:
+        return sweep(partial(input_study.point, plan_of()), {"x": [1, 2]}, None, store=store, progress=False)
+
+    plans = (series_study.with_series, series_study.with_frame, series_study.with_changed_series)
+    return {plan_of.__name__: partial(sweep_plan, plan_of) for plan_of in plans}
 
 
 def _sweeps_of_interpreted_inputs() -> dict[str, Callable[..., Any]]:

@@ -5,6 +5,7 @@ import shutil
 import sqlite3
 import tomllib
 from functools import cache, partial
+from importlib import import_module
 
 import fakeredis
 import pandas as pd
@@ -14,6 +15,7 @@ from compatibility import stored
 from compatibility.stored import releases_with
 
 from scalemodel import datasets, measured
+from scalemodel._sweeps.stated import stated_keys
 from scalemodel.cli import main
 from scalemodel.placement import CrushMap, Tablets, restore
 from scalemodel.plan import Plan, read_plan
@@ -51,14 +53,21 @@ def recorded_sweeps(*, are_searches):
 
 
 REINTERPRETED_SWEEPS = ("rf_cockroachdb", "response_times")
-"""Their manifests hold a total of `rf`, or an order of a log, that has been corrected."""
+"""Their manifests of 0.5.0 hold a total of `rf`, or an order of a log, that has been corrected."""
+
+SWEEPS_OF_SERIES = ("with_series", "with_frame", "with_changed_series")
+"""Their manifests hold the reading that was taken from the Series, which a later release may correct."""
 
 
 def shows_its_inputs(folder):
     """Return whether the manifest of a recorded sweep shows that its inputs are unchanged."""
-    if folder.name in REINTERPRETED_SWEEPS:
-        return False
     manifest = load(folder / "manifest.json")
+    if folder.name in REINTERPRETED_SWEEPS:
+        return manifest["scalemodel"] != "0.5.0"
+    if folder.name in SWEEPS_OF_SERIES:
+        (recorded_keys,) = manifest["stated"].values()
+        keys = stated_keys(getattr(import_module("series_study"), folder.name)())
+        return recorded_keys.items() <= (keys | {"class": "Plan"}).items()
     has_object_of_method = isinstance(manifest["bound"].get("0"), dict)
     return "stated" in manifest or has_object_of_method or folder.name in ("scalars", "laws")
 
@@ -156,6 +165,36 @@ def test_a_sweep_of_a_changed_plan_does_not_resume(release, name, change, tmp_pa
     else:
         run()
         assert len(list(folder.glob("recomputed/block-*"))) == 2
+
+
+@releases_with("series_study.py")
+def test_observed_series_are_read_as_they_were_meant(release):
+    import series_study
+
+    samples = series_study.SAMPLES
+    assert series_study.with_series() == series_study.with_frame()
+    for plan in (series_study.with_series(), series_study.with_changed_series()):
+        calibration = plan.design.node.calibration
+        assert (calibration.design.nodes, calibration.design.machine.name) == (6, "i4i.xlarge")
+        assert samples["rate"].min() <= calibration.design.rate <= samples["rate"].max()
+        assert samples["cpu"].min() <= calibration.of("cpu").observed <= samples["cpu"].max()
+
+
+@releases_with("stretched.toml")
+def test_rf_is_read_as_the_total_that_it_was_meant_to_be(release):
+    plan = read_plan("stretched.toml")
+    assert (plan.design.replicas, plan.value("rf"), plan.replace(rf=6).design.replicas) == (3, 3, 6)
+
+
+@pytest.mark.slow
+@releases_with(stored.RECOMPUTED_SEARCH)
+def test_a_search_that_was_recomputed_keeps_its_subfolder(release, new_search):
+    folder = release / stored.RECOMPUTED_SEARCH
+    old_files = contents_of(folder), contents_of(folder / "recomputed")
+    table = stored.sweeps()[folder.name](store=folder)
+    assert (contents_of(folder), contents_of(folder / "recomputed")) == old_files
+    assert len(rows_in(folder / "recomputed")) == load(folder / "manifest.json")["points"]
+    pd.testing.assert_frame_equal(table, new_search(folder.name)[0])
 
 
 @releases_with("passive.toml")

@@ -78,6 +78,11 @@ def write(folder: Path, project: Path) -> None:
             folder / "sweeps" / f"{name}.json",
             json.loads(table.to_json(orient="split", index=False, double_precision=15)),
         )
+    if (folder / "series_study.py").exists():
+        search = folder / stored.RECOMPUTED_SEARCH
+        shutil.rmtree(search, ignore_errors=True)
+        shutil.copytree(HERE / "e6d36b37" / "sweeps" / search.name, search)
+        stored.sweeps()[search.name](store=search)
     for earlier in stored.RELEASES[: stored.RELEASES.index(folder)]:
         _leave_out(folder, earlier)
     # Only as a script does it mark its rows as stored.
