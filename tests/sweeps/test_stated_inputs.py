@@ -18,7 +18,8 @@ import pytest
 from scalemodel._sweeps import manifest, stated
 from scalemodel._sweeps.printed_values import is_shown_by
 from scalemodel._sweeps.store import Store
-from scalemodel.latency import Exponential
+from scalemodel.latency import Empirical, Exponential
+from scalemodel.measured import fit_cpu
 from scalemodel.plan import Plan, explore, optimize, read_plan
 from scalemodel.plan.cluster_model.design import search_space
 from scalemodel.stores import STORES
@@ -180,6 +181,30 @@ def test_an_object_without_stated_keys_is_not_refused_for_a_corrected_default(tm
     assert run(dataclasses.replace(cluster().design, nodes=9), tmp_path) != computed_at
 
 
+def cpu_fit(base_load):
+    reads, writes = np.random.default_rng(1).uniform(1e3, 9e3, (2, 60))
+    return fit_cpu(base_load + 2e-4 * reads + 4e-4 * writes, reads, writes)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("result", [cpu_fit, lambda load: cpu_fit(load).cpu, lambda n: Empirical(np.arange(1, 9 * n))])
+@pytest.mark.parametrize("is_axis", [False, True])
+def test_a_result_that_another_release_has_corrected_is_computed_again(tmp_path, correct, result, is_axis):
+    def computed_at(subject):
+        if is_axis:
+            return sweep(stamp, {"subject": [subject]}, None, store=tmp_path)["computed_at"].item()
+        return run(subject, tmp_path)
+
+    first_time = computed_at(result(1))
+    old_files = files_in(tmp_path)
+    with pytest.raises(ValueError, match="holds a different sweep"):
+        computed_at(result(2))
+    correct("placement.replicas", 3)
+    assert computed_at(result(2)) == computed_at(result(2)) != first_time
+    assert old_files.items() < files_in(tmp_path).items()
+    assert (tmp_path / "recomputed").exists()
+
+
 def test_a_bound_method_counts_with_its_object(tmp_path):
     assert run(Exponential(0.001).quantile, tmp_path) == run(Exponential(0.001).quantile, tmp_path)
     for other in (Exponential(0.5).quantile, Exponential(0.001).cdf):
@@ -208,6 +233,22 @@ def test_the_times_of_a_log_count_where_they_reorder_it(tmp_path, correct):
         run(plan([1, 4, 2, 3]), tmp_path)
     correct("placement.replicas", 3)
     assert run(plan([1, 2, 3, 5]), tmp_path) == computed_at != run(plan([1, 4, 2, 3]), tmp_path)
+
+
+@pytest.mark.slow
+def test_another_release_may_take_another_reading_from_series(tmp_path, correct):
+    def plan(cpu=0.4, nodes=6, machine="i4i.xlarge"):
+        samples = pd.DataFrame({"rate": np.linspace(4000, 8000, 50), "cpu": np.linspace(cpu / 2, cpu, 50)})
+        return cluster(observed=samples.assign(nodes=nodes, machine=machine))
+
+    computed_at = run(plan(), tmp_path)
+    with pytest.raises(ValueError, match=r"observed\.cpu is"):
+        run(plan(cpu=0.5), tmp_path)
+    correct("placement.replicas", 3)
+    assert run(plan(), tmp_path) == computed_at
+    with pytest.raises(ValueError, match=r"observed\.machine is"):
+        run(plan(machine="i4i.2xlarge"), tmp_path)
+    assert run(plan(cpu=0.5, nodes=9), tmp_path) != computed_at
 
 
 def test_pickles_find_what_has_moved():

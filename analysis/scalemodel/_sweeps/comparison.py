@@ -7,8 +7,8 @@ from typing import Any
 
 from .former_names import first_released_name
 from .manifest import DescribedSweep, Manifest, first_line, release
-from .printed_values import differs_by_rounding, has_filled_in_values, is_shown_by, same_repr
-from .stated import ORDER_KEY, SEARCH_KEY
+from .printed_values import differs_by_rounding, is_shown_by, may_be_computed, same_repr
+from .stated import ORDER_KEY, SAMPLED_KEY, SEARCH_KEY
 from .value_digest import LIBRARY_PREFIX
 
 COMPARED_FIELDS = ("function", "function_sha256", "bound", "grid", "inputs", "seeds", "points", "block")
@@ -128,10 +128,11 @@ class ManifestComparison:
         self.has_doubt = True
         if self._lacks_stated_keys or not old_text or same_repr(new_text, old_text):
             return True
-        return not old_keys and (bool(new_keys) or has_filled_in_values(value))
+        return not old_keys and (bool(new_keys) or may_be_computed(value, new_text))
 
     def _same_keys(self, new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
-        changed_keys = [key for key in {**new, **old} if key not in new or key not in old or new[key] != old[key]]
+        keys = [key for key in {**new, **old} if not key.endswith(SAMPLED_KEY)]
+        changed_keys = [key for key in keys if key not in new or key not in old or new[key] != old[key]]
         if not self._is_same_release:
             doubtful_keys = [key for key in changed_keys if _may_be_read_otherwise(key, new, old)]
             self.has_doubt |= bool(doubtful_keys)
@@ -147,9 +148,11 @@ def _is_search(manifest: Manifest) -> bool:
 def _may_be_read_otherwise(key: str, new: Mapping[str, Any], old: Mapping[str, Any]) -> bool:
     """Return whether two releases may have recorded one input differently.
 
-    They may order a log by different columns, and count `rf` in a change per region or in total.
+    They may order a log by different columns, take different readings from Series, and count `rf` in a change per
+    region or in total.
     """
-    if key.endswith(ORDER_KEY):
+    reading_key = re.sub(r"\bobserved\.nodes$", "observed.rate", key)  # a count of nodes has no mark
+    if key.endswith(ORDER_KEY) or f"{reading_key}.{SAMPLED_KEY}" in new:
         return True
     if not _CHANGED_REPLICAS.search(key) or not any(map(_SOURCE_OF_REGIONS.search, new)):
         return False

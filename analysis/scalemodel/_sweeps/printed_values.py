@@ -16,7 +16,7 @@ from .value_digest import LIBRARY_PREFIX
 
 RELATIVE_TOLERANCE = 1e-9
 
-PLANNING_PACKAGES = tuple(f"{LIBRARY_PREFIX}{name}." for name in ("plan", "services", "stores"))
+COMPUTING_PACKAGES = tuple(f"{LIBRARY_PREFIX}{name}." for name in ("plan", "services", "stores", "measured"))
 
 KEYS_AFTER_0_3 = {"latency.contention": ("Latencies", "contention")}
 """Keys that no plan of an older folder can have stated, each with the field that the library otherwise fills in."""
@@ -36,9 +36,13 @@ def _is_close(new: Any, old: Any) -> bool:
     return math.isclose(float(new), float(old), rel_tol=RELATIVE_TOLERANCE)
 
 
-def has_filled_in_values(value: Any) -> bool:
-    """Return whether a value holds defaults, prices or calibrations, which another release may have corrected."""
-    return any(type(part).__module__.startswith(PLANNING_PACKAGES) for part in _parts(value))
+def may_be_computed(value: Any, text: str) -> bool:
+    """Return whether a value holds figures that another release may have corrected, given its repr.
+
+    Such figures are a plan's defaults and prices, measurements, and any result whose repr is only a summary.
+    """
+    has_computed_part = any(type(part).__module__.startswith(COMPUTING_PACKAGES) for part in _parts(value))
+    return has_computed_part or not is_shown_by(value, text, text)
 
 
 def is_shown_by(value: Any, new: str, old: str, stated: Collection[str] | None = None) -> bool:

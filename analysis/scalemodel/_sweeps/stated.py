@@ -16,6 +16,9 @@ SEARCH_KEY = "search"
 ORDER_KEY = "order_of_times"
 """Ends the key with the digest of a log that its times reorder."""
 
+SAMPLED_KEY = "from_samples"
+"""Ends a key that marks the value before it as a reading, which the library took from a Series."""
+
 _origins: dict[int, Origin | None] = {}  # by id, so that a changed copy of an object has no origin
 
 

@@ -13,9 +13,10 @@ from typing import Any, TypeVar
 
 from ...._files import HeldData
 from ...._sweeps.former_names import first_released_name
-from ...._sweeps.stated import ORDER_KEY, StatedKeys, origin_of, set_origin
+from ...._sweeps.stated import ORDER_KEY, SAMPLED_KEY, StatedKeys, origin_of, set_origin
 from ...._sweeps.value_digest import _ValueWalk
 from ....errors import InputError
+from ...cluster_model.design.calibration import SampledValue
 from .code_links import unlinked
 from .differences import current_name
 from .editing import BaseDescription, _value_in
@@ -100,6 +101,8 @@ def _values(value: Any, path: KeyPath, read_at: float) -> Iterator[tuple[KeyPath
             yield path, hashlib.file_digest(file, "sha256").hexdigest()
     elif isinstance(value, str | Real | None):
         yield path, value
+        if isinstance(value, SampledValue):
+            yield (*path, SAMPLED_KEY), True
     elif isinstance(value, datetime.date | range):
         yield path, str(value)
     elif isinstance(value, Mapping | list | tuple):
