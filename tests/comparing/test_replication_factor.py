@@ -2,6 +2,7 @@
 
 import json
 import tomllib
+from itertools import product
 
 import matplotlib.pyplot as plt
 import pytest
@@ -10,6 +11,7 @@ from paths import ROOT
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
+from scalemodel.stores import STORES
 
 YEAR = 365.25 * 86_400
 REPLICA_DOWN = 1 - 0.995 * 0.9999
@@ -282,6 +284,52 @@ def test_rf_counts_as_the_store_does(system, total):
         Plan.of(system="cassandra", **tables).replace(system=system, rf=3),
     ):
         assert (plan.design.replicas, plan.value("rf")) == (total, 3)
+
+
+UNEVEN_TOTALS = {
+    **dict.fromkeys(("redis", "sentinel", "postgresql", "mysql", "sharded-sql", "aurora", "documentdb"), (1, 3, 1, 2)),
+    **dict.fromkeys(("etcd", "consul", "zookeeper", "mongodb"), (1, 1, 1, 2)),
+}
+"""The factors that are no possible total: two in two regions, and two in three."""
+
+
+def in_regions(system, count, nodes=36, **tables):
+    cluster = {"nodes": nodes, "capacity": 9000, "regions": ["us-east-1", "eu-west-1", "us-west-2"][:count]}
+    return Plan.of(system=system, workload={"rate": 3000}, cluster=cluster, **tables)
+
+
+@pytest.mark.parametrize("system", UNEVEN_TOTALS)
+def test_rf_counts_per_region_if_it_cannot_be_the_total(system):
+    for regions, rf in zip((2, 2, 3, 3), UNEVEN_TOTALS[system], strict=True):
+        with pytest.warns(UserWarning, match=f"rf = {rf} is read per region, as replicas = {regions * rf}"):
+            plan = in_regions(system, regions).replace(rf=rf)
+        assert list(plan.design.held.values()) == [rf] * regions
+        with pytest.raises(ValueError, match=f"write `replicas = {regions * rf}` for {rf} in each region"):
+            in_regions(system, regions, placement={"rf": rf})
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:rf = . is read per region")
+@pytest.mark.parametrize("system", sorted(STORES.keys() - {"cassandra", "scylladb", "dynamodb", "custom"}))
+def test_rf_is_the_total_wherever_that_is_a_design(system):
+    for regions, rf in product((2, 3), range(1, 6)):
+        plan = in_regions(system, regions, nodes=60 * regions)
+        try:
+            expected = plan.replace(replicas=rf)
+        except ValueError:
+            expected = plan.replace(replicas=regions * rf)
+        assert plan.replace(rf=rf) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.filterwarnings("ignore:rf = . is read per region")
+def test_the_commands_take_rf_per_region(tmp_path):
+    path = tmp_path / "pg.toml"
+    cluster = 'cluster = { nodes = 6, regions = ["us-east-1", "eu-west-1"], capacity = 9_000 }'
+    path.write_text(f'system = "postgresql"\nworkload.rate = 3_000\n{cluster}', encoding="utf-8")
+    assert CliRunner().invoke(main, ["check", str(path), "--set", "rf=3"]).exit_code == 0
+    options = read_plan(path).compare(rf=[1, 3]).options
+    assert [option.plan.design.replicas for option in options] == [2, 6]
 
 
 @pytest.mark.slow

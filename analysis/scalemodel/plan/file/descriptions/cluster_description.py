@@ -38,7 +38,7 @@ from ..inputs.data_size import counted_bytes, history_size_warning
 from ..inputs.defaults import Assumption, assumed_price, fill_in, with_replica_defaults
 from ..inputs.editing import KEYS_REPLACED_BY_DATA, AmbiguousKey, BaseDescription, edited, with_current_names
 from ..inputs.misread_values import misreading_notes
-from ..inputs.normalise import counts_rf_per_region, named
+from ..inputs.normalise import can_be_total, counts_rf_per_region, named
 from ..inputs.stated_load import StatedLoad, assumed_retention, load_notes, stated_load
 from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note, speed_of
 from ..tables.cluster_tables import PlanTables
@@ -397,7 +397,7 @@ def by_full_keys(tables: Mapping[str, Any], values: Mapping[str, Any], listed_re
     change = {full_key(name): value for name, value in values.items()}
     factor = next((values[key] for key in RF_KEYS if key in values), None)
     digits = str(factor).strip().removesuffix(".0")  # a row of a frame has floats
-    if not digits.isdecimal() or not counts_rf_per_region(change.get("system", tables.get("system"))):
+    if not digits.isdecimal():
         return change
     cluster_values = {key: value for key, value in change.items() if key in ("cluster", "cluster.regions")}
     cluster = named(edited({"cluster": tables.get("cluster", {})}, cluster_values), PlanTables)
@@ -405,7 +405,10 @@ def by_full_keys(tables: Mapping[str, Any], values: Mapping[str, Any], listed_re
     region_count = len(regions) if isinstance(regions, list | Mapping) else 0
     if not cluster_values:
         region_count = region_count or listed_regions
-    if region_count > 1:
+    if region_count < 2:
+        return change
+    system = change.get("system", tables.get("system"))
+    if counts_rf_per_region(system) or not can_be_total(int(digits), region_count, edited(tables, change)):
         total = region_count * int(digits)
         change["placement.replicas"] = total
         _check.warn(f"rf = {digits} is read per region, as replicas = {total}: write `replicas` to state the total")

@@ -156,7 +156,7 @@ class BaseDescription(ABC):
         Changing a machine scales its stated capacity with the usable vCPUs, unless the capacity is set too. Another
         `system` drops the keys that its store does not have. Less memory lowers the `hits` of a system's cache, unless
         they are set too. `replicas` counts all regions together. `rf` counts as the store does: per region in
-        Cassandra, and in total in Kafka.
+        Cassandra, and in total in Kafka. If that total cannot be split over the regions, it counts per region.
 
         Raises
         ------

@@ -161,19 +161,42 @@ def counts_rf_per_region(system: Any) -> bool:
     return store is None or (store.base or store).name in STORES_WITH_RF_PER_REGION
 
 
+def can_be_total(replicas: int, regions: int, tables: Mapping[str, Any]) -> bool:
+    """Return whether the store of a plan can have a number of replicas in all regions together.
+
+    The replicas of a shard are split evenly over the regions, unless they elect their leader and outnumber the regions.
+
+    Examples
+    --------
+    >>> can_be_total(3, 2, {"system": "PostgreSQL"}), can_be_total(3, 2, {"system": "etcd"})
+    (False, True)
+    """
+    store = find_store(str(tables.get("system")))
+    placement = tables["placement"] if isinstance(tables.get("placement"), Mapping) else {}
+    rules = {rule.key: rule.value for rule in reversed(store.rules if store else ())}
+    shards, reads_from, elects = (
+        placement.get(key, rules.get(f"placement.{key}")) for key in ("shards", "reads_from", "elects")
+    )
+    has_groups = shards and reads_from != "all_shards"
+    return not has_groups or replicas % regions == 0 or (elects == "members" and replicas > regions)
+
+
 def _with_total_rf(tables: dict[str, Any], regions: int) -> dict[str, Any]:
     """Return the tables with `placement.rf` for all regions together. Without a store, its meaning is unknown."""
     placement = tables.get("placement")
     digits = str(placement.get("rf")).strip().removesuffix(".0") if isinstance(placement, Mapping) else ""
-    if regions < 2 or not digits.isdecimal() or not counts_rf_per_region(tables.get("system")):
+    if regions < 2 or not digits.isdecimal():
         return tables
+    system = tables.get("system")
     total = regions * int(digits)
-    if tables.get("system") in (None, "custom"):
-        raise InputError(
-            f"placement.rf is {digits} with {regions} regions: write `replicas = {total}` for {digits} in "
-            f"each region, or `replicas = {digits}` for the total"
-        )
-    return tables | {"placement": {**tables["placement"], "rf": total}}
+    advice = f"placement.rf is {digits} with {regions} regions: write `replicas = {total}` for {digits} in each region"
+    if system in (None, "custom"):
+        raise InputError(f"{advice}, or `replicas = {digits}` for the total")
+    if counts_rf_per_region(system):
+        return tables | {"placement": {**tables["placement"], "rf": total}}
+    if not can_be_total(int(digits), regions, tables):
+        raise InputError(advice)
+    return tables
 
 
 def _renamed(table: Any, name: str) -> Any:
