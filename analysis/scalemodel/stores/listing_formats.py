@@ -19,7 +19,17 @@ from .._files import HeldData, check_file_name
 from .._tables import Table, Text
 from ..errors import InputError, prefixed
 from ..topology import NODE_COLUMN_NAMES
-from .listings import RING_SIZE, Listing, Member, TokenRange, deduplicate, nodes_note, sorted_by_place
+from .listings import (
+    RING_SIZE,
+    Listing,
+    Member,
+    TokenRange,
+    deduplicate,
+    nodes_by_host,
+    nodes_note,
+    shared_host_note,
+    sorted_by_place,
+)
 from .redis_listings import parse_redis_nodes, parse_redis_shards, parse_redis_slots
 
 MAX_LISTING_BYTES = 50_000_000
@@ -31,10 +41,14 @@ MIN_LOAD_BYTES = 1e9
 MIN_CURRENT_LOAD = 0.1
 """Share of the median `Load` per token below which a figure is stale, as a new node's is until the next gossip."""
 
+MIN_ZONES_FOR_COPIES = 3
+"""With fewer zones, two of the usual three copies of a key share a zone."""
+
 SUPPORTED_FORMATS = (
     "nodetool ring or status, CLUSTER NODES, SLOTS or SHARDS, etcdctl member list, or a table of node and zone"
 )
 
+_HOST_AND_PORT = re.compile(r"(?:\[.+\]|[^:]+):\d+")
 _LOAD_PATTERN = r"(?:\?|[\d.,]+ ?(?:bytes|[kKMGTPE]i?B))"
 _OWNERSHIP_PATTERN = r"(?:\?|[\d.,]+ ?%)"
 _RING_START = r"\s*\S+\s+\S+\s+(?:Up|Down|\?)\s+(?:Normal|Leaving|Joining|Moving)\b"
@@ -56,6 +70,14 @@ class _CassandraNode(NamedTuple):
     member: Member
     host_id: str = ""
     tokens: int = 0
+
+
+class _EtcdMember(NamedTuple):
+    name: str
+    id: str
+    status: str
+    address: str
+    is_learner: bool
 
 
 def read_nodes(*paths: str | Path | HeldData) -> Listing:
@@ -114,7 +136,7 @@ def _read_node_table(path: Path | HeldData) -> Listing:
         unplaced_nodes = [member.name for member in members if not getattr(member, place)]
         if 0 < len(unplaced_nodes) < len(members):
             raise InputError(f"{path} has no {place} for {_check.quoted(unplaced_nodes[0])}: add it")
-    return sorted_by_place(Listing(tuple(members)))
+    return sorted_by_place(Listing(tuple(members), notes=_possible_copies_note(members)))
 
 
 def _cassandra_rows(text: str, row_start: str, row_pattern: re.Pattern[str]) -> Iterator[_Row]:
@@ -144,7 +166,17 @@ def _serving_rows(all_rows: list[_Row]) -> tuple[list[_Row], tuple[str, ...]]:
         *nodes_note(joining_nodes, "Ignored, because joining nodes own no data yet"),
         *nodes_note(down_nodes, "Down in the listing, but counted as up"),
         *nodes_note(transitional_nodes, "Joining, leaving or moving in the listing, but counted as normal"),
+        *_possible_copies_note(serving_nodes),
     )
+
+
+def _possible_copies_note(members: Collection[Member]) -> tuple[str, ...]:
+    """Return a note about hosts with several nodes, unless each lies within one of three or more zones."""
+    nodes = [member for member in members if _HOST_AND_PORT.fullmatch(member.name)]
+    if len({member.zone for member in members}) >= MIN_ZONES_FOR_COPIES:
+        nodes = list({(node.name.rpartition(":")[0], node.zone, node.region): node for node in nodes}.values())
+    hosts = [host for host, count in nodes_by_host(node.name for node in nodes).items() if count > 1]
+    return nodes_note(sorted(hosts), "Several nodes share a host, which can hold several copies of a key")
 
 
 def _common_count(token_counts: Collection[int]) -> int:
@@ -241,18 +273,20 @@ def _parse_etcd_members(text: str) -> Listing:
                 raise InputError(
                     f"has an incomplete line {line_number}: save the output of etcdctl without wrapping it"
                 )
-            rows.append((fields[2] or fields[0], fields[0], fields[1], fields[-1] == "true"))
-    members = deduplicate([(row[0], row) for row in rows])
-    voters = [name for name, _, _, is_learner in members if not is_learner]
+            address = fields[3].rpartition("//")[2]
+            rows.append(_EtcdMember(fields[2] or fields[0], fields[0], fields[1], address, fields[-1] == "true"))
+    members = deduplicate([(member.name, member) for member in rows])
+    voters = [member for member in members if not member.is_learner]
     if not voters:
         raise InputError("lists only learners: save the complete output of etcdctl member list")
-    learners = [name for name, _, _, is_learner in members if is_learner]
-    unstarted = [name for name, _, status, is_learner in members if status == "unstarted" and not is_learner]
+    learners = [member.name for member in members if member.is_learner]
+    unstarted = [voter.name for voter in voters if voter.status == "unstarted"]
     notes = (
         *nodes_note(learners, "Ignored, because learners do not vote"),
         *nodes_note(unstarted, "Not started in the listing, but counted as up"),
+        *shared_host_note([[voter.address for voter in voters]]),
     )
-    return Listing(tuple(map(Member, voters)), notes=notes)
+    return Listing(tuple(Member(voter.name) for voter in voters), notes=notes)
 
 
 _FORMATS = (

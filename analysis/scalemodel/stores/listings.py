@@ -4,7 +4,7 @@ import math
 import re
 from bisect import bisect_left
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple, TypeVar
 
@@ -100,13 +100,41 @@ class Listing:
         note = f"The listed ring has {self._num_tokens:,} tokens per node. With {count:,}, the plan has a new ring."
         return Listing(self.members, notes=(*self.notes, note))
 
+    def _with_replicas(self, replicas: int | str | Mapping[str, int]) -> "Listing":
+        """Return the listing without its slots, if a plan states other replicas: a total, "nodes", or by region."""
+        if not self.slots:
+            return self
+        if isinstance(replicas, Mapping):
+            is_listed = sum(replicas.values()) == self._slot_replicas and all(
+                copies == self.within(region)._slot_replicas for region, copies in replicas.items()
+            )
+        else:
+            is_listed = self._slot_replicas == (len(self.members) if replicas == "nodes" else replicas)
+        if is_listed:
+            return self
+        note = (
+            f"placement.replicas differs from the listing, which has {self._slot_replicas} per shard including the "
+            "primary. The plan has a new layout with even slots."
+        )
+        return Listing(self.members, notes=(note,))
+
+    @property
+    def _slot_replicas(self) -> int:
+        """The most nodes that hold a slot."""
+        return max((len(span.members) for span in self.held), default=0)
+
+    @property
+    def _shard_count(self) -> int:
+        """The number of primaries; 0 without slots."""
+        return len({span.members[0] for span in self.held}) + self._empty_primaries if self.slots else 0
+
     @property
     def _empty_primaries(self) -> int:
         """The number of shards whose nodes have joined the cluster, but have no slots."""
         if not self.slots:
             return 0
         idle_nodes = len(self.members) - len({node for span in self.held for node in span.members})
-        return math.ceil(idle_nodes / max(len(span.members) for span in self.held))
+        return math.ceil(idle_nodes / self._slot_replicas)
 
     @property
     def regions(self) -> tuple[str, ...]:
@@ -191,7 +219,7 @@ class Listing:
         if not self.held:
             return None
         if not self.ring:
-            max_copies = max(len(span.members) for span in self.held)
+            max_copies = self._slot_replicas
             members = np.array([span.members + (0,) * (max_copies - len(span.members)) for span in self.held])
             absent = np.array([[i >= len(span.members) for i in range(max_copies)] for span in self.held])
             widths = np.diff([span.end for span in self.held], prepend=-1)
@@ -304,6 +332,18 @@ def deduplicate(records: Sequence[tuple[str, _Record]]) -> list[_Record]:
         if record_by_name.setdefault(name, record) != record or count_by_name[name] > paste_count:
             raise InputError(f"lists {_check.quoted(name)} twice: remove the duplicate, or use a single listing")
     return list(record_by_name.values())
+
+
+def shared_host_note(copies: Iterable[Iterable[str]]) -> tuple[str, ...]:
+    """Return a note about the hosts that occur twice among the addresses of a key's copies."""
+    hosts = [host for addresses in copies for host, count in nodes_by_host(addresses).items() if count > 1]
+    return nodes_note(hosts, "Several copies of a key share a host, but count as separate machines")
+
+
+def nodes_by_host(addresses: Iterable[str]) -> Counter[str]:
+    """Count the addresses of the form host:port by their host. Redis lists an unknown host as "?" or not at all."""
+    hosts = Counter(address.rpartition(":")[0] for address in addresses)
+    return Counter({host: count for host, count in hosts.items() if host not in ("", "?")})
 
 
 def nodes_note(names: Sequence[str], remark: str) -> tuple[str, ...]:

@@ -261,6 +261,8 @@ class Placing:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))
+        if self.everywhere and self.hosted:
+            raise InputError('placement.replicas must be a number for a hosted store (got "nodes")')
         if self.reads_from == "primary":
             object.__setattr__(self, "reads_from", "first")
 

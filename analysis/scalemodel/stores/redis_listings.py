@@ -1,11 +1,20 @@
 """The listings of a Redis Cluster, as redis-cli prints them to a terminal or a pipe, or with --json."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from ..errors import InputError
-from .listings import REDIS_SLOT_COUNT, Listing, Member, TokenRange, deduplicate, nodes_note
+from .listings import (
+    REDIS_SLOT_COUNT,
+    Listing,
+    Member,
+    TokenRange,
+    deduplicate,
+    nodes_by_host,
+    nodes_note,
+    shared_host_note,
+)
 
 _SLOT = re.compile(r"\d{1,5}")
 _NODE_ID = re.compile(r"[0-9a-f]{40}")
@@ -141,4 +150,12 @@ def _checked_listing(nodes: Sequence[_Node], ranges: Sequence[_SlotRange]) -> Li
     notes = nodes_note(
         [node.name for node in nodes if node.failed], "Ignored, because the listing shows them as failed"
     )
+    notes += shared_host_note([names[i] for i in span.members] for span in slot_ranges)
+    notes += _majority_note({span.nodes[0].name for span in ranges})
     return Listing(tuple(map(Member, names)), tuple(slot_ranges), notes=notes)
+
+
+def _majority_note(primaries: Collection[str]) -> tuple[str, ...]:
+    """Return a note about the hosts with several primaries, without which the other primaries are no majority."""
+    hosts = [host for host, count in nodes_by_host(primaries).items() if count > 1 and 2 * count >= len(primaries)]
+    return nodes_note(sorted(hosts), "A failover has no majority if a host with half of the primaries or more fails")

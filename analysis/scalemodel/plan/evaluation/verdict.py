@@ -494,7 +494,7 @@ class Verdict(Decision[M]):
         if everything:
             head = [wrap(self.title), "", text_of(self.rows)]
             warnings = [self.warning, *self.words.risks]
-            bullets = [bullet(note.text) for note in self._notes]
+            bullets = [bullet(note.text) for note in self._notes if note.text not in warnings]
             notes = ["", "Notes:", *bullets] if bullets else []
             closing_lines = [*_wrapped([caveat, *warnings]), *notes, "", self.details(), ""]
         else:

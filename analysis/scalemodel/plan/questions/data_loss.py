@@ -201,8 +201,6 @@ class DataLoss(AnswerWithFix):
         """Yield two designs with more replicas, as an even number may lose its majority with a zone."""
         design = self.plan.design
         regions = max(len(self.plan.design.regions), 1)
-        if design.in_groups and design.listing is not None:  # imported shards state their own replicas
-            design = replace(design, listing=None, nodes_in=design.nodes_in if design.regions else ())
         for extra_replicas in (1, 2):
             if design.placing.everywhere:
                 yield replace(design, nodes=design.nodes + 2 * extra_replicas)

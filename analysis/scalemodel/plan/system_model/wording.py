@@ -264,6 +264,8 @@ class SystemWording:
         """The risks of single stores, queues and pools, such as a disk that is fuller than advised."""
         risks = []
         for name, store in self.model.stores.items():
+            if store.design.listing is not None:
+                risks += [f'Store "{name}": {note}' for note in store.design.listing.notes]
             risks += vendor_limit_warnings(store, name) + rebuild_warnings(store, name)
             risks += machine_warnings(store.design.node.machine, store.design.placing.system, name)
         return risks + list(filter(None, [*self._queue_warnings(), *connection_warnings(self.model)]))

@@ -177,6 +177,8 @@ def choose(design: Design, prices: str = "", **choices: Any) -> Design:
     replicas = changes.get("replicas", design.replicas)
     if replicas != design.replicas:
         changes["placing"] = changes.get("placing", design.placing)._for_replicas(replicas)
+        if design.listing is not None and design.listing.slots:  # the slots have their own replicas
+            changes |= {"nodes_in": design.nodes_in if design.regions else (), "listing": None}
     if design.nodes_in and zones != design.zones:
         sizes = tuple(evenly(sum(region), zones) for region in design.nodes_in)
         changes |= {"nodes_in": sizes if design.regions else (), "zone_names": (), "listing": None}

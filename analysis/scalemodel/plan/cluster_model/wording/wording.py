@@ -530,6 +530,7 @@ class ClusterWording:
         """Sentences about risks that belong to the verdict. Others are among the notes."""
         cluster = self.cluster
         return [
+            *(cluster.design.listing.notes if cluster.design.listing else ()),
             *vendor_limit_warnings(cluster),
             *connection_warnings(cluster),
             *rebuild_warnings(cluster),

@@ -133,7 +133,7 @@ class ClusterDescription(BaseDescription):
         timeline = validated.timeline()
         load = stated_load(validated, timeline)
         validated = validated.model_copy(update={"workload": load.table})
-        design = validated.design()
+        design = validated.design(defaults={default.key for default in assumptions})
         if any(default.key == "cluster.price" for default in assumptions):
             design = replace(design, node=replace(design.node, has_default_price=True))
         if calibration is not None:

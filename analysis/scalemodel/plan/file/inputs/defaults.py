@@ -160,6 +160,8 @@ def with_replica_defaults(design: Design, defaults: Iterable[Assumption]) -> tup
     """Record in a design the defaults that depend on its size, and return it with the defaults in force."""
     defaults_in_force = []
     for default in defaults:
+        if default.key == "placement.replicas" and design.listing is not None and design.listing.slots:
+            continue  # the listed replicas count
         if default is SINGLE_COPY and design.nodes == 1:
             design = replace(design, has_default_single_copy=True)
         elif default.source == ONE_GROUP_REASON:

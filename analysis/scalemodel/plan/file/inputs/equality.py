@@ -6,6 +6,7 @@ from numbers import Real
 from typing import Any
 
 from ...._sweeps.value_digest import _ValueWalk
+from ....stores.listings import Listing
 from ....workload.traced import Recording
 from ...cluster_model.design.calibration import Calibration
 from ...history.history import History
@@ -25,6 +26,8 @@ class _BuiltValueWalk(_ValueWalk):
             value = replace(value, observation={}, plan_tables={}, design_tables={}, context_keys=())
         if isinstance(value, History):
             value = replace(value, reading=None)
+        if isinstance(value, Listing):
+            value = replace(value, notes=())
         if isinstance(value, Recording):
             value = replace(value, name="")
         return super()._parts(value)

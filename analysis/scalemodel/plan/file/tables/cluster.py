@@ -112,6 +112,11 @@ class ClusterTable(StrictTable):
     max_connections: ConnectionCount | None = None
     pooler: PoolerTable | None = None
 
+    @property
+    def has_node_counts(self) -> bool:
+        """Whether the table states its nodes: in total, by zone or by region."""
+        return bool(self.nodes) or isinstance(self.zones, dict) or isinstance(self.regions, dict)
+
 
 class PartitionTable(StrictTable):
     """A provider's limits per partition."""

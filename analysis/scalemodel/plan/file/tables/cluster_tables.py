@@ -1,5 +1,6 @@
 """All tables of a plan's file, and the design that they describe."""
 
+from collections.abc import Collection
 from dataclasses import replace
 from typing import Annotated, Any
 
@@ -21,7 +22,7 @@ from ...cluster_model.design.search_space import Space
 from ...cluster_model.design.zone_sizes import resized_zones
 from ...values.managed_machines import system_machine, without_engine
 from ...values.selector import read_selector
-from ...values.text import counted
+from ...values.text import counted, listed
 from .cluster import (
     CacheTable,
     ClientsTable,
@@ -147,25 +148,27 @@ class PlanTables(StrictTable):
             return targets
         return replace(targets, recovery=MAX_RECOVERY_TIME)
 
-    def design(self) -> Design:
-        """Build the design."""
+    def design(self, defaults: Collection[str] = ()) -> Design:
+        """Build the design. The keys that are only `defaults` yield to a listing."""
         cluster = self.cluster
         placement = self.placement
         regions = tuple(cluster.regions)
         zones = cluster.zones if isinstance(cluster.zones, int) else len(cluster.zones)
         zone_names = () if isinstance(cluster.zones, int) else tuple(cluster.zones)
-        listing = self._listing()
+        listing, shard_count = self._listing(defaults)
+        replicas = sum(placement.replicas.values()) if isinstance(placement.replicas, dict) else placement.replicas
         if listing is None:
             nodes, zone_sizes_by_region = self._nodes(max(len(regions), 1), zones)
         else:
             zone_sizes_by_region = self._listed_sizes(listing)
             nodes = cluster.nodes or sum(map(sum, zone_sizes_by_region))
+            if listing.slots:
+                replicas = listing._slot_replicas
+            elif shard_count and isinstance(replicas, int) and not cluster.has_node_counts:
+                nodes = shard_count * replicas
             regions = listing.regions or regions
             zones = max(map(len, listing.sizes))
             zone_names = tuple(sorted(zone_names))
-        replicas = sum(placement.replicas.values()) if isinstance(placement.replicas, dict) else placement.replicas
-        if listing is not None and listing.held and not listing.ring:
-            replicas = max(len(shard.members) for shard in listing.held)
         replicas = nodes if isinstance(replicas, str) else replicas
         if placement.partition is not None and zones == 1 and "zone" in self.targets().lost:
             zones = replicas // max(len(regions), 1)  # a provider keeps the replicas of a partition apart
@@ -217,18 +220,21 @@ class PlanTables(StrictTable):
             unit_prices=cluster.unit_prices,
             traffic_prices={} if placement.hosted or placement.partition else cluster.traffic_prices,
         )
-        if design.in_groups and (listing is None or zone_sizes_by_region != listing.sizes):
+        has_listed_nodes_only = design.listed is not None and not design.listed.slots
+        if design.in_groups and (listing is None or zone_sizes_by_region != listing.sizes or has_listed_nodes_only):
             _check_groups(design)
+        if shard_count and has_listed_nodes_only:
+            replace(design, listing=None)  # refuses a new layout whose nodes do not form equal shards
         if node.cpu_cost(placing) is None:
             return design
         node = replace(node, write_share=_write_share(design, self.workload.read_fraction))
         return replace(design, node=node, capacity=self._capacity(node, placing))
 
-    def _listing(self) -> Listing | None:
-        """Return the listed nodes, in the regions and zones that the plan states."""
+    def _listing(self, defaults: Collection[str]) -> tuple[Listing | None, int]:
+        """Return the listed nodes as the plan lays them out, and the number of shards if slots were listed."""
         cluster = self.cluster
         if not cluster.from_ or isinstance(cluster.from_, CodeTable):
-            return None
+            return None, 0
         listing = read_nodes(*(cluster.from_ if isinstance(cluster.from_, tuple) else [cluster.from_]))
         regions = tuple(cluster.regions)
         if regions and max(len(regions), len(listing.regions)) > 1:
@@ -236,6 +242,31 @@ class PlanTables(StrictTable):
                 listed_regions = ", ".join(listing.regions) or "one region"
                 raise InputError(_layout_conflict("regions", ", ".join(regions), listed_regions))
             listing = sorted_by_place(listing, regions)
+        shard_count = listing._shard_count
+        if "placement.replicas" not in defaults:
+            listing = listing._with_replicas(self.placement.replicas)
+        if keys := [key for key in self._overridden_keys(listing) if key not in defaults]:
+            note = (
+                f"The listing places the data, and overrides {listed(keys)}. For a new layout, set cluster.from = []."
+            )
+            listing = replace(listing, notes=(*listing.notes, note))
+        return self._in_stated_zones(listing), shard_count
+
+    def _overridden_keys(self, listing: Listing) -> list[str]:
+        """Return the keys of [placement] that contradict the listed slots or tokens."""
+        placement = self.placement
+        if not listing.slots and not listing._has_shares:
+            return []
+        conflicts = {
+            "scheme": placement.scheme not in (("redis", "redis_slots") if listing.slots else ("cassandra",)),
+            "partitions": "partitions" in (placement.model_extra or {}),
+            "shards": placement.shards != listing.slots,
+            "spread": placement.spread == "none" and listing.slots,
+        }
+        return [f"placement.{key}" for key, is_in_conflict in conflicts.items() if is_in_conflict]
+
+    def _in_stated_zones(self, listing: Listing) -> Listing:
+        cluster = self.cluster
         zones = cluster.zones if isinstance(cluster.zones, int) else len(cluster.zones)
         listed_zones = max(map(len, listing.sizes))
         if "zones" not in cluster.model_fields_set or zones == listed_zones:
@@ -243,6 +274,11 @@ class PlanTables(StrictTable):
         if not listing._places_data and zones <= min(map(sum, listing.sizes)):
             return listing._in_zones(zones)
         if zones < listed_zones or "zone" in self.targets().lost or isinstance(cluster.zones, dict):
+            if not any(member.zone for member in listing.members):
+                raise InputError(
+                    f"cluster.zones has {zones} zones, but the listing has none: add a table with the columns node and "
+                    'zone, as in cluster.from = ["listing.txt", "zones.csv"]'
+                )
             raise InputError(_layout_conflict("zones", counted(zones, "zone"), str(listed_zones)))
         note = f"The plan states {zones} zones, but its listing has {listed_zones}. The listed zones count."
         return replace(listing, notes=(*listing.notes, note))  # fewer zones err on the safe side
@@ -392,7 +428,8 @@ def _scheme_options(placement: PlacementTable) -> dict[str, Any]:
     if not options.items() <= _CASSANDRA_OPTIONS.items():
         from ....placement import build, scheme_options  # imported on use: most plans have the default options
 
-        allowed_options = [option for option in scheme_options(placement.scheme) if option != "weights"]
+        known_options = () if placement.scheme == "redis_slots" else scheme_options(placement.scheme)
+        allowed_options = [option for option in known_options if option != "weights"]
         if unknown := [key for key in options if key not in allowed_options]:
             raise InputError(
                 f"placement.{unknown_key_message(unknown[0], [*type(placement).model_fields, *allowed_options])}"

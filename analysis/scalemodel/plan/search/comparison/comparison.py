@@ -91,9 +91,29 @@ class Comparison(Shown, Taught):
     _taught = ("title", "decision", "reasons", "best", "options", "checks", "notes", "plot", "to_frame", "to_dict")
 
     @cached_property
+    def _first_by_plan(self) -> dict[BaseDescription, ComparedOption]:
+        """The first option with each design. Only the frames and the JSON repeat a design under another name."""
+        first_options: dict[BaseDescription, ComparedOption] = {}
+        for option in self.options:
+            first_options.setdefault(option.plan, option)
+        return first_options
+
+    @property
+    def _distinct(self) -> list[ComparedOption]:
+        return list(self._first_by_plan.values())
+
+    @property
+    def _repeat_notes(self) -> list[str]:
+        return [
+            f'"{option.name}" is the same design as "{first.name}".'
+            for option in self.options
+            if (first := self._first_by_plan[option.plan]) is not option
+        ]
+
+    @cached_property
     def _passing(self) -> list[ComparedOption]:
         """The options that meet all targets, by cost or else by nodes, but with the best one first."""
-        options = [option for option in self.options if option.holds]
+        options = [option for option in self._distinct if option.holds]
         if all(option.cost is not None for option in options):
             options.sort(key=lambda option: round(option.cost or 0.0, 2))
         else:
@@ -138,7 +158,7 @@ class Comparison(Shown, Taught):
             joined(offer, ranking_caveat(option, self._passing[0]), option.note)
             for option, offer in zip(self._passing[1:], offer_texts(self._passing), strict=True)
         ]
-        failures = [failure_text(option) for option in self.options if not option.holds]
+        failures = [failure_text(option) for option in self._distinct if not option.holds]
         estimate = estimate_sentence(self._estimates, with_keys=with_keys)
         return tuple(filter(None, (self._tradeoff, *offers, *failures, estimate)))
 
@@ -154,7 +174,7 @@ class Comparison(Shown, Taught):
     @cached_property
     def _summary(self) -> tuple[list[str], list[str]]:
         """The short reasons that fit above the table, and those that follow it."""
-        failures = [short_failure_text(option) for option in self.options if not option.holds]
+        failures = [short_failure_text(option) for option in self._distinct if not option.holds]
         for max_gains in range(MAX_GAINS_IN_SUMMARY, 0, -1):
             offers = offer_texts(self._passing, max_gains)
             reasons = list(filter(None, [self._tradeoff, *offers, *failures]))
@@ -205,6 +225,7 @@ class Comparison(Shown, Taught):
         assumptions = last_line([note for note in chain(*notes.values()) if note.key not in named_keys])
         texts = (
             *self._skipped_notes,
+            *self._repeat_notes,
             *self._grouped(cause_notes),
             f"Sized with these moves: {listed(self.moves)}." if self.moves else "",
             *self._grouped(lambda option: (note.text for note in notes[option] if note.kind in kinds)),
@@ -229,9 +250,8 @@ class Comparison(Shown, Taught):
     def _shown_rows(self) -> list[list[TableEntry]]:
         """The table without what goes without saying: a row a second time, and the loss of the only region."""
         hidden_labels = ["cluster.nodes", *(() if has_regions(self.options) else REGION_LABELS)]
-        return [
-            row for i, row in enumerate(self._rows) if row[0].text not in hidden_labels and row not in self._rows[:i]
-        ]
+        rows = rows_of(self._distinct, self._first_inputs) if self._repeat_notes else self._rows
+        return [row for i, row in enumerate(rows) if row[0].text not in hidden_labels and row not in rows[:i]]
 
     @cached_property
     def _rows(self) -> list[list[TableEntry]]:
@@ -293,7 +313,7 @@ class Comparison(Shown, Taught):
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw cost against downtime if both differ. Otherwise draw what does, such as the headroom and the months."""
         weaker_options = list(filter(self._write_safety_lost, self._passing))
-        return comparison_chart(self.options, weaker_options, self.best, self._plan_name, ax)
+        return comparison_chart(self._distinct, weaker_options, self.best, self._plan_name, ax)
 
     def _table(self) -> str:
         """Format the table for a terminal. Options that do not fit even with narrow labels continue below."""
@@ -308,7 +328,7 @@ class Comparison(Shown, Taught):
         return text_of(self._wrapped_rows(widest_label))
 
     def _wrapped_rows(self, label_width: int, *, splits_names: bool = False) -> list[tuple[TableEntry, ...]]:
-        width = max((WIDTH - label_width) // len(self.options) - len(COLUMN_GAP), MIN_COLUMN_WIDTH)
+        width = max((WIDTH - label_width) // len(self._distinct) - len(COLUMN_GAP), MIN_COLUMN_WIDTH)
         lines: list[tuple[TableEntry, ...]] = []
         for label, *entries in self._shown_rows:
             cells = [_wrapped(label, label_width, splits_names=splits_names)]
