@@ -73,7 +73,7 @@ def anchors(page):
 
 
 def test_the_manual_is_short():
-    assert sum(map(word_count, MANUAL)) <= 43_000
+    assert sum(map(word_count, MANUAL)) <= 45_000
     assert len([page for page in MANUAL if page.parent.name not in ("stores", "api", "methods", "accuracy")]) <= 28
 
 

@@ -1,8 +1,11 @@
 """Sizing the key ranges of a cluster, so that each node holds a known share of the keys."""
 
+from dataclasses import replace
+
 import numpy as np
 
 from .._arrays import Floats, Ints
+from .tables import Shards
 
 FITTING_ROUNDS = 100
 """Rounds of iterative proportional fitting, which reach the one decimal that `nodetool status` prints."""
@@ -37,6 +40,20 @@ def with_fullest_share(members: Ints, shares: Floats, fullest_share: float) -> F
             is_on_node, fullest_share / held_shares.max(), (1 - fullest_share) / (1 - held_shares.max())
         )
     return shares
+
+
+def with_even_leaders(shards: Shards, copies: int) -> Shards:
+    """Split each range among its first `copies` members, so that all of these nodes lead equally many keys."""
+    candidates = shards.members[:, :copies]
+    led_shares = np.repeat(shards.share[:, None] / copies, copies, axis=1)
+    for _ in range(FITTING_ROUNDS):
+        node_totals = np.bincount(candidates.ravel(), led_shares.ravel())[candidates]
+        if np.allclose(node_totals, node_totals.max(), rtol=1e-3):
+            break
+        led_shares /= node_totals
+        led_shares *= (shards.share / led_shares.sum(axis=1))[:, None]
+    orders = [np.hstack([np.roll(candidates, -slot, axis=1), shards.members[:, copies:]]) for slot in range(copies)]
+    return replace(shards, members=np.vstack(orders), share=led_shares.T.ravel())
 
 
 def resampled(shares: Floats, nodes: int) -> Floats:

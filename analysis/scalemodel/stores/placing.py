@@ -198,6 +198,8 @@ class Placing:
         Whether a write without a leader passes through one replica, which forwards it to the others. So does a read.
     has_balanced_leaders : bool
         Whether Kafka's leaders count as even, because an observed network includes whatever imbalance they have.
+    has_even_shares : bool
+        Whether the nodes are as even as the stated facts allow, with no guess about tokens or leaders.
     has_idle_fetches : bool
         Whether an observed latency shows that writes do not wait for the next fetch of Kafka's followers.
     """
@@ -258,6 +260,7 @@ class Placing:
     has_balanced_leaders: bool = field(default=False, repr=False)
     has_idle_fetches: bool = field(default=False, repr=False)
     max_voters: int | None = field(default=None, repr=False)
+    has_even_shares: bool = field(default=False, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))

@@ -2,12 +2,16 @@
 
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any, Literal, NamedTuple, Self
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Self
 
 from ....cache.observed_hits import ObservedHits
+from ....cluster.resources import ResourceDemand
 from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
 from ...values.catalogue import MachineType
 from .machine_families import architecture_of, family_of, generation_of, is_successor
+
+if TYPE_CHECKING:
+    from ....measured.sampled_week import SampledWeek
 
 CorrectionKind = Literal["factor", "surplus", "value"]
 
@@ -25,18 +29,24 @@ class SampledValue(float):
     text : str
         The value with its unit, if an answer shows it.
     warning : str
+    week : SampledWeek, optional
+        The samples, if they have times.
     """
 
     source: str
     text: str
     warning: str
+    week: "SampledWeek | None"
 
-    def __new__(cls, value: float, source: str = "", text: str = "", warning: str = "") -> Self:
+    def __new__(
+        cls, value: float, source: str = "", text: str = "", warning: str = "", week: "SampledWeek | None" = None
+    ) -> Self:
         """Return the number with its explanation."""
         number = super().__new__(cls, value)
         number.source = source
         number.text = text
         number.warning = warning
+        number.week = week
         return number
 
 
@@ -63,6 +73,30 @@ class Correction(NamedTuple):
     modelled: float | None
     kind: CorrectionKind
     amount: float
+
+
+class GuessedImbalance(NamedTuple):
+    """The part of a measurement that the model explains by uneven tokens or leaders, which the plan does not state.
+
+    Attributes
+    ----------
+    key : str
+        The key of [observed], such as "cpu".
+    demand : ResourceDemand, optional
+        What each task uses of the resource; None for stored bytes.
+    read_fraction : float
+        The share of reads among the requests that reached the nodes.
+    scheme : tuple
+        The placement scheme and its options. A change of these is a stated reason for another imbalance.
+    factor : float
+        The use of the busiest node, as a multiple of its use with even nodes.
+    """
+
+    key: str
+    demand: ResourceDemand | None
+    read_fraction: float
+    scheme: tuple[object, ...]
+    factor: float
 
 
 @dataclass(frozen=True)
@@ -142,6 +176,7 @@ class Calibration:
         The factor on the relative CPU times of the tasks, if the CPU was observed.
     _has_idle_fetches : bool
         Whether the observed writes are too fast to wait for the next fetch of Kafka's followers.
+    _imbalances : tuple of GuessedImbalance
     """
 
     design: ObservedDesign
@@ -159,6 +194,7 @@ class Calibration:
     _hits: ObservedHits | None = field(default=None, repr=False)
     _task_scale: float | None = field(default=None, repr=False)
     _has_idle_fetches: bool = field(default=False, repr=False)
+    _imbalances: tuple[GuessedImbalance, ...] = field(default=(), repr=False)
 
     @property
     def _hits_in_force(self) -> ObservedHits | None:

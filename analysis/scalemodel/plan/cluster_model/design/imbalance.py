@@ -15,7 +15,7 @@ import numpy as np
 from ...._array_cache import array_cache
 from ...._arrays import Floats, Ints
 from ....cluster import Cluster
-from ....cluster.shares import fitted_shares, node_shares, resampled, with_fullest_share
+from ....cluster.shares import fitted_shares, node_shares, resampled, with_even_leaders, with_fullest_share
 from ....errors import InputError
 from ....stores.listings import Listing, Member, TokenRange
 from ....stores.placing import ALLOCATED_REPLICAS, Placing
@@ -83,7 +83,32 @@ def with_imbalance(
         return cluster
     if listing is not None and listing._has_shares and len(listing.members) > sum(replicas):
         return _like_listing(cluster, listing, replicas, apart=placing.apart)
+    if placing.has_even_shares and not _assigns_keys(placing):
+        return _as_even_as_possible(cluster, placing, replicas[0])
     return _like_scheme(cluster, placing, replicas) if _may_be_uneven(placing, replicas) else cluster
+
+
+@array_cache(maxsize=64)
+def _as_even_as_possible(cluster: Cluster, placing: Placing, leading_copies: int) -> Cluster:
+    """Remove the chance from tokens and leaders. Whole partitions, unequal zones and the primaries of groups remain."""
+    if not (placing.partitions or placing.shards):
+        cluster = _with_even_ranges(cluster)
+    shards = cluster.shards
+    can_any_node_lead = placing.led and not placing.partitions and (placing.searched_shards or not placing.shards)
+    if can_any_node_lead and leading_copies > 1 and shards.absent is None:
+        shards = with_even_leaders(shards, leading_copies)
+    if math.isfinite(shards.tokens):
+        shards = replace(shards, tokens=math.inf)
+    return cluster if shards is cluster.shards else replace(cluster, shards=shards)
+
+
+def _with_even_ranges(cluster: Cluster) -> Cluster:
+    """Give equal shares to the nodes of a region whose zones have the same size."""
+    nodes = cluster.nodes
+    places = np.column_stack([nodes.region, np.bincount(nodes.zone)[nodes.zone]])
+    peers = np.unique(places, axis=0, return_inverse=True)[1].ravel()
+    ownership = (np.bincount(peers, cluster.held) / np.bincount(peers))[peers]
+    return cluster if np.allclose(ownership, cluster.held) else _with_ownership(cluster, ownership)
 
 
 def _may_be_uneven(placing: Placing, replicas: tuple[int, ...]) -> bool:

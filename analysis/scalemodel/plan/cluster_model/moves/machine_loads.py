@@ -18,8 +18,17 @@ from ....cluster.resources import ResourceDemand, total_demand
 from ....stores.resources import PAGE_CACHE_SHARE
 from ....workload import Popularity, Uniform, Workload
 from ..design.design import Design
+from ..design.kept_imbalance import kept_imbalance
 from ..design.load_profiles import overall_read_fraction
-from ..state.resources import CACHE_SIZES_PER_DECADE, CPU, cpu_demand, io_resources, page_cache_misses, stored_bytes
+from ..state.resources import (
+    CACHE_SIZES_PER_DECADE,
+    CPU,
+    OBSERVED_KEYS,
+    cpu_demand,
+    io_resources,
+    page_cache_misses,
+    stored_bytes,
+)
 from ..state.state import State
 
 TASKS = ResourceDemand._fields
@@ -137,7 +146,7 @@ class MachineLoads:
         highest_use = np.zeros(len(self.page_caches))
         uses = {}
         for name, uncached_shares in self.shares.items():
-            shares = uncached_shares * task_factors
+            shares = uncached_shares * task_factors * kept_imbalance(state.model.design, OBSERVED_KEYS.get(name))
             tasks = np.flatnonzero(shares.any(axis=0))
             task_shares = shares[:, tasks]
             resource_use = np.zeros(len(self.page_caches))

@@ -9,10 +9,11 @@ from ....cluster.resources import ResourceDemand
 from ....errors import InputError
 from ....latency import Latency
 from ....stores.tables import runs_kafka
-from ..design.calibration import MAX_SERVED_USE, Calibration, Correction
+from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance
 from ..design.connections import ObservedConnections
 from ..design.design import Design, Latencies
 from ..design.guessed_size import size_role
+from ..design.kept_imbalance import guessed_imbalances
 from .failures import Lost
 from .resources import (
     CPU,
@@ -22,6 +23,7 @@ from .resources import (
     NETWORK_OUT,
     OBSERVED_KEYS,
     cpu_by_task,
+    cpu_demand,
     io_resources,
     network_demands,
 )
@@ -208,6 +210,20 @@ def disk_correction(state: State, key: str, observed: float) -> Correction:
         with_surplus = demand._replace(read=demand.read + surplus, write=demand.write + surplus)
         surplus += (observed - state.busiest_use(with_surplus)) / operations
     return Correction(key, observed, modelled, "surplus", surplus)
+
+
+def imbalances_of(state: State, measured_keys: Collection[str]) -> tuple[GuessedImbalance, ...]:
+    """Return the guessed imbalances with which the corrected observed design has its measurements."""
+    design = state.model.design
+    workload = state.model.workload
+    demands: dict[str, ResourceDemand | None] = {"disk": None} if "disk" in measured_keys else {}
+    for name, demand in {CPU: cpu_demand(design, workload), **_demands(state)}.items():
+        key = OBSERVED_KEYS.get(name, "")
+        if demand is not None and key in measured_keys:  # the busier direction of the network was measured
+            demands[key] = max(demand, demands.get(key) or demand, key=state.busiest_use)
+    misses = workload.read_fraction * (1 - state.hit_ratio)
+    read_fraction = misses / (misses + 1 - workload.read_fraction) if misses else 0.0
+    return guessed_imbalances(design, demands, read_fraction)
 
 
 def _demands(state: State) -> dict[str, ResourceDemand | None]:

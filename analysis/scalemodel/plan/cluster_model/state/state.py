@@ -21,6 +21,7 @@ from ....workload import ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
 from ..design.extra_calls import SINGLE_CALLS, CallLoad, SteadyCalls, settled_load
+from ..design.kept_imbalance import kept_imbalance
 from ..design.load_profiles import overall_read_fraction, table_profiles, unit_profile
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import ConnectionLoad, missing_connection_keys
@@ -34,6 +35,7 @@ from .resources import (
     DATABASE_SIZE,
     DISK_SPACE,
     MEMORY,
+    OBSERVED_KEYS,
     PARTITION_THROUGHPUT,
     SLOWEST_SUPPLY,
     STATIC_QUOTAS,
@@ -185,7 +187,11 @@ class Model:
     @property
     def disk_use(self) -> float | None:
         """Disk usage of the fullest node, or None if it is unknown."""
-        return None if self.disks is None else self.disks * fullest(self.design.tables)
+        return None if self.disks is None else self.disks * self._fullest_share
+
+    @cached_property
+    def _fullest_share(self) -> float:
+        return fullest(self.design.tables) * kept_imbalance(self.design, "disk")
 
     @property
     def fullest_disk(self) -> float | None:
@@ -201,7 +207,7 @@ class Model:
     def largest_node(self) -> float | None:
         """Bytes on the fullest node at the last one-off event; None if unknown."""
         total_bytes = stored_bytes(self.design, self.workload)
-        return None if total_bytes is None else total_bytes * fullest(self.design.tables) * self.workload.data_growth
+        return None if total_bytes is None else total_bytes * self._fullest_share * self.workload.data_growth
 
     @cached_property
     def amounts(self) -> Mapping[str, float]:
@@ -322,7 +328,11 @@ class State:
         design = self.model.design
         if design.node.machine is None and not any(design.node.limits):
             return ()
-        return io_resources(design, self.model.workload, fullest(self.layout or design.tables), self.hits)
+        resources = io_resources(design, self.model.workload, fullest(self.layout or design.tables), self.hits)
+        return tuple(use._replace(demand=self._with_kept_imbalance(use.name, use.demand)) for use in resources)
+
+    def _with_kept_imbalance(self, resource: str, demand: ResourceDemand | None) -> ResourceDemand | None:
+        return demand and demand.scaled(kept_imbalance(self.model.design, OBSERVED_KEYS.get(resource)))
 
     @cached_property
     def _operations(self) -> tuple[Profile, ...]:
@@ -379,7 +389,7 @@ class State:
     def _by_resource(self) -> Mapping[str, tuple[Profile, ...]]:
         """The profiles of each resource that requests use, CPU first, scaled so that supply is the design's speed."""
         design = self.model.design
-        cpu = cpu_demand(design, self.model.workload)
+        cpu = self._with_kept_imbalance(CPU, cpu_demand(design, self.model.workload))
         base_resource = PARTITION_THROUGHPUT if design.placing.partition else CPU
         calls = self._call_load
         profiles = {base_resource: tuple(calls.of_operations(operations, cpu) for operations in self._operations)}

@@ -31,6 +31,7 @@ def file_warnings(
     observed component, of which today's peak is `peak_share`.
     """
     warnings = [warning for reading in timeline.readings for warning in reading.warnings]
+    warnings += filter(None, [timeline.size_warning])
     history = timeline.load.history if timeline.load else None
     if history is not None and history.step >= days and not history.of_peaks and history.burst is None:
         warnings.append(

@@ -23,6 +23,7 @@ from ...cluster_model.state.corrections import (
     cpu_correction,
     data_correction,
     disk_correction,
+    imbalances_of,
     network_correction,
     shows_idle_fetches,
     task_scale,
@@ -118,7 +119,7 @@ class Calibrator(NamedTuple):
         if (clients := state.model.design.clients) is not None and clients._fixed_load is not None:
             state = corrected(settled_load(lambda call_load: corrected(call_load)._calls.load))
         assert state.model.design.node.calibration is not None
-        return state.model.design.node.calibration
+        return replace(state.model.design.node.calibration, _imbalances=imbalances_of(state, measurements))
 
     def _corrected(
         self, design_tables: Mapping[str, Any], rate: float, measurements: Mapping[str, float], call_load: CallLoad
@@ -206,9 +207,10 @@ def rivals_of(measurement: str, tables: Mapping[str, Any]) -> tuple[str, ...]:
 
 def _trial_values(tables: Mapping[str, Any], measurements: Mapping[str, float]) -> dict[str, Any]:
     """Return provisional values of the keys that the measurements define."""
-    values = {}
+    values: dict[str, Any] = {}
     if "disk" in measurements and not rivals_of("disk", tables):
         values["workload.data"] = measurements["disk"]
+        values["workload.data_history"] = None  # it would replace that size
     if "cpu" in measurements and not rivals_of("cpu", tables) and not _has_speed(tables):
         values["cluster.capacity"] = TRIAL_CAPACITY
     return values

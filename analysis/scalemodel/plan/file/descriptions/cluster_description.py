@@ -140,13 +140,14 @@ class ClusterDescription(BaseDescription):
             design = calibrated(design, calibration)
             design, assumptions = with_observed_limits(design, assumptions, median_tables)
         design, assumptions = with_replica_defaults(design, assumptions)
-        workload = validated.workload.build(validated.events, partial(counted_bytes, design, timeline))
+        has_observed_size = calibration is not None and calibration.of("disk") is not None
+        on_disk = partial(counted_bytes, design, timeline)
+        workload = validated.workload.build(validated.events, on_disk, has_observed_size=has_observed_size)
         if design.placing.in_memory and design.placing.successors:  # a cache evicts old objects
             workload = replace(workload, _accumulation=0.0)
         design = with_advised_shards(design, workload)
         timeline = with_events(timeline, validated.events, load.table.peak)
-        if size_warning := history_size_warning(load.table, design, timeline):
-            timeline = replace(timeline, warnings=(*timeline.warnings, size_warning))
+        timeline = replace(timeline, size_warning=history_size_warning(load.table, design, timeline))
         if design.cache is not None and design.cache.by == "bytes" and workload.object_size is None:
             raise InputError("cache.bytes needs workload.object_bytes: set it, or use cache.objects instead")
         targets = validated.targets()

@@ -10,6 +10,9 @@ from ..tables.workload import WorkloadTable
 MAX_SIZE_RATIO = 1.5
 """The factor by which two statements of the same size may differ without a warning."""
 
+MAX_HISTORY_OVER_OBSERVED = 1.05
+"""The factor by which a history may end above the data of an observed disk without a warning."""
+
 
 def with_objects(table: WorkloadTable, compression: float, overhead: float) -> WorkloadTable:
     """Return the table with the objects that make up `data`, or with their size.
@@ -43,18 +46,26 @@ def counted_bytes(design: Design, timeline: Timeline, size: float) -> float:
 
 
 def history_size_warning(table: WorkloadTable, design: Design, timeline: Timeline) -> str:
-    """Warn if the history of the data ends far from the size that the plan states, which it replaces."""
+    """Warn if the history of the data ends far from the size that the plan states or that was observed."""
     objects = table.stated_objects
     if timeline.stored is None or objects is None or table.object_bytes is None:
         return ""
     stated_bytes = objects * counted_bytes(design, timeline, table.object_bytes)
-    ratio = stated_bytes / timeline.stored
-    if 1 / MAX_SIZE_RATIO <= ratio <= MAX_SIZE_RATIO:
-        return ""
     copies = timeline.copies or design.copies
-    fits_one_copy = 1 / MAX_SIZE_RATIO <= ratio / copies <= MAX_SIZE_RATIO
+    calibration = design.node.calibration
+    is_observed = calibration is not None and calibration.of("disk") is not None
+    if calibration is not None and is_observed and timeline.copies is None:  # both describe the observed design
+        observed_copies = copies * (calibration.design.replicas or design.replicas) / design.replicas
+        stated_bytes *= observed_copies / copies
+        copies = observed_copies
+    ratio = stated_bytes / timeline.stored
+    if 1 / (MAX_HISTORY_OVER_OBSERVED if is_observed else MAX_SIZE_RATIO) <= ratio <= MAX_SIZE_RATIO:
+        return ""
+    fits_one_copy = copies > 1 and 1 / MAX_SIZE_RATIO <= ratio / copies <= MAX_SIZE_RATIO
     advice = "If it counts one copy, set workload.data_history.copies = 1." if fits_one_copy else "Check both sizes."
+    source = "observed.disk implies" if is_observed else "the plan states"
+    use = "The history gives only the growth." if is_observed else "The history is used."
     return (
-        f"Warning: the plan states {format_bytes(stated_bytes)} in {copies:g} {'copy' if copies == 1 else 'copies'}, "
-        f"but workload.data_history ends at {format_bytes(timeline.stored)}. The history is used. {advice}"
+        f"Warning: {source} {format_bytes(stated_bytes)} in {copies:g} {'copy' if copies == 1 else 'copies'}, "
+        f"but workload.data_history ends at {format_bytes(timeline.stored)}. {use} {advice}"
     )

@@ -130,7 +130,9 @@ class Timeline:
     lasting : mapping of str to LastingChange
         The lasting events by name.
     warnings : tuple of str
-        Warnings about events and histories that may not mean what they were written for.
+        Warnings about events that may not mean what they were written for.
+    size_warning : str
+        Says that the history of the data contradicts its stated or observed size; empty if it does not.
     """
 
     start: datetime.date | None = None
@@ -144,6 +146,7 @@ class Timeline:
     copies: int | None = None
     lasting: Mapping[str, LastingChange] = FrozenMapping({})
     warnings: tuple[str, ...] = ()
+    size_warning: str = field(default="", repr=False)
 
     @classmethod
     def of(cls, workload: StrictTable | Mapping[str, Any] | None) -> "Timeline":
@@ -175,7 +178,8 @@ class Timeline:
     @property
     def file_notes(self) -> tuple[str, ...]:
         """For each history, the line on how it was read, and the warnings about what may be missing."""
-        return tuple(note for reading in self.readings for note in (reading.text, *reading.warnings))
+        notes = [note for reading in self.readings for note in (reading.text, *reading.warnings)]
+        return tuple(filter(None, [*notes, self.size_warning]))
 
     def level_at(self, seconds: float) -> float:
         """Return the factor by which the lasting events have changed the load at some time."""

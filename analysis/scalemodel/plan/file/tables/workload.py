@@ -109,13 +109,18 @@ class WorkloadTable(StrictTable):
             figures["read_fraction"] = read_fraction
         return self.model_copy(update=figures)
 
-    def build(self, events: EventTables, on_disk: Callable[[float], float] = float) -> w.Workload:
+    def build(
+        self, events: EventTables, on_disk: Callable[[float], float] = float, *, has_observed_size: bool = False
+    ) -> w.Workload:
         """Return the workload of a table whose rate counts all requests, as that of `stated_load` does.
 
-        `on_disk` returns the bytes that an object of some size adds to the history of the data.
+        `on_disk` returns the bytes that an object of some size adds to the history of the data. That history gives the
+        size of the data unless the size was observed, and always gives its growth.
         """
         timeline = Timeline.of(self)
-        table = self if timeline.stored is None else self._with_data_size(timeline.stored, on_disk)
+        table = self
+        if timeline.stored is not None and not has_observed_size:
+            table = self._with_data_size(timeline.stored, on_disk)
         assert table.rate is not None
         if table.peak < 1:
             raise InputError(f"workload.peak must be at least 1, as a multiple of the mean (got {table.peak:g})")

@@ -1,0 +1,242 @@
+"""A plan shows its measurements at the observed design, and a guess does not explain them away at another."""
+
+import itertools
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from scalemodel import Plan
+
+RATE = 24_000
+DAYS = pd.date_range("2026-06-01", "2026-12-27", freq="D")
+GROWTH = 1 + np.arange(-len(DAYS) + 1, 1) / 1200
+LOAD = pd.Series(RATE / 2 * GROWTH * np.where(DAYS.day_of_week < 5, 1, 0.9), DAYS, name="rps")
+
+SHARDED_STORES = (
+    *("cassandra", "scylladb", "redis", "memcached", "cockroachdb", "sharded-sql", "mongodb", "elasticsearch"),
+    *("kafka", "msk", "redpanda", "spanner", "custom"),
+)
+PARTITIONED_STORES = ("cockroachdb", "sharded-sql", "mongodb", "elasticsearch", "kafka", "msk", "redpanda", "custom")
+LOGS = ("kafka", "msk", "redpanda")
+
+
+def data_history(total_bytes):
+    return {"file": pd.Series(total_bytes * GROWTH, DAYS, name="bytes")}
+
+
+def ring_listing(nodes, random, folder):
+    shares = random.uniform(0.8, 1.25, (nodes // 3, 3))
+    rows = [
+        f"UN  10.0.0.{node}  100 GiB  16  {share:.1%}  {node:08}-0000-0000-0000-000000000000  rack{node % 3}"
+        for node, share in enumerate((shares / shares.sum(axis=0)).ravel())
+    ]
+    header = "Datacenter: dc1\n--  Address  Load  Tokens  Owns (effective)  Host ID  Rack"
+    (folder / "status.txt").write_text("\n".join([header, *rows]), encoding="utf-8")
+    return str(folder / "status.txt")
+
+
+def further_keys(system, nodes, random, folder):
+    """Return inputs that describe the same cluster, any of which could displace a measurement."""
+    keys = {
+        "history": {"workload.history": LOAD, "workload.rate": None, "workload.peak": None},
+        "data history": {"workload.data_history": data_history(random.uniform(2e10, 2e11) * nodes)},
+        "objects": {"workload.objects": 10**7, "workload.alpha": 0.6},
+        "object size": {"workload.object_bytes": 700, "workload.objects": None},
+        "compression": {"cluster.compression": 2},
+        "growth": {"events.Sale": 1.2},
+        "table": {"tables.audit": {"share": 0.2, "replicas": 2, "data": 0.4}},
+        "listing": {"cluster.from": ring_listing(nodes, random, folder), "cluster.zones": None},
+        "partitions": {"placement.partitions": int(random.choice([24, 36, 50]))},
+        "hedge": {"clients.hedge": "5 ms"},
+        "hot key": {"workload.hot_keys": {"home": 0.02}},
+    }
+    if system not in PARTITIONED_STORES:
+        del keys["partitions"]
+    if system not in ("cassandra", "scylladb"):
+        del keys["listing"], keys["table"]
+    if system in ("redis", "memcached"):
+        del keys["compression"]
+    if system in LOGS:
+        del keys["hedge"]
+    return keys
+
+
+def tables_of(keys):
+    tables = {}
+    for key, value in keys.items():
+        table, _, name = key.partition(".")
+        if value is not None:
+            tables[table] = tables.get(table, {}) | {name: value} if name else value
+    return tables
+
+
+@pytest.mark.slow(after=4)
+@pytest.mark.parametrize("seed", [*range(42), *(pytest.param(n, marks=pytest.mark.weekly) for n in range(42, 280))])
+def test_the_observed_design_has_the_observed_cpu_disk_and_p99(seed, tmp_path):
+    random = np.random.default_rng(seed)
+    stores = [store for store in (*SHARDED_STORES, "postgresql", "mysql") if store != "spanner"]
+    system = stores[seed % len(stores)]
+    nodes = 3 if system in ("postgresql", "mysql") else int(random.choice([6, 12, 18]))
+    cpu = random.uniform(0.2, 0.7)
+    disk_share = random.uniform(0.2, 0.9)
+    p99 = random.uniform(0.005, 0.06)
+    space_key = "cluster.memory" if system in ("redis", "memcached") else "cluster.disk"
+    keys = {
+        "system": system,
+        "workload.rate": RATE / 2,
+        "workload.peak": 2,
+        "workload.read_fraction": 0.7,
+        "cluster.nodes": nodes,
+        "cluster.zones": 3,
+        space_key: 2e11,
+        "observed": {"rate": RATE, "nodes": nodes, "cpu": cpu, "disk": disk_share * 2e11, "read_p99": p99},
+    }
+    further = further_keys(system, nodes, random, tmp_path)
+    for name in further:
+        keys |= further[name] if random.random() < 0.4 else {}
+    model = Plan.of(**tables_of(keys)).evaluate().model
+    state = model.under(RATE)
+    assert state.resources["CPU"] == pytest.approx(cpu, rel=0.005)
+    assert state.resources[model.space] == pytest.approx(disk_share, rel=0.005)
+    assert state.reads.quantile(0.99) == pytest.approx(p99, rel=0.01)
+
+
+def disks_plan(frame, disk="1560 GB"):
+    size = {"nodes": 9, "machine": "i4i.2xlarge"}
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": RATE, "object_bytes": "2 kB", "data_history": {"file": frame, "sum": True, "unit": "GB"}},
+        cluster=size | {"zones": 3},
+        observed={"rate": RATE, "cpu": 0.3, **size} | ({"disk": disk} if disk else {}),
+    )
+
+
+def uneven_disks():
+    frame = pd.DataFrame({f"db{node}": 1200 * GROWTH for node in range(9)}, DAYS)
+    return frame.assign(db0=1.3 * frame["db0"])
+
+
+@pytest.mark.parametrize("has_outage", [False, True])
+def test_a_history_of_the_data_leaves_the_fullest_disk(has_outage):
+    frame = uneven_disks()
+    if has_outage:
+        frame.loc["2026-12-26":, ["db1", "db2"]] = np.nan
+    evaluation = disks_plan(frame).evaluate()
+    assert evaluation.model.disk_use == pytest.approx(1560 / 1875, rel=0.001)
+    assert not evaluation.holds
+    assert disks_plan(frame, None).evaluate().model.disk_use == pytest.approx(1200 * 9.3 / 9 / 1875, rel=0.01)
+
+
+@pytest.mark.slow
+def test_a_history_gives_the_growth_of_an_observed_disk():
+    months = disks_plan(uneven_disks(), "1300 GB").evaluate().months
+    assert months == pytest.approx((1500 / 1300 - 1) * 1200 / 30.4, abs=1)
+
+
+def test_a_history_above_the_observed_disk_draws_a_warning():
+    warning = "observed.disk implies 8.19 TiB in 3 copies, but workload.data_history ends at 10.1 TiB"
+    assert warning in " ".join(disks_plan(uneven_disks(), "1 TB").evaluate().file_warnings)
+    assert disks_plan(uneven_disks()).replace(replicas=2).evaluate().file_warnings == []
+
+
+def observed_store(system, nodes, replicas, partitions=None, cpu=0.3, **workload):
+    return Plan.of(
+        system=system,
+        workload={"rate": RATE, "peak": 1, **workload},
+        cluster={"nodes": nodes, "zones": 3},
+        placement={"replicas": replicas} | ({"partitions": partitions} if partitions else {}),
+        observed={"rate": RATE, "nodes": nodes, "replicas": replicas, "cpu": cpu},
+        targets={"utilisation": "70%"},
+    )
+
+
+def cpu_of(plan):
+    return plan.evaluate().model.under(plan.workload.load.peak()).resources["CPU"]
+
+
+@pytest.mark.parametrize(
+    ("system", "replicas", "partitions", "observed_nodes", "cpu", "nodes", "expected"),
+    [
+        ("kafka", 3, 36, 9, 0.65, 6, 0.975),
+        ("kafka", 3, 72, 18, 0.6, 12, 0.9),
+        ("kafka", 3, 36, 9, 0.6, 12, 0.45),
+        ("cassandra", 2, None, 24, 0.58, 18, 0.773),
+        ("cassandra", 1, None, 30, 0.32, 12, 0.8),
+    ],
+)
+def test_a_resize_spreads_the_observed_cpu(system, replicas, partitions, observed_nodes, cpu, nodes, expected):
+    workload = {"groups": 4} if system == "kafka" else {"read_fraction": 0.7}
+    plan = observed_store(system, observed_nodes, replicas, partitions, cpu, **workload).replace(nodes=nodes)
+    assert cpu_of(plan) == pytest.approx(expected, abs=0.005)
+    assert plan.evaluate().holds == (expected < 0.7)
+
+
+def layouts():
+    """Yield each store with its replicas and its partitions per node, which divide evenly at the observed size."""
+    for index, (system, replicas) in enumerate(itertools.product(SHARDED_STORES, (3, 2, 1, 5))):
+        for per_node in (0, 4) if system in PARTITIONED_STORES else (0,):
+            is_first = index % 4 == 0 and system in ("cassandra", "cockroachdb", "kafka")
+            yield pytest.param(system, replicas, per_node, 0, marks=() if is_first else pytest.mark.slow)
+            yield from (pytest.param(system, replicas, per_node, seed, marks=pytest.mark.weekly) for seed in (1, 2, 3))
+
+
+@pytest.mark.parametrize(("system", "replicas", "partitions_per_node", "seed"), list(layouts()))
+def test_the_total_cpu_of_the_busiest_node_does_not_fall_with_a_resize(system, replicas, partitions_per_node, seed):
+    random = np.random.default_rng([seed, replicas, SHARDED_STORES.index(system)])
+    has_groups = system in ("redis", "sharded-sql", "mongodb", "elasticsearch")
+    sizes = (np.lcm(3, replicas) if has_groups else 3) * np.arange(2, 11)
+    observed_nodes, *other_sizes = map(int, random.choice(sizes, 5, replace=False))
+    partitions = partitions_per_node * observed_nodes
+    plan = observed_store(system, observed_nodes, replicas, partitions, read_fraction=random.choice([0.3, 0.7, 0.95]))
+    for nodes in other_sizes:
+        assert cpu_of(plan.replace(nodes=nodes)) * nodes >= 0.985 * 0.3 * observed_nodes, nodes
+
+
+@pytest.mark.parametrize(("key", "resource"), [("disk", "disk space"), ("network", "network out")])
+def test_other_measurements_keep_their_imbalance_too(key, resource):
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": RATE, "object_bytes": "2 kB"},
+        cluster={"nodes": 30, "zones": 3, "disk": "2 TB", "network": "1 GB/s", "vcpu": 8},
+        placement={"replicas": 1},
+        observed={"rate": RATE, "nodes": 30, "vcpu": 8, "replicas": 1, key: "500 GB" if key == "disk" else "3 MB/s"},
+    )
+    uses = [plan.replace(nodes=nodes).evaluate().model.under(RATE).resources[resource] * nodes for nodes in (30, 12)]
+    assert uses[1] == pytest.approx(uses[0], rel=0.005)
+
+
+def test_other_replicas_keep_the_guessed_imbalance():
+    plan = observed_store("cassandra", 24, 2, read_fraction=0)
+    assert cpu_of(plan.replace(replicas=3)) == pytest.approx(0.3 * 3 / 2, rel=0.005)
+
+
+def test_more_tokens_are_a_stated_reason_for_less_imbalance():
+    tables = {"workload": {"rate": RATE}, "cluster": {"nodes": 12}, "observed": {"rate": RATE, "nodes": 12, "cpu": 0.6}}
+    plan = Plan.of(**tables, placement={"scheme": "ring", "vnodes": 2})
+    assert cpu_of(plan.replace(vnodes=256)) < 0.5
+
+
+def test_an_observed_cpu_does_not_even_out_the_network():
+    tables = {
+        "system": "kafka",
+        "workload": {"ingest": "50 MB/s", "groups": 4, "object_bytes": "1 kB"},
+        "cluster": {"nodes": 9, "zones": 3, "network": "200 MB/s", "vcpu": 8},
+        "placement": {"partitions": 36},
+    }
+    plans = Plan.of(**tables), Plan.of(**tables, observed={"rate": 50_000, "nodes": 9, "vcpu": 8, "cpu": 0.3})
+    guessed, observed = (plan.evaluate().model.under(250_000).resources["network out"] for plan in plans)
+    assert observed == pytest.approx(guessed)
+
+
+def test_a_store_in_a_system_keeps_its_imbalance():
+    store = {"system": "cassandra", "nodes": 30, "zones": 3, "replicas": 1}
+    plan = Plan.of(
+        requests={"page": {"rate": RATE, "service": "web", "calls": ["db"]}},
+        workload={"peak": 1},
+        services={"web": {"nodes": 9, "latency": "1 ms", "capacity": 9000}},
+        stores={"db": store | {"observed": {"rate": RATE, "nodes": 30, "replicas": 1, "cpu": 0.32}}},
+    )
+    rows = plan.replace(**{"db.nodes": 12}).evaluate().resources.to_rows()
+    cpu = next(row["utilisation"] for row in rows if (row["component"], row["resource"]) == ("db", "CPU"))
+    assert cpu == pytest.approx(0.8, abs=0.005)
