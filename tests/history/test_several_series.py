@@ -4,6 +4,8 @@ import datetime
 import json
 import tomllib
 
+import numpy as np
+import pandas as pd
 import pytest
 
 from scalemodel.plan import Plan
@@ -88,3 +90,34 @@ def test_fit_tells_traffic_from_sizes(tmp_path, sizes):
         assert workload == {"history": traffic.as_posix(), "data_history": {"file": sizes.as_posix(), "copies": 1}}
     assert plan_of(**workload)._model.model.disk_use == pytest.approx(0.64)
     assert tomllib.loads(history_plan([sizes], {}))["workload"] == {"data_history": sizes.as_posix()}
+
+
+def made_nodes(random):
+    """Return 20 weeks of the hourly load of some nodes, with days, weekends, growth and noise."""
+    times = pd.date_range("2026-08-10", periods=20 * 7 * 24, freq="h")
+    load = (1 + 0.5 * np.cos(times.hour / 12 * np.pi)) * np.where(times.day_of_week >= 5, 0.7, 1)
+    load *= np.linspace(0.9, 1, len(times)) * random.lognormal(0, 0.02, len(times))
+    weights = random.uniform(800, 1200, random.integers(3, 16))
+    return pd.DataFrame(np.outer(load, weights), times, [f"node {index} (rps)" for index in range(len(weights))])
+
+
+def summed(frame):
+    return Plan.of(workload={"history": {"file": frame, "sum": True}}, cluster={"nodes": 3, "capacity": 10**6})
+
+
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize("seed", range(30))
+def test_a_missing_series_is_not_zero_unless_the_others_took_over(seed):
+    random = np.random.default_rng(seed)
+    frame = made_nodes(random)
+    hours = random.integers(24, 20 * 24)
+    end = len(frame) - random.choice([0, 24 * 5])
+    with_gap = frame.copy()
+    with_gap.iloc[end - hours : end, : random.integers(1, 3)] = np.nan
+    taken_over = with_gap.mul(frame.sum(axis=1) / with_gap.sum(axis=1), axis=0)
+    complete, filled, rebalanced = map(summed, (frame, with_gap, taken_over))
+    for plan in (filled, rebalanced):
+        assert plan.workload.load.mean() == pytest.approx(complete.workload.load.mean(), rel=0.01)
+        assert plan.workload.load.peak() == pytest.approx(complete.workload.load.peak(), rel=0.02)
+    assert "has no values from" in filled.evaluate().file_warnings[0]
+    assert rebalanced.evaluate().file_warnings == []

@@ -236,10 +236,18 @@ def test_a_series_that_starts_late_is_reported(tmp_path):
     assert gap == ("rps us", DATES[85], True)
 
 
-def test_a_series_that_ends_early_is_reported(tmp_path):
+def test_a_series_that_ends_early_is_filled_in_and_reported(tmp_path):
     rows = [f"{date},7000,{5000 if day < 85 else ''}" for day, date in enumerate(DATES)]
-    (gap,) = read(tmp_path, "\n".join(["date,a,b", *rows]), sum=True).reading.gaps
-    assert gap == ("b", DATES[84], False)
+    history = read(tmp_path, "\n".join(["date,a,b", *rows]), sum=True)
+    assert history.reading.gaps == (("b", DATES[85], DATES[-1]),)
+    assert history.recent == pytest.approx(12_000)
+
+
+def test_a_series_that_ended_over_four_weeks_ago_is_retired_and_reported(tmp_path):
+    rows = [f"{date},7000,{5000 if day < 70 else ''}" for day, date in enumerate(DATES)]
+    history = read(tmp_path, "\n".join(["date,a,b", *rows]), sum=True)
+    assert history.reading.gaps == (("b", DATES[69], False),)
+    assert history.recent == pytest.approx(7000)
 
 
 def test_rows_of_numbered_regions_are_not_dropped_silently(tmp_path):

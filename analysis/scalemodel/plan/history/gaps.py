@@ -1,13 +1,14 @@
-"""Find what may be missing from a history: an incomplete last period, or part of a series in a sum."""
+"""Find what may be missing from a history, and fill in the parts of a series that a sum lacks."""
 
 from collections.abc import Iterator, Sequence
 
 import numpy as np
 
+from ..._arrays import Floats
 from ...units import days
 from .months import date_of
-from .reading import ShortLastRow, ShortSeries
-from .sums import Values
+from .reading import FilledSeries, Gap, ShortLastRow, ShortSeries
+from .sums import MAX_BRIDGED_STEPS, Values
 
 MIN_COMPLETE_SHARE = 0.8
 """A last row below this share of the lowest recent row may be incomplete."""
@@ -15,10 +16,18 @@ MIN_COMPLETE_SHARE = 0.8
 MIN_SERIES_SHARE = 0.05
 """A series with a smaller share of the sum may start late or end early without a warning."""
 
+MIN_MISSING_SHARE = 0.02
+"""Series that together have a smaller share of the sum may be missing, such as the counters of rare errors."""
+
+MAX_OUTAGE = 28 * days
+"""A series that ended longer ago than this counts as retired."""
+
+WEEK = 7 * days
+
 
 def short_last_row(series: Values) -> ShortLastRow | None:
     """Return the last row of daily, weekly or monthly totals, if it is far below all recent rows."""
-    rows_compared = 14 if series.step < 7 * days else 3  # two weekends, for daily totals
+    rows_compared = 14 if series.step < WEEK else 3  # two weekends, for daily totals
     earlier_values = series.values[-1 - rows_compared : -1]
     earlier_values = earlier_values[earlier_values > 0]
     last_value = float(series.values[-1])
@@ -27,12 +36,70 @@ def short_last_row(series: Values) -> ShortLastRow | None:
     return ShortLastRow(date_of(series.times[-1] // days), last_value / float(np.median(earlier_values)), series.step)
 
 
+def completed_sum(parts: Sequence[tuple[str, Values]], total: Values) -> tuple[Values, list[Gap]]:
+    """Return a sum with its missing series filled in, and what to report of these and of new or retired series."""
+    total, filled_series = _with_missing_series(parts, total)
+    retired_names = {name for name, part in parts if _is_retired(part, total)}
+    gaps: list[Gap] = [gap for gap in short_series(parts, total) if gap.starts_late or gap.name in retired_names]
+    return total, gaps if filled_series is None else [filled_series, *gaps]
+
+
+def _with_missing_series(parts: Sequence[tuple[str, Values]], total: Values) -> tuple[Values, FilledSeries | None]:
+    """Fill in the series that are missing from a sum, unless the others took over their share.
+
+    Each period with missing series is compared with the same weekdays and hours before it. The second result
+    describes the last period that was filled in.
+    """
+    times = total.times
+    missing_shares = np.zeros(len(times))
+    largest_shares = np.zeros(len(times))
+    largest_missing = np.zeros(len(times), int)
+    series_counts = np.zeros(len(times))
+    for index, (_, part) in enumerate(parts):
+        rows, shares = _missing_shares(part, total)
+        missing_shares[rows] += np.nan_to_num(shares)
+        series_counts[rows] += np.isnan(shares)
+        largest_missing[rows] = np.where(shares > largest_shares[rows], index, largest_missing[rows])
+        largest_shares[rows] = np.fmax(largest_shares[rows], shares)
+    values = total.values.copy()
+    last_filled = None
+    edges = np.flatnonzero(np.diff(missing_shares > MIN_MISSING_SHARE, prepend=False, append=False))
+    for first, end in edges.reshape(-1, 2):
+        rows = slice(first, end)
+        weeks = np.ceil((times[end - 1] - times[first - 1]) / WEEK)
+        earlier_times = times[rows] - weeks * WEEK
+        earlier_values = np.interp(earlier_times, times, values)
+        missing_values = missing_shares[rows] * earlier_values
+        has_fewer_series = series_counts[rows].mean() < np.interp(earlier_times, times, series_counts).mean() - 0.5
+        if has_fewer_series and (earlier_values - values[rows]).sum() > missing_values.sum() / 2:
+            values[rows] += missing_values
+            first_day, last_day = (date_of(times[row] // days) for row in (first, end - 1))
+            last_filled = FilledSeries(parts[largest_missing[first]][0], first_day, last_day)
+    return total._replace(values=values), last_filled
+
+
+def _missing_shares(part: Values, total: Values) -> tuple[slice, Floats]:
+    """Return the rows of a sum that should have a series, and its last share where it is missing; elsewhere NaN."""
+    margin = min(total.step, days) / 2
+    span = part.times[0] - margin, part.times[-1] + margin if _is_retired(part, total) else np.inf
+    rows = slice(*np.searchsorted(total.times, span))
+    previous = np.maximum(np.searchsorted(part.times, total.times[rows] + margin) - 1, 0)
+    is_before_gap = np.diff(part.times, append=np.inf) >= MAX_BRIDGED_STEPS * total.step
+    is_missing = is_before_gap[previous] & (total.times[rows] > part.times[previous] + margin)
+    shares = part.values / np.maximum(np.interp(part.times, total.times, total.values), 1e-300)
+    return rows, np.where(is_missing, np.minimum(shares[previous], 1.0), np.nan)
+
+
+def _is_retired(part: Values, total: Values) -> bool:
+    return bool(total.times[-1] - part.times[-1] > MAX_OUTAGE)
+
+
 def short_series(parts: Sequence[tuple[str, Values]], total: Values) -> Iterator[ShortSeries]:
     """Yield the first series whose start raises the sum, and the first whose end lowers it.
 
     A node that takes over the load of others leaves the sum unchanged, and is not reported.
     """
-    window = max(7 * days, total.step)
+    window = max(WEEK, total.step)
     margin = total.step / 2
     for starts_late in (True, False):
         for name, part in parts:

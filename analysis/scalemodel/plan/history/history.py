@@ -17,7 +17,7 @@ from ..._tables.column_units import has_decimals, unit_text, words_of
 from ...display import format_time
 from ...errors import InputError
 from ...units import days, hours, years
-from .gaps import short_last_row, short_series
+from .gaps import completed_sum, short_last_row
 from .months import EPOCH, date_of, first_day, month_of
 from .readers import series_in
 from .reading import FileReading, Gap, PartialReply, RepeatedTimes
@@ -185,7 +185,8 @@ def _read(source: HistorySource, subject: Subject, file_version: tuple[int, int]
         total = total_of([part.series for part in parts])
         series_by_name = {f"{index} {part.name}": part.series for index, part in enumerate(parts)}
         read_fraction = None if total.in_bytes else read_fraction_of(series_by_name, RECENT_DAYS * days)
-        gaps += short_series([(part.name, part.series) for part in parts], total)
+        total, gaps_of_sum = completed_sum([(part.name, part.series) for part in parts], total)
+        gaps += gaps_of_sum
     has_totals = all((part.unit.unit.seconds or 0.0) > 0.9 * total.step for part in parts)
     if has_totals and (last_row := short_last_row(total)):
         total = total._replace(times=total.times[:-1], values=total.values[:-1])

@@ -46,7 +46,15 @@ class ShortSeries(NamedTuple):
     starts_late: bool
 
 
-Gap = PartialReply | RepeatedTimes | ShortLastRow | ShortSeries
+class FilledSeries(NamedTuple):
+    """A series of a sum has no values for some time, and was filled in because the others do not make up for it."""
+
+    name: str
+    first_day: datetime.date
+    last_day: datetime.date
+
+
+Gap = PartialReply | RepeatedTimes | ShortLastRow | ShortSeries | FilledSeries
 
 
 @dataclass(frozen=True)
@@ -166,6 +174,11 @@ def _gap_text(gap: Gap, file: str) -> str:
         return (
             f"the last {period_text(gap.step)} of {file} (from {gap.day}) may be incomplete, and is left out. It has "
             f"only {gap.share:.0%} of the usual requests."
+        )
+    if isinstance(gap, FilledSeries):
+        return (
+            f"the series {quoted(gap.name)} of {file} has no values from {gap.first_day} to {gap.last_day}. Missing "
+            "series are assumed to keep their share of the sum. If a series really fell to 0, write 0."
         )
     event, period = ("starts", "before") if gap.starts_late else ("ends", "after")
     return (

@@ -11,6 +11,9 @@ from ..._tables.column_units import words_of
 from ...errors import InputError
 from ...units import days
 
+MAX_BRIDGED_STEPS = 2.5
+"""Values that are fewer steps apart are interpolated, so a single missing row is filled in."""
+
 _READS = re.compile(r"\b(read|get|select|fetch|quer(y|ie)|search)(e?s)?\b")
 _WRITES = re.compile(r"\b(write|set|put|post|patch|insert|update|upsert|delete|mutation)(e?s)?\b")
 
@@ -62,7 +65,7 @@ def total_of(parts: Sequence[Values]) -> Values:
         covered_slots = all_slots[first:last]
         next_slots = part_slots[np.searchsorted(part_slots, covered_slots)]
         previous_slots = part_slots[np.searchsorted(part_slots, covered_slots, side="right") - 1]
-        is_near = (next_slots - previous_slots) * slot_length < 2.5 * step  # a single missing row is filled in
+        is_near = (next_slots - previous_slots) * slot_length < MAX_BRIDGED_STEPS * step
         totals[first:last] += is_near * np.interp(covered_slots, part_slots, part.values)
         series_counts[first:last] += is_near
     row_count = len(totals) - int(series_counts[-1] < series_counts[-2]) if len(totals) > 2 else len(totals)
