@@ -172,6 +172,11 @@ def test_a_resize_spreads_the_observed_cpu(system, replicas, partitions, observe
     assert plan.evaluate().holds == (expected < 0.7)
 
 
+@pytest.mark.slow
+def test_a_guess_does_not_make_a_clear_pass_an_estimate():
+    assert not observed_store("kafka", 9, 3, 36, 0.65, groups=4).replace(nodes=12).evaluate().to_dict()["estimates"]
+
+
 def layouts():
     """Yield each store with its replicas and its partitions per node, which divide evenly at the observed size."""
     for index, (system, replicas) in enumerate(itertools.product(SHARDED_STORES, (3, 2, 1, 5))):
@@ -190,7 +195,10 @@ def test_the_total_cpu_of_the_busiest_node_does_not_fall_with_a_resize(system, r
     partitions = partitions_per_node * observed_nodes
     plan = observed_store(system, observed_nodes, replicas, partitions, read_fraction=random.choice([0.3, 0.7, 0.95]))
     for nodes in other_sizes:
-        assert cpu_of(plan.replace(nodes=nodes)) * nodes >= 0.985 * 0.3 * observed_nodes, nodes
+        tables = {name: plan.value(name) for name in ("system", "workload", "placement", "observed")}
+        edited_file = Plan.of(**tables, cluster={"nodes": nodes, "zones": 3})
+        assert cpu_of(edited_file) == pytest.approx(cpu_of(plan.replace(nodes=nodes)))
+        assert cpu_of(edited_file) * nodes >= 0.985 * 0.3 * observed_nodes, nodes
 
 
 @pytest.mark.parametrize(("key", "resource"), [("disk", "disk space"), ("network", "network out")])

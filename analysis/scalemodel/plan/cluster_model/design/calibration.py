@@ -122,6 +122,8 @@ class ObservedDesign:
         Bytes of memory and of data on the fullest node.
     cpu_cost : CpuCost, optional
         The CPU times that an observed CPU corrects. They apply to every machine, so a vCPU counts as a vCPU.
+    _searched_shards : float, optional
+        The shards that each search queried.
     """
 
     rate: float
@@ -136,6 +138,7 @@ class ObservedDesign:
     memory: float | None = None
     data: float | None = None
     cpu_cost: CpuCost | None = field(default=None, repr=False)
+    _searched_shards: float | None = field(default=None, repr=False)
 
     @property
     def overloaded(self) -> tuple[tuple[str, float], ...]:

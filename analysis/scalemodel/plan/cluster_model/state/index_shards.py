@@ -26,9 +26,13 @@ MIN_SPARE_NODES = 4
 def with_advised_shards(design: Design, workload: Workload) -> Design:
     """Return an index whose default shards are within the advised size, with equally many copies on each node.
 
-    Rolling indices keep one copy per node, because their data is divided over many indices.
+    Rolling indices keep one copy per node, because their data is divided over many indices. An observed index keeps the
+    shards that it had then, or else a search would seem cheaper on fewer nodes.
     """
     placing = design.placing
+    calibration = design.node.calibration
+    if placing.default_shards is not None and calibration is not None and calibration.design._searched_shards:
+        return replace(design, placing=replace(placing, default_shards=calibration.design._searched_shards))
     if placing.default_shards is None or placing.has_rolling_indices:
         return design
     copies_per_node = math.ceil(min_reindexed_shards(design, workload) / placing.default_shards - 1e-9)

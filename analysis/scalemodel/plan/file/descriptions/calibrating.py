@@ -298,6 +298,7 @@ def _observed_design(state: State) -> ObservedDesign:
         memory=design.node.usable_memory,
         data=None if total_bytes is None else total_bytes * fullest(design.tables),
         cpu_cost=design.node.cpu_cost(design.placing) if design.node.store else None,
+        _searched_shards=design.placing.searched_shards,
     )
 
 
