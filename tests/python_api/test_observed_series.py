@@ -71,7 +71,8 @@ def test_series_give_the_cpu_of_the_peak(form):
     plan = observed(*FORMS[form])
     assert cpu_at(plan) == pytest.approx(0.68, rel=0.01)
     assert plan.evaluate().holds
-    assert plan.evaluate().file_warnings == []
+    warnings = plan.evaluate().file_warnings  # of the backup, if the samples have times
+    assert ["higher than the plan assumes" in warning for warning in warnings] == ([] if form == "arrays" else [True])
 
 
 @pytest.mark.parametrize("label", ["left", "right"])
@@ -85,7 +86,9 @@ def test_other_measurements_belong_to_the_same_samples_but_the_disk_is_the_fulle
     disk = pd.Series([1e11, 2e11, 3e11], TIMES[::300])
     plan = observed(disk=disk, iops=RATE / 4, read_p99=pd.to_timedelta(RATE, unit="us"))
     values = [plan.value(f"observed.{key}") for key in ("disk", "iops", "read_p99")]
-    assert values == pytest.approx([3e11, 3000, 0.012], rel=0.01)
+    rate = plan.value("observed.rate")
+    assert 0.93 * RATE.max() < rate <= RATE.max()
+    assert values == pytest.approx([3e11, rate / 4, rate / 1e6], rel=0.001)
 
 
 @pytest.mark.parametrize(
@@ -131,7 +134,7 @@ def test_the_plan_is_the_same_value_as_one_with_the_numbers(tmp_path):
         observed(100, 0.1).replace(**{"observed.rate": RATE, "observed.cpu": CPU}),
     ):
         assert {copy} == {plan}
-        assert "34 busiest of 672 samples" in copy.evaluate().files_read[0]
+        assert "busy samples around 2026-03-07 15:00 UTC" in copy.evaluate().files_read[0]
     assert read_plan(path, {"observed.rate": RATE, "observed.cpu": CPU / 2}) == observed(cpu=CPU / 2)
     assert "cpu" not in plan.replace(**{"observed.cpu": 0.5}).evaluate().files_read[0]
     assert json.loads(json.dumps(plan.evaluate().to_dict()))["calibration"][0]["observed"] == plan.value("observed.cpu")
@@ -191,7 +194,7 @@ def test_commands_warn_once_of_a_quiet_reading(tmp_path, command):
 
 
 def test_events_and_growth_do_not_make_a_reading_quiet():
-    assert observed().replace(events={"Sale": 3}, growth=1.0).evaluate().file_warnings == []
+    assert observed(cpu=RATE / 20_000).replace(events={"Sale": 3}, growth=1.0).evaluate().file_warnings == []
 
 
 def test_all_missing_keys_are_named_at_once():

@@ -67,7 +67,7 @@ class Decision(Shown, Taught, Generic[M]):
     """For a plan under another guess, the evaluation whose chosen options are checked in place of a search."""
     _taught: ClassVar[tuple[str, ...]] = (
         *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
-        *("checks", "resources", "plot", "to_frame", "to_dict"),
+        *("checks", "resources", "plot", "plot_samples", "to_frame", "to_dict"),
     )
 
     @property

@@ -4,10 +4,11 @@ import math
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from copy import copy
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
+from ..._lazy import Axes
 from ..._planner.checks import Check, Target
 from ..._planner.fix import Fix
 from ..._planner.interface import M, needs_quota
@@ -29,11 +30,14 @@ from ..values.note import Note, as_notes, summary_texts, texts_of
 from ..values.shape import brief
 from ..values.text import joined, listed
 from ..values.tradeoffs import tradeoffs
+from .cell import Cell
 from .decision import Decision
 from .display import summary_wording, wording
 from .display.check_table import CheckTable
 from .display.file_warnings import file_warnings
 from .display.option_table import options_html, options_text
+from .display.sample_chart import plot_samples
+from .display.sample_checks import SampleCheck, sample_checks, sample_warnings
 from .display.table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, entry_of, html_of, text_of
 from .display.wording import NO_CHANGE
 from .estimates.estimate_wording import estimate_sentence, guess_note, headline_remarks, named_estimates, title_suffix
@@ -44,40 +48,6 @@ ALL_HINT = "Details: --all"
 
 ALWAYS = "always"
 """The situation of what is measured once for the whole plan, such as the cost."""
-
-
-@dataclass(frozen=True)
-class Cell:
-    """A check as JSON-compatible values.
-
-    Attributes
-    ----------
-    promise, situation : str
-        The names of the target and of the situation.
-    asked : float
-        The limit, in base units.
-    got : float, optional
-        The value. It is None if the plan lacks the inputs, and infinite if requests are not served.
-    kept : bool, optional
-        Whether the target is met. It is None where the target does not apply or cannot be checked.
-    promised : bool
-        Whether the targets apply in the situation.
-    judged : bool
-        Whether this particular target applies. A yearly target does not apply during a failure.
-    """
-
-    promise: str
-    situation: str
-    asked: float
-    got: float | None
-    kept: bool | None
-    promised: bool = True
-    judged: bool = True
-
-    @property
-    def missed(self) -> bool:
-        """Whether the target applies and is not met, or cannot be checked."""
-        return self.promised and self.judged and not self.kept
 
 
 class Verdict(Decision[M]):
@@ -256,8 +226,22 @@ class Verdict(Decision[M]):
 
     @cached_property
     def file_warnings(self) -> list[str]:
-        """Warnings about histories that may be partial, and about a load that is implausible for the plan."""
-        return file_warnings(self._timeline, self.missed, lambda: self.limit, self._highest_rates, self._peak_share)
+        """Warnings about partial histories, an implausible load, and samples that contradict the plan."""
+        warnings = file_warnings(self._timeline, self.missed, lambda: self.limit, self._highest_rates, self._peak_share)
+        return warnings + sample_warnings(self._sample_checks)
+
+    @cached_property
+    def _sample_checks(self) -> list[SampleCheck]:
+        peaks = [(part, self._peak_share * rate) for part, rate in self._highest_rates if part.sampled]
+        return [check for part, rate in peaks for check in sample_checks(self.planned, part, rate)]
+
+    def plot_samples(self, key: str | None = None, ax: "Axes | None" = None) -> "Axes":
+        """Draw the last week of an observed Series, with the reading, the limit and what contradicts the plan.
+
+        `key` is a measurement, such as ``"read_p99"``, or ``"db.cpu"`` in a system. By default, it is the first that
+        draws a warning, or else the CPU.
+        """
+        return plot_samples(self._sample_checks, key, ax)
 
     @property
     def _highest_rates(self) -> list[tuple[CalibratedComponent, float]]:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ...display import format_count, format_frequency, format_time
 from ..evaluation.display.option_table import NO_OPTIONS
+from ..evaluation.display.sample_checks import sample_warnings
 from ..evaluation.display.wording import NO_CHANGE
 from ..evaluation.estimates.estimate_wording import subject_of
 from ..evaluation.estimates.estimates import Estimate, one_per_decision
@@ -90,10 +91,10 @@ def _deadline(verdict: Verdict[Any]) -> str:
 
 def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[Action]:
     """Yield the actions of a verdict. `remaining` is the verdict after the recommended change."""
+    contradictions = sample_warnings(verdict._sample_checks)
     for warning in verdict.file_warnings:
-        yield _warning(
-            Urgency.INPUT, "Check the history." if verdict._timeline.readings else "Check the peak.", warning
-        )
+        subject = "history" if verdict._timeline.readings else "peak"
+        yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
     if verdict._advice_has_dates and verdict.outlook is not None:
         step = verdict.outlook.steps[0]
         cause = step_wording.reason(verdict.outlook, step)

@@ -25,9 +25,11 @@ SAMPLED_KINDS: Mapping[str, Kind] = {
 }
 """The keys that take a Series, each with its kind of quantity."""
 
+MAX_PERCENTAGE = 100
+
 
 def _percent_hint(share: float, value: Any) -> str:
-    return f'; did you mean "{share:g}%"?' if 1 < share <= 100 and "%" not in str(value) else ""
+    return f'; did you mean "{share:g}%"?' if 1 < share <= MAX_PERCENTAGE and "%" not in str(value) else ""
 
 
 class CpuShare(Amount):
@@ -54,6 +56,20 @@ class HitShare(Amount):
         return share
 
 
+class UsedBytes(Amount):
+    """The measured bytes in use. A tiny number is a share or a percentage of the disk."""
+
+    def read(self, value: Any) -> Any:
+        """Return the bytes."""
+        size = super().read(value)
+        if size <= MAX_PERCENTAGE:
+            raise InputError(
+                f"{KEY_PLACEHOLDER} must be the bytes in use, but {size:g} looks like a share of the disk: multiply "
+                'the share by the size of the disk, and write an amount such as "900 GB"'
+            )
+        return size
+
+
 class ObservedTable(StrictTable):
     """Measurements of the busiest node. Every other key states the value that a key of the plan had at that time."""
 
@@ -68,7 +84,7 @@ class ObservedTable(StrictTable):
     iops: Annotated[float, Amount("rate")] | None = None
     disk_bandwidth: Annotated[float, Bandwidth("bytes")] | None = None
     network: Annotated[float, Bandwidth("bytes", above=True)] | None = None
-    disk: Annotated[float, Amount("bytes", above=True)] | None = None
+    disk: Annotated[float, UsedBytes("bytes", above=True)] | None = None
     connections: Positive | None = None
     read_p99: Annotated[float, Amount("seconds", above=True)] | None = None
     write_p99: Annotated[float, Amount("seconds", above=True)] | None = None

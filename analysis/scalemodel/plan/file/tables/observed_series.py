@@ -1,4 +1,4 @@
-"""Reduce the Series of an observation to one reading: their medians over the samples with the highest rate."""
+"""Reduce the Series of an observation to one reading: that of their last week, or of their busiest rows."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -11,7 +11,9 @@ from ...._tables.column_units import LATENCY_UNITS, split_unit, unit_in_name
 from ....display import format_bytes, format_count, format_share
 from ....errors import InputError, InputTypeError
 from ....measured.aligned_series import aligned, busiest, names_percent
+from ....measured.sampled_week import SampledWeek
 from ...cluster_model.design.calibration import SampledValue
+from ...history.months import is_time, parse_times
 from .observed import SAMPLED_KINDS
 from .values import Amount, Bandwidth
 
@@ -23,6 +25,13 @@ USUAL_HIGH_QUANTILE = 0.85
 
 MIN_SHARE_OF_USUAL_HIGH = 0.9
 """A lower CPU at the highest rates suggests that the Series do not belong together."""
+
+PER_REQUEST_KEYS = ("cpu", "iops", "disk_bandwidth", "network", "connections")
+CONTEXT_KEYS = ("nodes", "read_fraction", "hits")
+"""The keys that grow with the rate, and those that say under which conditions the others were measured."""
+
+MIN_UNIX_TIME = 1e9
+"""An index of smaller numbers counts rows."""
 
 
 def frame_as_table(frame: "pd.DataFrame", table: str) -> dict[str, Any]:
@@ -61,19 +70,38 @@ def one_reading(samples: Mapping[str, Any], table: str) -> dict[str, float]:
     frame = frame.set_axis(list(columns), axis=1).dropna()
     if frame.empty:
         raise InputError(f"the Series of {table} have no time in common: export the same period for each")
+    if isinstance(frame.index, pd.DatetimeIndex) and frame.index.notna().any():
+        return reading | _reading_of_week(SampledWeek.of(frame[frame.index.notna()], PER_REQUEST_KEYS, CONTEXT_KEYS))
+    return reading | _reading_of_busiest_rows(frame, table)
+
+
+def _reading_of_week(week: SampledWeek) -> dict[str, float]:
+    reading = {}
+    for name in week.samples:
+        times = week.used(name).index
+        source = f"the median of the busy samples around {times[len(times) // 2]:%Y-%m-%d %H:%M %Z}".rstrip()
+        reading[name] = _sampled_value(name, week.reading(name), source, week=week)
+    return reading
+
+
+def _reading_of_busiest_rows(frame: "pd.DataFrame", table: str) -> dict[str, float]:
+    """Return the medians of the rows with the highest rate. Without times, no row is more recent than another."""
     peak = frame.iloc[busiest(frame["rate"].to_numpy())]
     source = f"the median of the {len(peak):,} busiest of {len(frame):,} samples"
-    if isinstance(peak.index, pd.DatetimeIndex) and not peak.index.hasnans:
-        source += f", with the peak at {peak.index[-1]:%Y-%m-%d %H:%M %Z}".rstrip()
-    for name in columns:
-        median = _rounded(peak[name].median())
-        if name == "nodes":
-            reading[name] = int(np.ceil(median))
-        elif name == "cpu":
-            reading[name] = SampledValue(median, source, format_share(median), _mismatch(frame[name], median, table))
-        else:
-            reading[name] = SampledValue(median, source, f"{format_count(median)}/s" if name == "rate" else "")
+    reading = {}
+    for name, median in peak.median().items():
+        warning = _mismatch(frame[name], median, table) if name == "cpu" else ""
+        reading[name] = _sampled_value(name, median, source, warning)
     return reading
+
+
+def _sampled_value(name: str, value: float, source: str, warning: str = "", week: SampledWeek | None = None) -> float:
+    if name == "nodes":
+        return int(np.ceil(value))
+    if name == "cpu" and week is not None and week.used(name).max() <= 1:
+        value = min(value, 1.0)  # it was scaled to the rate of another day
+    texts = {"cpu": format_share(value), "rate": f"{format_count(value)}/s"}
+    return SampledValue(_rounded(value), source, texts.get(name, ""), warning, week)
 
 
 def _rounded(value: float) -> float:
@@ -96,7 +124,7 @@ def _numbers(samples: Any, name: str, key: str) -> "pd.Series":
     if not _check.is_column(samples):
         method = "sum" if name == "rate" else "max"
         raise InputTypeError(f"{key} must be one column: for a column per node, pass x.{method}(axis=1)")
-    column = samples if _check.is_series(samples) else pd.Series(np.asarray(samples))
+    column = _with_times(samples) if _check.is_series(samples) else pd.Series(np.asarray(samples))
     if not _check.has_row_numbers(column) and column.index.nunique() < MIN_DISTINCT_TIMES * len(column):
         raise InputError(f"{key} repeats its times: use groupby(level=0) for the sum of rates and the max of the rest")
     kind = SAMPLED_KINDS[name]
@@ -112,6 +140,25 @@ def _numbers(samples: Any, name: str, key: str) -> "pd.Series":
     if not np.isfinite(column).any():
         raise InputError(f"{key} has no samples")
     return column.where(np.isfinite(column))
+
+
+def _with_times(column: "pd.Series") -> "pd.Series":
+    """Return a Series whose index has timestamps, if it has times in any form, such as the text of a CSV file."""
+    index = column.index
+    if isinstance(index, pd.PeriodIndex):
+        return column.to_timestamp()
+    if isinstance(index, pd.DatetimeIndex) or column.empty or index.nlevels > 1:
+        return column
+    is_unix_time = index.dtype.kind in "iuf" and index.min() > MIN_UNIX_TIME
+    if not (is_unix_time or (index.dtype.kind == "O" and is_time(str(index[0])))):
+        return column
+    try:
+        seconds, offsets = parse_times(list(map(str, index)))
+    except InputError as error:
+        _check.warn(f"the times of a Series are not used, because {error}")
+        return column
+    times = pd.to_datetime(seconds - offsets, unit="s")
+    return column.set_axis(times.tz_localize("UTC") if is_unix_time or offsets.any() else times)
 
 
 def _as_share(column: "pd.Series", key: str) -> "pd.Series":

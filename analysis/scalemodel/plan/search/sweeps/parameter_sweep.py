@@ -14,9 +14,10 @@ from ...._progress import steps
 from ...._terminal import wrap
 from ....display import MOST_ROWS, Shown, axes, format_count, html_table, plot_text
 from ....errors import InputError, InputTypeError
+from ...evaluation.cell import Cell
 from ...evaluation.display.table import TableEntry, text_of
 from ...evaluation.evaluate import evaluate
-from ...evaluation.verdict import Cell, Verdict
+from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
 from ..comparison.comparison_frame import LIFETIME_TYPES
