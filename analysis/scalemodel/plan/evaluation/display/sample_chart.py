@@ -73,13 +73,13 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
 
 def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
     """Draw the peak and the limit, with their labels on the sides that face away from each other."""
-    levels = [("peak", check.peak_value, ":")]
+    levels = [("planned\npeak" if check.peak_share < 1 else "observed\npeak", check.peak_value, ":")]
     if check.limit <= MAX_LIMIT_OVER_SAMPLES * highest_sample:
-        levels.append(("planned design's limit" if check.is_other_design else "limit", check.limit, "--"))
+        levels.append(("planned\ndesign's\nlimit" if check.is_other_design else "limit", check.limit, "--"))
     levels.sort(key=lambda level: level[1])
     for (name, level, linestyle), alignment in zip(levels, ("top", "bottom"), strict=False):
         ax.axhline(level, color="0.3", linestyle=linestyle, linewidth=1)
-        label = f"{name} {check.text_of(level)}".replace("'s ", "'s\n")
+        label = f"{name} {check.text_of(level)}"
         ax.text(1.01, level, label, va=alignment, fontsize=9, transform=ax.get_yaxis_transform())
     ax.set_ylim(0, 1.3 * max(highest_sample, levels[-1][1]))  # room for the legend
 
