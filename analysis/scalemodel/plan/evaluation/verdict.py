@@ -342,10 +342,12 @@ class Verdict(Decision[M]):
     ) -> list[str]:
         """Return the warnings and the last line, without the guesses that the verdict tried and that decide nothing.
 
-        The `extra` guesses stay. So does the key popularity, because a single hot key lies beyond its range.
+        The `extra` guesses stay. So do the key popularity and the latency tail, because a single hot key and a pause
+        lie beyond their ranges.
         """
         shown_guesses = [*(estimate.variation for estimate in estimates), *extra]
-        tried = [guess for guess in self._relevant_variations if guess.adverse and guess.name != "popularity"]
+        guesses = self._relevant_variations
+        tried = [guess for guess in guesses if guess.adverse and guess.name not in ("popularity", "tail")]
         omitted_notes = {guess_note(guess) for guess in tried if guess not in shown_guesses}
         return summary_texts([note for note in notes if note not in omitted_notes])
 

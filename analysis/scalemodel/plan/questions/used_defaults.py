@@ -88,7 +88,7 @@ def _topics_of(keys: str) -> set[Topic]:
 def used_guesses(question: str, variations: Sequence[Variation[Any]]) -> list[Variation[Any]]:
     """Return the guesses of latency and downtime that set the figures, even if no target depends on them."""
     topics = {"latency", "contention", "downtime"}.intersection(TOPICS_BY_QUESTION.get(question, ()))
-    return [variation for variation in variations if topics & _topics_of(variation.key)]
+    return [variation for variation in variations if topics & _topics_of(variation.key) and not variation.metrics]
 
 
 def used_notes(question: str, notes: Sequence[Note], evaluation: Verdict[Any]) -> list[Note]:

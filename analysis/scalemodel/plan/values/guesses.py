@@ -12,6 +12,7 @@ GuessName = Literal[
     "hit_ratio",
     "popularity",
     "latency",
+    "tail",
     "contention",
     "downtime",
     "failovers",
@@ -35,6 +36,9 @@ TYPICAL_HIT_RATIO = 0.95
 LATENCY_UNCERTAINTY = 3.0
 DOWNTIME_UNCERTAINTY = 2.0
 """Factors by which a default may be too high or too low."""
+
+MIN_SLOWER_REQUESTS = 10
+"""Requests that must be slower than a percentile for it to count as measured."""
 
 CONTENTION_RANGE = (0.0, 2.0)
 """From a plain queue to a latency that triples at 50% utilisation."""
@@ -147,6 +151,14 @@ GUESSES: Mapping[GuessName, Guess] = {
         measure="Read the p99 that clients see into observed.read_p99 and write_p99, or set [latency] from a load "
         "test.",
         questions=("tail-latency",),
+    ),
+    "tail": Guess(
+        subject="the latency tail",
+        label="latency tail",
+        key="latency.read",
+        default="extrapolated beyond the last stated or observed percentile",
+        range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}, or as steep as the last two percentiles",
+        measure="Run `scalemodel fit` on a log with 10,000 requests.",
     ),
     "contention": Guess(
         subject="the rise of latency with load",

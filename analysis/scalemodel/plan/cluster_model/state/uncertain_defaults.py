@@ -99,6 +99,8 @@ class Variation(Generic[T]):
         False for a guess about writes alone.
     affects_timeouts : bool
         Whether the guess moves the availability, because slow requests time out.
+    metrics : frozenset of str
+        If there are any, the only metrics that the guess affects.
     """
 
     name: GuessName
@@ -113,6 +115,7 @@ class Variation(Generic[T]):
     warning: str = ""
     affects_reads: bool = True
     affects_timeouts: bool = False
+    metrics: frozenset[str] = frozenset()
 
     def __post_init__(self) -> None:
         for name in ("subject", "label", "key"):

@@ -17,11 +17,13 @@ from .observed_speed import (
     peak_operations,
     slowdown,
 )
+from .tail_variations import cluster_tails
 
 
 def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[ClusterModel]]:
     """Return a variation for each guess that a cluster uses."""
-    variations = [variation.mapped(_cluster_end) for variation in store_variations(cluster.model, stated)]
+    of_store = (*store_variations(cluster.model, stated), *cluster_tails(cluster.model, stated))
+    variations = [variation.mapped(_cluster_end) for variation in of_store]
     node = cluster.design.node
     if node.calibration is None or node.calibration.of("cpu") is None:
         return variations

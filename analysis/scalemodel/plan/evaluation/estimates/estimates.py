@@ -108,6 +108,8 @@ def is_within_reach(variation: Variation[Any], checks: Sequence[Check]) -> bool:
 def _affects(variation: Variation[Any], target: Target) -> bool:
     guess = variation.name
     name = target.metric.name
+    if variation.metrics:
+        return name in variation.metrics
     if name.startswith("read_") and not variation.affects_reads:
         return False
     if name == "availability" and variation.affects_timeouts:

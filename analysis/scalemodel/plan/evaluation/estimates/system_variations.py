@@ -48,6 +48,7 @@ from .observed_speed import (
     peak_operations,
     slowdown,
 )
+from .tail_variations import component_tails, store_tails
 
 
 def system_variations(
@@ -58,7 +59,12 @@ def system_variations(
     observed_pools = {component.name: component for component in observed if component.model is None}
     for name, part in system.parts.items():
         for variation in (*_part_variations(part, stated), *_hit_variations(part, observed_pools.get(name))):
-            group = (variation.name, variation.affects_verdict, *(end.label for end in variation.ends))
+            group = (
+                variation.name,
+                variation.affects_verdict,
+                variation.metrics,
+                *(end.label for end in variation.ends),
+            )
             groups.setdefault(group, {})[name] = variation
     variations = [
         *_observed_variations(system, observed),
@@ -138,11 +144,15 @@ def _with_downtime(
 def _part_variations(part: Part, stated: Stated) -> Iterator[Variation[Part]]:
     rules = part.rules
     if isinstance(rules, StoreRules):
-        for variation in store_variations(Model(rules.design, rules.workload), store_values(part.name, stated)):
+        model = Model(rules.design, rules.workload)
+        values = store_values(part.name, stated)
+        for variation in (*store_variations(model, values), *store_tails(model, values)):
             if variation.name != "clients":  # the callers of a store have the attempts
                 keys = ", ".join(_system_key(part, key) for key in variation.key.split(", "))
                 yield variation.mapped(partial(_store_end, part), key=keys)
         return
+    if stated(f"{part.kind}s")[part.name].get("latency") is not None:
+        yield from component_tails(part, file_key(part, "latency"))
     if _has_default_speed(part, stated):
         faster = End(CHEAPER_CPU, partial(_faster, CPU_UNCERTAINTY))
         slower = End(DEARER_CPU, partial(_faster, 1 / CPU_UNCERTAINTY))
