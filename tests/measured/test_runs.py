@@ -320,13 +320,17 @@ def requests_at(rates, latency):
 
 @pytest.mark.slow(after=1)
 @pytest.mark.parametrize(
-    ("rates", "slow", "note"),
-    [([20], (0, 3), "warm-up"), ([40, 50, 60], (0, 10), "warm-up"), ([100] * 3, (25, 35), "at the same load")],
+    ("rates", "slow", "note", "p90"),
+    [
+        ([20], (0, 3), "warm-up", 0.0594),
+        ([40, 50, 60], (0, 10), "warm-up", 0.0594),
+        ([100] * 3, (25, 35), "at the same load", 0.245),  # a sixth of the requests are slow
+    ],
 )
-def test_a_slow_phase_without_more_load_is_not_saturation(rates, slow, note):
+def test_a_slow_phase_without_more_load_is_not_saturation(rates, slow, note, p90):
     fitted = fit_plan(requests_at(rates, lambda time: np.where((slow[0] <= time) & (time < slow[1]), 0.25, 0.055)))
     assert fitted.capacity.note.startswith("at least")
-    assert fitted.tables["latency"]["read"]["p90"] < 0.061
+    assert fitted.tables["latency"]["read"]["p90"] == pytest.approx(p90, rel=0.02)
     assert note in fitted.load.notes[-1]
 
 

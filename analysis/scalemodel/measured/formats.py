@@ -30,7 +30,7 @@ from .otel import read_otel
 from .prometheus_api import read_api
 from .rows import Rows
 from .runs import add_note, together, without_repeats
-from .stores import read_cassandra_stress, read_memtier, read_redis, read_ycsb, without_progress
+from .stores import OLDER_REDIS_ROW, read_cassandra_stress, read_memtier, read_redis, read_ycsb, without_progress
 from .tables import COLUMN_NAMES_BY_ROLE, read_csv, table_of
 from .traces import has_traces
 from .vegeta import read_vegeta
@@ -69,7 +69,7 @@ START_PATTERNS = {
     "hdr": r'#\[|"StartTimestamp"|(?:Tag=[^,]*,)?[\d.]+,[\d.]+,[\d.]+,HIST',
     "pgbench": rf"(?m:{pgbench.TRANSACTION_LINE}|{pgbench.INTERVAL_LINE})",
     "locust": r'"?Type"?,"?Name"?,"?Request Count',
-    "redis-benchmark": r'"?test"?,"?rps\b',
+    "redis-benchmark": rf'"?test"?,"?rps\b|{OLDER_REDIS_ROW}',
     "gatling": r"(?:RUN|ASSERTION|USER)\t",
     "redis-monitor": rf"(?:OK\s+)?{logs.MONITOR_LINE_START.pattern}",
     "access-log": logs.ACCESS_LINE_START.pattern,
@@ -183,7 +183,7 @@ def read_file(file: File, format: str = "auto", **options: Any) -> Measurement:
         )
     try:
         kind = detect(file) if format == "auto" else format
-        if format == "auto" and kind == "pgbench" and "latency" in options:
+        if format == "auto" and kind in ("pgbench", "redis-benchmark") and "latency" in options:
             kind = "csv"  # the user has described its columns
         allowed_options = [
             name for name in inspect.signature(READERS[kind]).parameters if name not in ("file", "named")

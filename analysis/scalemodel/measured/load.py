@@ -17,7 +17,7 @@ from ..workload.operations import side_of
 from . import saturation
 from .measurement import Measurement
 from .rows import midpoints
-from .windows import idle_at_ends, in_steps, in_windows, joined_runs, total_time_since
+from .windows import REQUESTS_PER_WINDOW, idle_at_ends, in_steps, in_windows, joined_runs, total_time_since
 
 MIN_REQUESTS = 100
 """With fewer requests, nothing is estimated."""
@@ -31,6 +31,7 @@ _EXPORT_ADVICE = "export that column as text"
 _TIME_SLICES = 1000  # number of slices in which the highest throughput is located
 _MAX_LOW_LOAD_RATIO = 1.25  # low load: at most this multiple of the fewest requests in flight
 _MAX_STEADY_RATIO = 2.0  # constant load: the requests in flight vary by less than this factor
+_EARLY_SHARE = 0.1  # of a window of the usual size: its earliest requests
 _MAX_UNKNOWN_SHARE = 0.25  # of requests that neither read nor write by their label, for a share of reads
 
 
@@ -250,38 +251,61 @@ class MeasuredLoad:
         return self._sum_per_window(self.measured.concurrency) / np.maximum(self._sum_per_window(1.0), 1e-9)
 
     @cached_property
-    def _mean_latency(self) -> Floats:
-        """Mean latency in each window. Wide ranges count by their geometric mean, so that a maximum weighs little."""
+    def _latency_of_row(self) -> Floats:
+        """The typical latency of each row. Wide ranges count by their geometric mean, so a maximum weighs little."""
         low = self.measured.low
         high = self.measured.high
         estimate = self.measured.estimate
         finite_high = np.where(np.isfinite(high), high, low)
         # typical of the range below a median
         typical_latency = np.where(low > 0, np.sqrt(low * finite_high), 0.75 * finite_high)
-        return self._sum_per_window(np.where(np.isnan(estimate), typical_latency, estimate)) / np.maximum(
-            self._sum_per_window(1.0), 1e-9
-        )
+        return np.where(np.isnan(estimate), typical_latency, estimate)
+
+    @cached_property
+    def _mean_latency(self) -> Floats:
+        """Mean latency in each window."""
+        return self._sum_per_window(self._latency_of_row) / np.maximum(self._sum_per_window(1.0), 1e-9)
+
+    def _median_latency(self, rows: Bools | float = 1.0) -> Floats:
+        """Return the median latency of some rows in each window."""
+        order = np.lexsort((self._latency_of_row, self._window_of_row))
+        requests = self._sum_per_window(rows)
+        middles = np.searchsorted(np.cumsum((rows * self.measured.count)[order]), np.cumsum(requests) - requests / 2)
+        return self._latency_of_row[order[np.minimum(middles, len(order) - 1)]]
 
     @cached_property
     def _warm_up_windows(self) -> int:
-        """Number of windows at the start that were slow for another reason than load."""
-        if self.measured._runs or not self._mean_latency.all():
+        """Number of windows at the start that were slow for another reason than load.
+
+        Unlike a pause of the server, a warm-up slows the earliest requests of a window: most of them, or some so much
+        that the mean of the window rises.
+        """
+        if self.measured._runs or not self._mean_latency.any():
             return 0
-        return saturation.warm_up_windows(self.throughput, self._mean_latency, self._mean_users)
+        position = (self.measured.time - self.measured.time.min()) / self._window_seconds[0] - self._window_of_row
+        is_early = position < _EARLY_SHARE * max(REQUESTS_PER_WINDOW * self._window_count / self.measured.requests, 1)
+        early_mean = self._sum_per_window(is_early * self._latency_of_row) / self._sum_per_window(is_early).clip(1e-9)
+        return max(
+            saturation.warm_up_windows(self.throughput, latency, self._mean_users)
+            for latency in (self._median_latency(is_early), np.minimum(early_mean, self._mean_latency))
+        )
+
+    @cached_property
+    def _load_levels(self) -> Floats:
+        """The requests in flight in each window, without those that piled up in a stall after the warm-up."""
+        levels = self.in_flight.copy()
+        if not self.measured._runs:
+            starts = self._request_spans[0].clip(0, self.seconds)
+            arrivals, _ = np.histogram(starts, self._window_count, (0.0, self.seconds), weights=self.measured.count)
+            series = (self.in_flight, arrivals, self._mean_users, self._median_latency())
+            after_warm_up = slice(self._warm_up_windows, None)
+            levels[after_warm_up] = saturation.in_flight_without_stalls(*(values[after_warm_up] for values in series))
+        return levels
 
     @cached_property
     def _is_stalled(self) -> Bools:
-        """Which later windows were slow for another reason than load."""
-        stalled = np.zeros(self._window_count, np.bool_)
-        if not self.measured._runs and self._mean_latency.all():
-            after_warm_up = slice(self._warm_up_windows, None)
-            stalled[after_warm_up] = saturation.stalled_windows(
-                self._sum_per_window(1.0)[after_warm_up],
-                self._mean_latency[after_warm_up],
-                self._mean_users[after_warm_up],
-            )
-            stalled &= self.in_flight >= 1  # below that, nothing queues
-        return stalled
+        """Which later windows were slow for another reason than load. Below one request in flight, nothing queues."""
+        return (self.in_flight > saturation.MIN_SLOWDOWN * self._load_levels) & (self.in_flight >= 1)
 
     @cached_property
     def _undisturbed(self) -> Bools:
@@ -409,7 +433,7 @@ class MeasuredLoad:
     def peak(self) -> Estimate | None:
         """The peak-to-mean ratio of the windows' rates; None if random variation alone could explain it."""
         counts = self._sum_per_window(1.0)
-        peak_window = int(np.argmax(self.rates))
+        peak_window = int(np.argmax(self.rates * ~self._is_stalled))  # the responses after a stall are no higher load
         peak_count = float(counts[peak_window])
         expected_count = self._mean_rate * float(self._window_seconds[peak_window])
         low = scipy.special.gammaincinv(peak_count, 0.05 / len(counts))  # Bonferroni correction for the maximum
@@ -446,7 +470,7 @@ class MeasuredLoad:
 
         Their latencies are the closest measured approximation to latencies without queueing. The result is None for
         fewer than 100 requests. If the load was constant, all requests are used, because the fastest windows are only
-        noise.
+        noise. A pause of the server is not a higher load, so the requests that waited for it are included.
         """
         row_mask = self.measured.ok & self._rows_of_side(side) if side else self.measured.ok
         is_low_load = self._low_load_runs(row_mask) if self.measured._runs else self._low_load_windows()
@@ -454,14 +478,15 @@ class MeasuredLoad:
         return self.measured._where(row_mask) if self.measured.count[row_mask].sum() >= MIN_REQUESTS else None
 
     def _low_load_windows(self) -> Bools:
+        levels = self._load_levels
         after_warm_up = np.arange(self._window_count) >= self._warm_up_windows
-        order = np.flatnonzero(after_warm_up)[np.argsort(self.in_flight[after_warm_up], kind="stable")]
+        order = np.flatnonzero(after_warm_up)[np.argsort(levels[after_warm_up], kind="stable")]
         cumulative_share = np.cumsum(self.rates[order]) / self.rates[order].sum()
-        low_in_flight = self.in_flight[order][np.searchsorted(cumulative_share, 0.05)]  # ignores a ramp-up
-        high_in_flight = self.in_flight[order][min(int(np.searchsorted(cumulative_share, 0.95)), len(order) - 1)]
+        low_in_flight = levels[order][np.searchsorted(cumulative_share, 0.05)]  # ignores a ramp-up
+        high_in_flight = levels[order][min(int(np.searchsorted(cumulative_share, 0.95)), len(order) - 1)]
         if high_in_flight < _MAX_STEADY_RATIO * low_in_flight:
             return after_warm_up
-        return after_warm_up & (self.in_flight <= _MAX_LOW_LOAD_RATIO * low_in_flight)
+        return after_warm_up & (levels <= _MAX_LOW_LOAD_RATIO * low_in_flight)
 
     def _low_load_runs(self, rows: Bools) -> Bools:
         """Return the runs with the lowest load that have enough of these rows."""
@@ -469,7 +494,12 @@ class MeasuredLoad:
         last_run_needed = min(
             int(np.searchsorted(np.cumsum(self._sum_per_window(rows)[order]), MIN_REQUESTS)), self._window_count - 1
         )
-        return self.in_flight <= _MAX_LOW_LOAD_RATIO * self.in_flight[order[last_run_needed]]
+        low_run = order[last_run_needed]
+        more_in_flight, more_requests, more_users, is_slower = (
+            values > _MAX_LOW_LOAD_RATIO * values[low_run]
+            for values in (self.in_flight, self.rates, self._mean_users, self._median_latency(rows))
+        )
+        return ~(more_in_flight & (more_requests | more_users | is_slower))  # requests also pile up in a pause
 
     unhurried = at_low_load
     """The earlier name."""

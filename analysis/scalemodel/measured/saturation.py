@@ -10,6 +10,9 @@ from .._arrays import Bools, Floats
 MAX_WARM_UP_SHARE = 1 / 3
 """Maximum share of the windows that can be warm-up."""
 
+MAX_FINAL_STALL_SHARE = 0.1
+"""Share of the windows up to which a slow end of a test, at the same load, is a stall and not an overload."""
+
 MIN_SLOWDOWN = 1.8
 """Factor by which latency must rise to count as slow."""
 
@@ -41,15 +44,33 @@ def warm_up_windows(throughput: Floats, latency: Floats, users: Floats) -> int:
     return window_count
 
 
-def stalled_windows(requests: Floats, latency: Floats, users: Floats) -> Bools:
-    """Return the slow windows of a test that had a constant load and was fast again at its end."""
-    low, high = np.quantile(requests, [0.1, 0.9])
-    constant_rate = high <= MAX_LOAD_VARIATION * low + 3 * np.sqrt(high)  # allows for random arrivals
-    users_varied = users.max() > MAX_LOAD_VARIATION * users.min()
-    is_slow = latency > MIN_SLOWDOWN * np.quantile(latency, 0.25)
-    if constant_rate and not users_varied and not is_slow[-1]:
-        return is_slow
-    return np.zeros(len(latency), np.bool_)
+def in_flight_without_stalls(in_flight: Floats, arrivals: Floats, users: Floats, medians: Floats) -> Floats:
+    """Return the requests in flight as if the server had never paused, which is a measure of the load.
+
+    Requests pile up in a stall as they do under a higher load. A stall is a period with more requests in flight than
+    the fast windows next to it, but with no more users and no more arrivals. Unlike an overload, it does not last: if
+    it includes an end of the test, it is short, or most of its windows have the usual median latency.
+    """
+    window_count = len(in_flight)
+    is_slow = medians > MIN_SLOWDOWN * np.quantile(medians, 0.1)
+    max_arrivals = np.maximum(MAX_LOAD_VARIATION * arrivals, arrivals + 3 * np.sqrt(arrivals))  # they may be random
+    levels = in_flight.copy()
+    for level in np.unique(in_flight[~is_slow])[::-1]:
+        is_above = np.concatenate([[False], in_flight > level, [False]])
+        for start, end in np.flatnonzero(np.diff(is_above)).reshape(-1, 2):
+            neighbours = [window for window in (start - 1, end) if 0 <= window < window_count]
+            if in_flight[neighbours].max() < level or is_slow[neighbours].any():
+                continue  # the period is judged at another level
+            has_more_users = (users[start:end] > MAX_LOAD_VARIATION * users[neighbours].max()).any()
+            has_more_arrivals = arrivals[start:end].mean() > max_arrivals[neighbours].max()
+            is_lasting = (
+                len(neighbours) == 1
+                and end - start > MAX_FINAL_STALL_SHARE * window_count
+                and np.median(medians[start:end]) > MAX_LOAD_VARIATION * medians[neighbours[0]]
+            )
+            if not (has_more_users or has_more_arrivals or is_lasting):
+                levels[start:end] = level
+    return levels
 
 
 def collapsed_window(throughput: Floats, concurrency: Floats, comparable: Bools) -> int | None:

@@ -7,7 +7,8 @@ cassandra-stress mixed duration=5m > run.txt
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 import numpy as np
 
@@ -22,6 +23,12 @@ from .rows import Rows
 from .summaries import number_in, report_rows
 
 INCOMPLETE_REPORT_MESSAGE = "it is not a complete {} report: it does not state {}"
+
+OLDER_REDIS_ROW = r'"[A-Z][A-Z_\d]+(?: [^"\n]*)?","\d+\.\d\d"\r?\n'
+"""A line of redis-benchmark --csv before version 6.2: the test and its rate."""
+
+_MEMTIER_SECTIONS = ("ALL STATS", "AGGREGATED AVERAGE", "BEST RUN RESULTS")
+"""The first of these that a result has is read."""
 
 _STRESS_PERCENTILES = {
     0.5: "latency median",
@@ -38,12 +45,12 @@ def read_memtier(file: File) -> Iterator[Rows]:
         return
     report = file.json()
     with malformed_as("it is not a complete memtier_benchmark result: write one with --json-out-file"):
-        stats, *_ = (report[name] for name in report if name.startswith(("ALL STATS", "AGGREGATED AVERAGE")))
+        stats, *_ = (report[name] for section in _MEMTIER_SECTIONS for name in report if name.startswith(section))
         settings = report.get("configuration", {})
         runtime = stats.get("Runtime", {})
-        duration = float(runtime.get("Total duration", 0)) * ms
         file.started = float(runtime.get("Start time", "nan")) * ms
         users = float(settings.get("clients", "nan")) * float(settings.get("threads", "nan"))
+        duration = float(runtime.get("Total duration", 0)) * ms or _older_memtier_seconds(report, stats, users)
         for name, command in stats.items():
             if name in ("Runtime", "Totals", "Waits") or not isinstance(command, dict):
                 continue
@@ -51,20 +58,30 @@ def read_memtier(file: File) -> Iterator[Rows]:
             if not rate:
                 continue
             requests = float(command.get("Count", rate * duration))
+            label = name.upper().removesuffix("S")
+            buckets = stats.get(label, ())  # up to version 1.3.0, they are the only percentiles
             percentiles = {
                 float(key[1:]) / 100: float(value) * ms
                 for key, value in command.get("Percentile Latencies", {}).items()
                 if re.fullmatch(r"p[\d.]+", key)
-            }
+            } or {float(bucket["percent"]) / 100: float(bucket["<=msec"]) * ms for bucket in buckets}
             yield from report_rows(
                 percentiles,
                 requests,
                 extremes=(float(command.get("Min Latency", 0)) * ms, float(command.get("Max Latency", np.inf)) * ms),
                 duration=duration or requests / rate,
                 mean=float(command.get("Average Latency") or command.get("Latency") or 0) * ms,
-                label=name.upper().removesuffix("S"),
+                label=label,
                 concurrency=users,
             )
+
+
+def _older_memtier_seconds(report: Mapping[str, Any], stats: Mapping[str, Any], users: float) -> float:
+    """Return the duration of a test whose result has no Runtime, from its time or its number of requests; or 0."""
+    information = report.get("run information", {})
+    if requests := float(information.get("Requests per client", 0)):
+        return requests * users / float(stats["Totals"]["Ops/sec"])
+    return float(information.get("Seconds", 0))
 
 
 def read_redis(file: File) -> Iterator[Rows]:
@@ -99,6 +116,10 @@ def without_progress(text: str) -> str:
 
 def _read_redis_rates(file: File, text: str) -> Iterator[Rows]:
     """Read a rate and percentiles without a number of requests, as one second of the test."""
+    if re.match(OLDER_REDIS_ROW, text.lstrip()):
+        raise InputError(
+            "redis-benchmark --csv writes no latencies before version 6.2: use that version or a later one"
+        )
     file.check_end()
     file.note("the file has rates but no request counts, so each test counts as one second")
     if line := re.match(r"\s*(\S+).*: ([\d.]+) requests per second(?:, p50=([\d.]+) msec)?", text):

@@ -30,10 +30,12 @@ def in_steps(measured: Measurement) -> Measurement:
 def joined_runs(measured: Measurement) -> tuple[Measurement, Floats]:
     """Return the requests without the pauses between appended runs, and the length of each pause."""
     step = measured.step
-    durations = np.full(len(measured.time), step) if step else midpoints(measured.low, measured.high)
-    time, pauses = without_pauses(measured.time, durations, step)
+    # A step counts responses, and a stalled server gives none.
+    waited = measured.low // step * step if step else np.zeros(len(measured.time))
+    durations = waited + step if step else midpoints(measured.low, measured.high)
+    starts, pauses = without_pauses(measured.time - waited, durations, step)
     if len(pauses):
-        measured = Measurement.of([measured.rows()._replace(time=time)], measured)
+        measured = Measurement.of([measured.rows()._replace(time=starts + waited)], measured)
     return measured, pauses
 
 

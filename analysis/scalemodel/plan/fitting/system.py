@@ -42,7 +42,7 @@ MIN_VARIATION = 0.1
 
 _TABLE_BY_KIND = {"service": "services", "store": "stores", "queue": "queues"}
 
-MIN_TRACES_TO_FIT = {"p50": 200, "p90": 200, "p95": 200, "p99": 1000}
+MIN_TRACES_TO_FIT = {"p50": 200, "p90": 200, "p95": 200, "p99": 1000, "p999": 10_000}
 """Traces that are needed to fit each percentile, so that at least ten are slower."""
 
 TOLERANCE = 1.2
@@ -351,7 +351,7 @@ def _call(call: SeenCall) -> Any:
 def _latency(self_times: Floats) -> Any:
     """Return the distribution of own work: percentiles, or with fewer traces its mean and variation, or its mean."""
     percentile_names = [name for name, min_traces in MIN_TRACES_TO_FIT.items() if len(self_times) >= min_traces]
-    percentiles = [float(np.quantile(self_times, int(name[1:]) / 100)) for name in percentile_names]
+    percentiles = [float(np.quantile(self_times, float(f"0.{name[1:]}"))) for name in percentile_names]
     if percentile_names and percentiles[0] > 0 and all(low < 0.999 * high for low, high in pairwise(percentiles)):
         return dict(zip(percentile_names, map(_time_text, percentiles), strict=True))
     mean = float(self_times.mean())

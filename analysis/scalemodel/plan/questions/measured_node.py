@@ -27,13 +27,11 @@ from ...workload import Trace
 from ..cluster_model.state.state import Model
 from ..file import PlanTables
 from ..file.inputs.defaults import fill_in
+from ..values.guesses import MIN_SLOWER_REQUESTS
 from .fitted_contention import MAX_STEP_UTILISATION, MIN_STEPS, MeasuredCurve, best_contention
 
 PERCENTILES = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p99": 0.99, "p999": 0.999}
-"""The percentiles that a plan may get. It has p95 instead of p90 where a report gives only p95."""
-
-MIN_SLOWER_REQUESTS = 10
-"""Requests that must be slower than a percentile for it to be used."""
+"""The percentiles that a plan may get. It has p95 where a report lacks p90 or p99."""
 
 MAX_MEASURED_RATIO = 1.1
 """A percentile whose range is wider than this factor is an estimate."""
@@ -269,9 +267,12 @@ class FittedNode(Shown):
         curve = self._curves.get(side) or self._steps.get(side) or next(iter(self._steps.values()), None)
         if not contention or curve is None or curve.utilisations[0] > MAX_STEP_UTILISATION:
             return 1.0
+        exact_share = float(1 / stretch(contention, curve.utilisations[0]))
         if side not in self._curves:
-            return float(1 / stretch(contention, curve.utilisations[0]))
-        return curve.idle_p99(contention) / float(_law_of(self._measured_percentiles[side]).quantile(0.99))
+            return exact_share
+        # The steps leave out pauses, so their p99 may only adjust the measured latencies, and not replace them.
+        share = curve.idle_p99(contention) / float(_law_of(self._measured_percentiles[side]).quantile(0.99))
+        return float(np.clip(share, exact_share / MAX_MEASURED_RATIO, exact_share * MAX_MEASURED_RATIO))
 
     @cached_property
     def _percentiles(self) -> Mapping[str, Mapping[str, float]]:
@@ -415,21 +416,30 @@ def plan_percentiles(sample: Measurement) -> dict[str, float]:
     """Return the percentiles for a plan, in seconds. Poorly known ones are used only if fewer than two others exist."""
     if not (np.isfinite(sample.high).any() or sample.low.any()):
         return {}  # requests were counted, not timed
-    skipped_name = "p90" if _is_measured(sample, 0.95) and not _is_measured(sample, 0.9) else "p95"
+    skipped_name = "p95"
+    if _is_measured(sample, 0.95) and not _is_measured(sample, 0.9):
+        skipped_name = "p90"
+    elif _is_measured(sample, 0.95) and sample._runs and not _is_measured(sample, 0.99):
+        skipped_name = ""
     percentiles: dict[str, float] = {}
     well_known_names = []
+    far_names = []  # an extrapolation would stay below their range
     for name, share in PERCENTILES.items():
         low, high = percentile_range(sample, share)
         is_reported = sample._runs and _is_measured(sample, share)
         seconds = (low + high) / 2 if is_reported else float(sample.law.quantile(share))
-        beyond_timeout = np.isinf(high) and low > 1.5 * max(percentiles.values(), default=0.0)
+        is_far = low > 1.5 * max(percentiles.values(), default=0.0)
+        beyond_timeout = np.isinf(high) and is_far
         has_too_few_requests = round((1 - share) * sample.requests, 6) < MIN_SLOWER_REQUESTS
         if name == skipped_name or has_too_few_requests or not seconds > 0 or (np.isinf(high) and not beyond_timeout):
             continue
         percentiles[name] = max([seconds, *percentiles.values()])
         if beyond_timeout or not low or high <= MAX_RANGE_RATIO * low or name == "p50":
             well_known_names.append(name)
-    return {name: percentiles[name] for name in well_known_names} if len(well_known_names) > 1 else percentiles
+        elif is_far:
+            far_names.append(name)
+    names = well_known_names + far_names if len(well_known_names) > 1 else percentiles
+    return {name: seconds for name, seconds in percentiles.items() if name in names}
 
 
 def percentile_range(sample: Measurement, share: float) -> tuple[float, float]:
