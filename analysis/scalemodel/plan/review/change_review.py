@@ -10,11 +10,13 @@ from ..evaluation.figures import headroom_text, percent_text
 from ..values.text import joined, money
 from .code_review import unchecked_figures
 from .deleted_measurements import review_deleted_measurements
+from .deletions import Deletion, deletion_of
 from .inputs import changed_inputs
 from .observations import moved_corrections, review_observations
+from .plan_review import review_alone
 from .result import SIZE_KEYS, Policy, Problem, Review
 from .shards import review_shards
-from .speeds import review_speeds
+from .speeds import merge_reviews, review_speeds
 from .targets import FILL_KEY, ChangedValue, changed_targets
 from .version import Version
 
@@ -23,10 +25,32 @@ REPLICATION_KEYS = ("writes", "min_in_sync", "replicas", "standbys", "zones")
 
 
 def compare(review: Review, old: Version, new: Version, policy: Policy) -> None:
-    """Add to a review what has changed since the base."""
+    """Add to a review what has changed since the base. A plan must also pass with the keys that it has deleted."""
+    deletion = deletion_of(review.path, old, new, policy)
+    review.targets = deletion.removed_checks
+    _compare_versions(review, old, new, policy)
+    _compare_with_kept_keys(review, old, new, deletion, policy)
+
+
+def _compare_with_kept_keys(review: Review, old: Version, new: Version, deletion: Deletion, policy: Policy) -> None:
+    for restoration in deletion.versions:
+        second_review = review_alone(review.path, restoration.version, policy)
+        _compare_versions(second_review, old, restoration.version, policy)
+        is_stricter = restoration.is_stricter and review.holds and restoration.version.headroom <= new.headroom
+        if second_review.passed and not is_stricter:
+            continue
+        note_count = len(review.notes)
+        merge_reviews(review, second_review, [restoration.reason])
+        review.warnings += review.notes[note_count:]  # the next change has no such key in its base
+        review.results = second_review.results or _changed_results(old, restoration.version)
+        if not second_review.passed:
+            return
+
+
+def _compare_versions(review: Review, old: Version, new: Version, policy: Policy) -> None:
     before = old.evaluation
     after = new.evaluation
-    review.targets = changed_targets(old.plan, before, new.plan, after)
+    review.targets += changed_targets(old.plan, before, new.plan, after)
     target_keys = {key for target in review.targets for key in target.keys if not key.endswith(FILL_KEY)}
     review.inputs = [changed for changed in changed_inputs(old.inputs, new.inputs) if changed.name not in target_keys]
     judged = review_shards(review, old, new, policy)

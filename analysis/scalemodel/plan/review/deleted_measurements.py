@@ -10,6 +10,7 @@ from ..cluster_model.state.corrections import LATENCY_KEYS
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..file.inputs.editing import BaseDescription
 from ..values.text import listed
+from .deletions import removed_checks
 from .result import Policy, Problem, Review
 from .speeds import judge_again
 from .version import Version
@@ -36,6 +37,7 @@ def review_deleted_measurements(review: Review, old: Version, new: Version, poli
     if not reasons:
         return new
     judged = replace(new, plan=plan, evaluation=plan.evaluate())
+    review.targets += removed_checks(old, judged, new)
     if judged.evaluation.holds and judged.headroom > new.headroom:  # the plan as written is stricter
         return new
     note_count = len(review.notes)
@@ -49,7 +51,7 @@ def _calibration_of(plan: BaseDescription, table: str) -> Calibration | None:
 
 
 def _deleted_keys(before: CalibratedComponent, after: Calibration | None, new: Version) -> list[str]:
-    """Return the measurements that a component has lost, except those of a removed cache or of restated CPU times."""
+    """Return the measurements that a component has lost, except those that nothing depends on any more."""
     if before.table and new.plan.value(before.table) is None:
         return []
     settled_keys = set(after.observation if after else ())
@@ -58,7 +60,7 @@ def _deleted_keys(before: CalibratedComponent, after: Calibration | None, new: V
     if (store is None) != (before.model is None):  # a store has gained or lost its rules
         return []
     if store is not None and before.model is not None:
-        if store.design.cache is None:
+        if store.design.cache is None and not (after and after.design.has_cache):
             settled_keys.add("hits")
         if store.design.node.cpu not in (None, before.model.design.node.cpu):
             settled_keys.add("cpu")

@@ -72,6 +72,8 @@ def _lost_context(before: Calibration, after: Calibration) -> dict[str, Any]:
     if "hits" in measurements:  # a new TTL, or a size in the other unit
         added_keys = [key for key in new_values if key.startswith("cache.") and key not in old_values]
         context |= {key: value_of(before.design_tables, key) or NOT_SET for key in added_keys}
+    elif "hits" in old_values and any(key.startswith("cache.") for key in context):
+        context["hits"] = old_values["hits"]  # the other measurements belong to the requests that missed this cache
     if max(drifts(before, after).values(), default=0.0) <= MAX_DRIFT:  # otherwise `moved_corrections` objects
         context = missing_context(before, changed_design_values(before, after)) | context
     for key in VOLUME_KEYS:

@@ -51,11 +51,17 @@ def judge_again(review: Review, version: Version, reasons: Sequence[Problem], po
 
     A plan that fails as written still fails, because `evaluate` takes it as written.
     """
-    second_review = review_alone(review.path, version, policy)
-    review.figures = version.figures
+    merge_reviews(review, review_alone(review.path, version, policy), reasons)
+    return version
+
+
+def merge_reviews(review: Review, second_review: Review, reasons: Sequence[Problem]) -> None:
+    """Add to the review of a plan that of its stricter version."""
+    fails_only_then = (review.holds and not second_review.holds) or (review.passed and not second_review.passed)
+    review.figures = second_review.figures
     if not review.problems:
         review.problems += second_review.problems
-    if review.holds and not second_review.holds:
+    if fails_only_then:
         review.problems += reasons
     else:
         review.notes += [f"{reason.text} {reason.hint}" for reason in reasons]
@@ -66,7 +72,6 @@ def judge_again(review: Review, version: Version, reasons: Sequence[Problem], po
         review.keys = second_review.keys
         review.estimates = second_review.estimates
         review.assumptions = second_review.assumptions
-    return version
 
 
 def _speeds(plan: BaseDescription) -> dict[str, StatedSpeed]:

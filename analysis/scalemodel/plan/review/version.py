@@ -7,10 +7,12 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from ..._mapping import FrozenMapping
 from ..evaluation.verdict import Verdict, finite
 from ..file.descriptions.overrides import tables_to_override
 from ..file.inputs.differences import KeyValue, inputs_of
 from ..plan import Plan, plan_of_file
+from .deleted_keys import KeyPath, with_keys
 
 DATING_KEYS = {"as_of", "history", "data_history"}
 """The keys of [workload] that give a plan a date."""
@@ -31,9 +33,14 @@ class Version:
     past_events: dict[str, datetime.date]
 
     @classmethod
-    def read(cls, path: Path, overrides: Mapping[str, Any] | None = None) -> "Version":
-        """Read and evaluate a plan. The passing of an event's date does not make the plan invalid."""
-        tables = tables_to_override(path, overrides)
+    def read(
+        cls, path: Path, overrides: Mapping[str, Any] | None = None, kept: Mapping[KeyPath, Any] = FrozenMapping({})
+    ) -> "Version":
+        """Read and evaluate a plan, as if its file still had the `kept` keys.
+
+        The passing of an event's date does not make the plan invalid.
+        """
+        tables = with_keys(tables_to_override(path, overrides), kept)
         past_events = _past_events(tables, overrides or {})
         for event in past_events:
             del tables["events"][event]
@@ -55,6 +62,20 @@ class Version:
         """The utilisation of each resource in each situation."""
         evaluation: Any = self.evaluation
         return list(evaluation.resources.to_rows())
+
+    @cached_property
+    def used_shares(self) -> dict[tuple[str, str], float]:
+        """The highest use of each resource and of each limit that can be checked, by its component and its name."""
+        evaluation: Any = self.evaluation
+        is_cluster = isinstance(self.plan, Plan)
+        uses = evaluation.resources.highest
+        shares = {("" if is_cluster else use.component, use.resource): use.utilisation for use in uses}
+        for check in self.evaluation.checks:
+            name = check.target.metric.name
+            if check.binding and check.value is not None and name != "disk":  # that is one of the resources
+                key = check.target.subject, name
+                shares[key] = max(check.used, shares.get(key, 0.0))
+        return shares
 
     @property
     def headroom(self) -> float:

@@ -171,6 +171,8 @@ class SystemTables(StrictTable):
 
     def build(self, stores_with_rules: Mapping[str, Part] = FrozenMapping({})) -> System:
         """Return the system that the tables describe, given its stores with rules of their own."""
+        if not self.requests:
+            raise InputError('[requests] is empty: add one, such as page = { rate = 100, service = "web" }')
         parts: dict[str, Part] = dict(stores_with_rules)
         stores = {*self.stores, *stores_with_rules}
         for kind, table in COMPONENT_TABLES.items():
