@@ -1,11 +1,12 @@
 """The accuracy of the forecast on public traffic series. docs/accuracy/forecasts.md describes the protocol.
 
 `python analysis/benchmarks/forecast.py accuracy FOLDER` reads the `*_daily.csv.gz` and `*_hourly.csv.gz` of a folder.
-`short FOLDER` cuts them to a few weeks, and prints how often the band holds.
+`orders FOLDER` prints how often an order falls short in the held-out series, and by how much it exceeds the peak.
+`tuning FOLDER` prints the same for the other series. Use only these to choose the constants of the forecast.
 """
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from statistics import NormalDist
@@ -16,15 +17,25 @@ import pandas as pd
 from scalemodel._arrays import Floats
 from scalemodel.plan.history.history import History, HistorySource, read_history
 from scalemodel.plan.history.months import EPOCH, first_day
-from scalemodel.plan.history.trend import BAND, Trend, trials
+from scalemodel.plan.history.trend import Trend, trials
+from scalemodel.units import days
 
 QUANTILES = np.array([0.025, 0.1, 0.5, 0.9, 0.975])
 FIRST_ORIGIN, ORIGIN_STEP = 12, 3
 FIRST_HORIZON, LAST_HORIZON = 3, 12
 
-SHORT_WEEKS = (8, 16, 26, 52)
-LEAD_MONTHS = 3
-"""The months ahead that decide whether an order is too late."""
+HELD_OUT_FAMILIES = ("pypi", "wiki")
+"""Every second family of series in alphabetical order: npm, pypi, snowflake, wiki. Related series stay together."""
+
+HISTORY_WEEKS = (12, 16, 26, 52, 160)
+"""The lengths to which a history is cut. The forecast uses at most 36 months, which the last one covers."""
+
+COARSE_WEEKS = (52,)
+"""The lengths that are also tested with a row per week and per month."""
+
+ORDER_MONTHS = (3, 12)
+CONFIDENCES = (0.5, 0.8, 0.9, 0.95, 0.99)
+DEFAULT_CONFIDENCE = 0.95
 
 
 def histories(folder: Path) -> Iterator[tuple[str, History]]:
@@ -77,44 +88,69 @@ def row(name: str, forecasts: int, ratio: float, misses: Floats) -> str:
     return f"| {name} | {forecasts} | {len(misses)} | {figures} |"
 
 
-def short_trials(history: History, weeks: int) -> Iterator[dict[str, float]]:
-    """Yield the outcome of a forecast from the last weeks before each month. All lengths have the same origins."""
-    months = history.usable_months
-    for origin in range(months[0] + FIRST_ORIGIN, months[-1] - LAST_HORIZON + 2):
-        is_kept = history.days >= (first_day(origin) - EPOCH).days - 7 * weeks
-        cut = replace(history, days=history.days[is_kept], peaks=history.peaks[is_kept], means=history.means[is_kept])
-        tried = list(trials(cut, [origin], LAST_HORIZON))
-        actual = np.array([trial.actual for trial in tried])
-        paths = np.array([trial.paths for trial in tried])
-        is_near = np.array([trial.month < origin + LEAD_MONTHS for trial in tried])
-        low, high = np.quantile(paths, BAND, axis=1)
-        is_inside = (low <= actual) & (actual <= high)
-        median_peak, ordered_peak = np.quantile(paths[is_near].max(axis=0), (0.5, BAND[1]))
-        yield {
-            "near": is_inside[is_near].mean(),
-            "far": is_inside[~is_near].mean(),
-            "shortage": float(actual[is_near].max() > ordered_peak),
-            "margin": ordered_peak / median_peak - 1,
-        }
+def order_trials(history: History, origin: int, weeks: int) -> Iterator[dict[str, float]]:
+    """Yield the orders of a forecast from the last weeks before a month, each as a multiple of the peak that came."""
+    is_kept = history.days >= (first_day(origin) - EPOCH).days - 7 * weeks
+    cut = replace(history, days=history.days[is_kept], peaks=history.peaks[is_kept], means=history.means[is_kept])
+    tried = list(trials(cut, [origin], LAST_HORIZON))
+    for months in ORDER_MONTHS:
+        covered = [trial for trial in tried if trial.month < origin + months]
+        highest_paths = np.max([trial.paths for trial in covered], axis=0)
+        ratios = np.quantile(highest_paths, CONFIDENCES) / max(trial.actual for trial in covered)
+        for confidence, ratio in zip(CONFIDENCES, ratios, strict=True):
+            yield {"weeks": weeks, "months": months, "confidence": confidence, "ratio": ratio}
 
 
-def short(folder: Path) -> None:
-    """Print the coverage of the band for each length of history, pooled and as a mean over the series."""
-    series = dict(histories(folder))
-    bands = f"in band, months 1 to {LEAD_MONTHS} | months {LEAD_MONTHS + 1} to {LAST_HORIZON}"
-    print(f"| weeks | forecasts | {bands} | shortages | margin |\n|" + "---:|" * 6)
-    for weeks in SHORT_WEEKS:
-        outcomes = pd.concat({name: pd.DataFrame(short_trials(history, weeks)) for name, history in series.items()})
-        by_series = outcomes.groupby(level=0).mean()
-        shares = [f"{outcomes[name].mean():.0%} ({by_series[name].mean():.0%})" for name in ("near", "far", "shortage")]
-        print(f"| {weeks} | {len(outcomes)} | {' | '.join(shares)} | {outcomes['margin'].median():.0%} |")
+def coarse(history: History, row_days: int) -> History:
+    """Return a history as an export with one peak per week or per month has it."""
+    _, starts = np.unique(history.days // 7 if row_days == 7 else history.months, return_index=True)
+    peaks = np.maximum.reduceat(history.peaks, starts)
+    return replace(history, days=history.days[starts], peaks=peaks, means=peaks, step=row_days * days)
+
+
+def order_outcomes(series: Iterable[tuple[str, History]], lengths: Sequence[int]) -> pd.DataFrame:
+    """Return the orders of a forecast in each month. All lengths of history have the same origins."""
+    return pd.DataFrame(
+        {"series": name, "origin": origin, **outcome}
+        for name, history in series
+        for origin in range(history.usable_months[0] + FIRST_ORIGIN, history.usable_months[-1] - LAST_HORIZON + 2)
+        for weeks in lengths
+        for outcome in order_trials(history, origin, weeks)
+    )
+
+
+def order_cells(outcomes: pd.DataFrame) -> Iterator[str]:
+    """Yield the shortages, pooled and as a mean over the series, and the median surplus, for each period."""
+    for _, period in outcomes.groupby("months"):
+        is_short = period["ratio"] < 1
+        yield f"{is_short.mean():.0%} ({is_short.groupby(period['series']).mean().mean():.0%})"
+        yield f"{period['ratio'].median() - 1:+.0%}"
+
+
+def orders(folder: Path, *, held_out: bool) -> None:
+    """Print the outcomes of the orders by the length of the history, and by their confidence."""
+    series = [(name, history) for name, history in histories(folder) if name.startswith(HELD_OUT_FAMILIES) == held_out]
+    outcomes = order_outcomes(series, HISTORY_WEEKS)
+    print(f"{outcomes.groupby(['series', 'origin']).ngroups} origins in {outcomes['series'].nunique()} series")
+    heading = " | ".join(f"shortages in {months} months | surplus" for months in ORDER_MONTHS)
+    rule = "|" + "---:|" * (1 + 2 * len(ORDER_MONTHS))
+    print(f"\n| weeks of history | {heading} |\n{rule}")
+    for weeks, group in outcomes[outcomes["confidence"] == DEFAULT_CONFIDENCE].groupby("weeks"):
+        print(f"| {weeks} | {' | '.join(order_cells(group))} |")
+    for label, row_days in (("weekly", 7), ("monthly", 31)):
+        coarse_outcomes = order_outcomes([(name, coarse(history, row_days)) for name, history in series], COARSE_WEEKS)
+        for weeks, group in coarse_outcomes[coarse_outcomes["confidence"] == DEFAULT_CONFIDENCE].groupby("weeks"):
+            print(f"| {weeks}, {label} peaks | {' | '.join(order_cells(group))} |")
+    print(f"\n| confidence | {heading} |\n{rule}")
+    for confidence, group in outcomes.groupby("confidence"):
+        print(f"| {confidence:.0%} | {' | '.join(order_cells(group))} |")
 
 
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["accuracy", folder]:
             accuracy(Path(folder))
-        case ["short", folder]:
-            short(Path(folder))
+        case ["orders" | "tuning" as command, folder]:
+            orders(Path(folder), held_out=command == "orders")
         case _:
             sys.exit(__doc__)

@@ -68,8 +68,18 @@ def test_a_yearly_sale_is_what_stood_out_in_every_year():
     ]
     paths = trend.paths(JANUARY_2024 + 24, 12)
     excess = np.round(paths.peak / paths.mean / 1.6, 6)
-    assert np.unique(excess[:, 0]) == pytest.approx([1, 1.1, 1.21, 3, 4])
-    assert np.unique(excess[:, 10]) == pytest.approx([2, 2.2, 2.42, 6, 8])
+    assert np.unique(excess[excess[:, 0] < 4, 0]) == pytest.approx([1, 1.1, 1.21, 3])
+    assert np.unique(excess[excess[:, 10] < 8, 10]) == pytest.approx([2, 2.2, 2.42, 6])
+    assert np.mean(excess / np.exp(trend.yearly_excess) > 4) == pytest.approx(1 / 24, rel=0.1)
+
+
+def test_a_draw_of_the_highest_month_sets_a_record():
+    days = {f"2024-0{month}-05": math.exp(excess) for month, excess in enumerate([0.1, 0.5, 0.2, 0.2], 1)}
+    paths = Trend(with_spikes(monthly_history([800] * 4), days)).paths(JANUARY_2024 + 4, 12)
+    excess = np.log(paths.peak / paths.mean / 1.6)
+    record_steps = excess[excess > 0.5] - 0.5
+    assert record_steps.size / excess.size == pytest.approx(1 / 4, rel=0.05)
+    assert (record_steps.mean(), record_steps.std()) == pytest.approx((1.5 * 0.2, 1.5 * 0.2), rel=0.05)
 
 
 @pytest.mark.parametrize(("scatter", "excess", "spikes"), [(0, 0.25, 0), (0, 0.27, 1), (0.1, 0.58, 0), (0.1, 0.61, 1)])
@@ -98,7 +108,7 @@ def documented_covariances(rows, shifts):
     return covariances
 
 
-def test_the_paths_are_the_mixture_of_conditional_gaussians():
+def test_the_paths_are_a_widened_mixture_of_conditional_gaussians():
     changes = [0.05, 0.08, 0.55, 0.02, 0.04]
     levels = math.log(500) + np.cumsum([0, *changes])
     deviations = levels - levels.mean()
@@ -115,7 +125,8 @@ def test_the_paths_are_the_mixture_of_conditional_gaussians():
     logs = np.log(trend.paths(JANUARY_2024 + 6, 13).peak[:, [0, 12]])
     assert logs.mean(axis=0) == pytest.approx(mean, abs=0.003)
     for share in (0.05, 0.25, 0.95):
-        shares_below = ndtr((np.quantile(logs, share, axis=0) - centres) / np.sqrt(variances))
+        quantiles = mean + (np.quantile(logs, share, axis=0) - mean) / 1.5
+        shares_below = ndtr((quantiles - centres) / np.sqrt(variances))
         assert np.average(shares_below, axis=0, weights=likelihoods) == pytest.approx(share, abs=0.02)
     assert trend.next_peak == pytest.approx(math.exp(mean[0]), rel=0.01)
 

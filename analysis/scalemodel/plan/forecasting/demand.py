@@ -140,6 +140,7 @@ def _data_paths(timeline: Timeline, calendar: Calendar, months: int) -> Floats:
     start_month = min(first, trend.history.first_month_ahead)
     paths = trend.paths(start_month, first - start_month + months, seed=1).peak / trend.history.peaks[-1]
     if timeline.data_per_year is not None:  # the paths keep their spread around the line
+        paths = np.maximum.accumulate(paths, axis=1)  # first, or it would lift the median above the line
         years_ahead = Calendar(trend.history.end, start_month).ends(paths.shape[1])
         paths *= (1 + timeline.data_per_year / trend.history.peaks[-1] * years_ahead) / np.median(paths, axis=0)
     return np.maximum.accumulate(np.maximum(paths, 1.0), axis=1)[:, first - start_month :]

@@ -45,12 +45,12 @@ def _subject(outlook: Outlook) -> str:
 
 
 def runs_out(outlook: Outlook, *, briefly: bool = False) -> str:
-    """Say when today's size runs out: "the cluster runs out of capacity in July 2027 (5% chance by April 2027)"."""
+    """Say when today's size runs out: "the cluster runs out of capacity in July 2027 (7% chance by April 2027)"."""
     calendar = outlook.calendar
     likely_month = outlook.runs_out()
     early_month = outlook.runs_out(EARLY_PROBABILITY)
     early_chance = (
-        f" ({EARLY_PROBABILITY:.0%} chance {calendar.by(early_month)})"
+        f" ({outlook.probability[early_month]:.0%} chance {calendar.by(early_month)})"
         if early_month is not None and early_month != likely_month
         else ""
     )
@@ -162,7 +162,7 @@ def decision(outlook: Outlook) -> str:
         step = outlook.steps[0]
         cause = runs_out(outlook, briefly=True)
         if _orders_for_risk(outlook):
-            risk = f"{1 - outlook.confidence:.0%} {outlook.calendar.when(step.month)}"
+            risk = f"{100 * (1 - outlook.confidence):g}% {outlook.calendar.when(step.month)}"
             cause = joined(f"the risk of running out exceeds {risk}", _short_history_clause(outlook))
         return ". ".join(filter(None, [f"{order(step)}: {cause}", _last_step(outlook)]))
     if outlook.dead_end is not None or outlook.over_budget is not None:
@@ -231,12 +231,28 @@ def summary(outlook: Outlook, named: LoadLimit | None = None) -> str:
     """Say when the plan runs out, and which limit it reaches unless that is the one just named."""
     if outlook.fails_today:
         return ""
+    caveats = joined(_slower_load_growth(outlook), _slower_data_growth(outlook), _unconfirmed_odds(outlook))
     if advice := _short_history_advice(outlook):
-        return joined(advice, sentence(runs_out(outlook)))
+        return joined(advice, sentence(runs_out(outlook)), caveats)
     cause = outlook.cause if outlook.runs_out(EARLY_PROBABILITY) is not None else None
     if cause is None or (named and named.target == cause.limit.target and named.situation.name == cause.situation.name):
-        return joined(sentence(runs_out(outlook)), past_excess(outlook))
-    return joined(sentence(runs_out(outlook)), sentence(limit(outlook, cause)), past_excess(outlook))
+        return joined(sentence(runs_out(outlook)), past_excess(outlook), caveats)
+    return joined(sentence(runs_out(outlook)), sentence(limit(outlook, cause)), past_excess(outlook), caveats)
+
+
+def _slower_load_growth(outlook: Outlook) -> str:
+    trend = outlook.timeline.load
+    return "" if trend is None else history.slower_growth(trend, "load")
+
+
+def _slower_data_growth(outlook: Outlook) -> str:
+    trend = outlook.timeline.data
+    return "" if trend is None or outlook.timeline.data_per_year else history.slower_growth(trend, "data")
+
+
+def _unconfirmed_odds(outlook: Outlook) -> str:
+    """Give the measured share of shortages if the plan asks more of a history than the backtests confirm."""
+    return history.unconfirmed_odds(outlook.confidence) if outlook.timeline.load or outlook.timeline.data else ""
 
 
 def too_late(outlook: Outlook) -> str:
@@ -335,9 +351,9 @@ def basis(outlook: Outlook) -> str:
     timeline = outlook.timeline
     growth = outlook.model.demand.growth
     if timeline.load is not None:
-        trend_text = history.growth_text(timeline.load, growth)
-        load_sentence: str = Detail(
-            f"The forecast is based on {history.source(timeline.load)}. The trend is {trend_text}."
+        load_sentence = paragraph(
+            Detail(f"The forecast is based on {history.source(timeline.load)}."),
+            _slower_load_growth(outlook) or Detail(f"The trend is {history.growth_text(timeline.load, growth)}."),
         )
     elif outlook.growth is not None:
         load_sentence = f"The forecast assumes growth of {outlook.growth.p5:.0%} to {outlook.growth.p95:.0%} per year."
@@ -349,7 +365,7 @@ def basis(outlook: Outlook) -> str:
         f'"{name}" multiplies the load by {change.times:.3g} {calendar.when(calendar.row(change.seconds))}.'
         for name, change in timeline.lasting.items()
     ]
-    return paragraph(load_sentence, *lasting_sentences, _data_basis(outlook))
+    return paragraph(load_sentence, *lasting_sentences, _data_basis(outlook), _unconfirmed_odds(outlook))
 
 
 def _data_basis(outlook: Outlook) -> str:

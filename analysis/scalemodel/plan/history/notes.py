@@ -10,6 +10,13 @@ from .trend import MIN_SPIKE, Backtest, Trend
 MAX_NAMED = 3
 """Spikes or level shifts in one sentence."""
 
+MAX_UNSTATED_GROWTH = 0.1
+"""Short answers give both growth rates if a year of the measured growth ends more than this above the forecast."""
+
+MAX_CONFIRMED_CONFIDENCE = 0.95
+SHORTAGES_AT_99_PERCENT = 0.02
+"""The backtests of docs/accuracy/forecasts.md confirm no higher confidence, and measure this share of shortages."""
+
 
 def number(value: float) -> str:
     """Write a number to three digits.
@@ -35,6 +42,21 @@ def source(trend: Trend) -> str:
 def growth_text(trend: Trend, forecast: float) -> str:
     """Give both growth rates. The forecast of a short or noisy history is closer to 0 than its past."""
     return f"{trend.measured_growth:+.0%} per year as measured, {forecast:+.0%} as forecast for the next year"
+
+
+def slower_growth(trend: Trend, subject: str) -> str:
+    """Say that the forecast assumes clearly less growth than the history shows. Empty if it does not."""
+    measured = trend.measured_growth
+    if measured <= 0 or 1 + measured <= (1 + trend.growth) * (1 + MAX_UNSTATED_GROWTH):
+        return ""
+    return f"The forecast assumes less {subject} growth than the history shows: {growth_text(trend, trend.growth)}."
+
+
+def unconfirmed_odds(confidence: float) -> str:
+    """Give the measured share of shortages if the backtests do not confirm a confidence. Empty if they do."""
+    if confidence <= MAX_CONFIRMED_CONFIDENCE:
+        return ""
+    return f"In backtests, even orders at 99% confidence fell short in {SHORTAGES_AT_99_PERCENT:.0%} of the forecasts."
 
 
 def cautions(trend: Trend) -> list[str]:

@@ -3,6 +3,9 @@
 The logarithm of a month's typical daily peak is the sum of a random walk, a slowly changing growth rate, a yearly
 season and noise. All four are Gaussian, so the future given the past is Gaussian too. Their sizes are not fitted but
 averaged over a grid, weighted by the likelihood of the past: a short history then gives a wide band.
+
+Real traffic has more surprises than its past shows, so `SPREAD` and `RECORD_SCALE` widen the band. They were chosen
+on the tuning series of docs/accuracy/forecasts.md. Do not choose them on its held-out series.
 """
 
 from collections.abc import Iterable, Iterator
@@ -40,6 +43,12 @@ GRID = np.array(
     )
 )
 """Standard deviations per month of the noise, the walk, the season and the growth; the persistence of the growth."""
+
+SPREAD = 1.5
+"""The factor on each level's distance from the mean path. It allows for level shifts and changes of growth."""
+
+RECORD_SCALE = 1.5
+"""The mean step by which a month beats the highest past excess, as a multiple of the median excess."""
 
 MIN_TRAINING_MONTHS = 6
 MIN_TESTED_MONTHS = 3
@@ -177,19 +186,25 @@ class Trend:
             centre = factor[past_count:, :past_count] @ innovations[point] + level.mean()
             spread = (factor[past_count:, past_count:] @ normals[:, pairs == point]).T
             future_levels[:, pairs == point] = centre + spread, centre - spread  # antithetic pairs steady the median
-        levels = future_levels.reshape(PATHS, months)
+        mean_path = future_levels.mean(axis=(0, 1))
+        levels = mean_path + SPREAD * (future_levels.reshape(PATHS, months) - mean_path)
         mean_to_level = np.median((mean - level)[-12:])
         return TrendPaths(np.exp(levels + self._excess(future_months, seed)), np.exp(levels + mean_to_level))
 
     def _excess(self, future_months: Ints, seed: int) -> Floats:
-        """Draw how far each month's peak is above its level: the part that recurs, and the rest of any past month."""
+        """Draw how far each month's peak is above its level: the part that recurs, and the rest of any past month.
+
+        A new month is about as likely to set a record as each past month was to be the highest. A draw of the highest
+        month therefore exceeds it.
+        """
         level, peak, _ = self._monthly
         yearly = self.yearly_excess
         residuals = peak - level - yearly[self.months % 12]
-        return (
-            yearly[future_months % 12]
-            + residuals[(stream(seed, 1).random((len(future_months), PATHS)).T * len(residuals)).astype(int)]
-        )
+        shape = (len(future_months), PATHS)
+        drawn_months = (stream(seed, 1).random(shape).T * len(residuals)).astype(int)
+        is_record = drawn_months == residuals.round(9).argmax()  # the last bits must not decide a tie
+        record_steps = RECORD_SCALE * np.median(peak - level) * stream(seed, 2).standard_exponential(shape).T
+        return yearly[future_months % 12] + residuals[drawn_months] + is_record * record_steps
 
     @cached_property
     def growth(self) -> float:

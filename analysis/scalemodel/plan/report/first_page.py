@@ -201,9 +201,8 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
             if name in demand.events
         ]
         assumptions.append(f"Events: {history.first_few(events)}.")
-    order_notes = (
-        [] if outlook.is_certain else [f"The orders cover the demand with {outlook.confidence:.0%} probability."]
-    )
+    order_note = f"The orders are enough in {100 * outlook.confidence:g}% of the simulated futures."
+    order_notes = [] if outlook.is_certain else [order_note]
     lead_time_note = (
         f"The lead time is {wording.lead_time(outlook)}." if timeline.lead_time else "No lead time is assumed."
     )
