@@ -81,6 +81,7 @@ def short_answers(plan):
     return [" ".join(str(answer).split()) for answer in (plan.forecast(), plan.ask("forecast"), plan.evaluate())]
 
 
+@pytest.mark.slow
 def test_twenty_weeks_of_steady_growth_give_both_rates():
     plan = cluster(steady(20, 0.5))
     growth = plan.forecast().growth

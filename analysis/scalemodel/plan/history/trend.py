@@ -171,7 +171,7 @@ class Trend:
         weights = np.exp(log_likelihood - log_likelihood.max())
         return weights / weights.sum(), innovations
 
-    def paths(self, first: int, months: int, seed: int = 0) -> TrendPaths:
+    def paths(self, first: int, months: int, seed: int = 0, *, widened: bool = True) -> TrendPaths:
         """Return the paths of some months from `first` on. A longer forecast begins with the shorter one."""
         weights, innovations = self._posterior
         level, _, mean = self._monthly
@@ -186,12 +186,15 @@ class Trend:
             centre = factor[past_count:, :past_count] @ innovations[point] + level.mean()
             spread = (factor[past_count:, past_count:] @ normals[:, pairs == point]).T
             future_levels[:, pairs == point] = centre + spread, centre - spread  # antithetic pairs steady the median
-        mean_path = future_levels.mean(axis=(0, 1))
-        levels = mean_path + SPREAD * (future_levels.reshape(PATHS, months) - mean_path)
+        levels = future_levels.reshape(PATHS, months)
+        if widened:
+            mean_path = levels.mean(axis=0)
+            levels = mean_path + SPREAD * (levels - mean_path)
+        excess = self._excess(future_months, seed, RECORD_SCALE if widened else 0.0)
         mean_to_level = np.median((mean - level)[-12:])
-        return TrendPaths(np.exp(levels + self._excess(future_months, seed)), np.exp(levels + mean_to_level))
+        return TrendPaths(np.exp(levels + excess), np.exp(levels + mean_to_level))
 
-    def _excess(self, future_months: Ints, seed: int) -> Floats:
+    def _excess(self, future_months: Ints, seed: int, record_scale: float) -> Floats:
         """Draw how far each month's peak is above its level: the part that recurs, and the rest of any past month.
 
         A new month is about as likely to set a record as each past month was to be the highest. A draw of the highest
@@ -203,7 +206,7 @@ class Trend:
         shape = (len(future_months), PATHS)
         drawn_months = (stream(seed, 1).random(shape).T * len(residuals)).astype(int)
         is_record = drawn_months == residuals.round(9).argmax()  # the last bits must not decide a tie
-        record_steps = RECORD_SCALE * np.median(peak - level) * stream(seed, 2).standard_exponential(shape).T
+        record_steps = record_scale * np.median(peak - level) * stream(seed, 2).standard_exponential(shape).T
         return yearly[future_months % 12] + residuals[drawn_months] + is_record * record_steps
 
     @cached_property
@@ -233,8 +236,8 @@ class Trend:
 
     @cached_property
     def next_peak(self) -> float:
-        """The median peak of the first month after the history."""
-        return float(np.median(self.paths(self.history.first_month_ahead, 1).peak))
+        """The median peak of the first month after the history. It is today's peak, so it has no margin."""
+        return float(np.median(self.paths(self.history.first_month_ahead, 1, widened=False).peak))
 
 
 @lru_cache(maxsize=8)
