@@ -99,8 +99,10 @@ def test_retained_messages_follow_a_history(tmp_path, header, unit):
 @pytest.mark.slow
 def test_a_queue_follows_a_history_like_a_cluster(tmp_path):
     history = write_history(tmp_path / "load.csv", "value", "K req/s")
-    plans = cluster(history=history, retention="3 days"), queue(1, {"history": history}, retention="3 days")
-    assert len({plan.ask("forecast").numbers["runs_out"] for plan in plans}) == 1
+    alone = cluster(history=history, retention="3 days").replace(partitions=120)
+    forecasts = [plan.ask("forecast") for plan in (alone, queue(1, {"history": history}, retention="3 days"))]
+    assert len({forecast.numbers["runs_out"] for forecast in forecasts}) == 1
+    assert len({tuple(forecast.to_frame()["probability"]) for forecast in forecasts}) == 1
 
 
 @pytest.mark.parametrize("load", [{"rate": 30_000}, {"ingest": "30 MB/s"}])
