@@ -137,7 +137,7 @@ def _missing_values(
 ) -> Iterator[tuple[KeyPath, Any]]:
     for name, before in old.items():
         path = (*parent, name)
-        after = new.get(name)
+        after: Any = new.get(name)
         if general_name(path) in (*NON_INPUT_KEYS, "promises", "observed"):
             continue
         is_region_count = name == "regions" and isinstance(before, int)  # by default, a component has all regions
