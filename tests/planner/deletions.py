@@ -2,8 +2,8 @@
 
 python tests/planner/deletions.py [--form cluster|system|inline|file] [NUMBER...]
 
-For each key that a plan of deletions.toml states, the changes are the plan's `harm` and each target made a little too
-strict. The forms `inline` and `file` put a cluster into a system.
+For each key that a plan of key_plans/deletions.toml states, the changes are the plan's `harm` and each target made a
+little too strict. The forms `inline` and `file` put a cluster into a system.
 """
 
 import argparse
@@ -33,7 +33,7 @@ from scalemodel.plan.file.tables.values import key_of
 from scalemodel.plan.review.deleted_keys import CURES, general_name
 from scalemodel.plan.values.names import canonical_key
 
-SOURCE = tomllib.loads(Path(__file__).with_suffix(".toml").read_text("utf-8"))
+SOURCE = tomllib.loads((Path(__file__).parent / "key_plans" / "deletions.toml").read_text("utf-8"))
 ROOTS = {"cluster": PlanTables, "system": SystemTables}
 
 

@@ -30,7 +30,7 @@ def assert_nothing_is_hidden(selected_cases: list[Case], folder):
 
 
 def test_every_key_of_the_schema_is_deleted_from_some_plan():
-    """Add a new key to deletions.toml. If its deletion is a real change of the system, add it to `CURES` too."""
+    """Add a new key to key_plans/deletions.toml. If its deletion is a real change, add it to `CURES` too."""
     assert schema_keys() - {name for form in ROOTS for name in cases(form).values()} == set()
 
 

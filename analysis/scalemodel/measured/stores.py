@@ -45,7 +45,8 @@ def read_memtier(file: File) -> Iterator[Rows]:
         return
     report = file.json()
     with malformed_as("it is not a complete memtier_benchmark result: write one with --json-out-file"):
-        stats, *_ = (report[name] for section in _MEMTIER_SECTIONS for name in report if name.startswith(section))
+        sections = (report[name] for section in _MEMTIER_SECTIONS for name in report if name.startswith(section))
+        stats, *_ = filter(None, sections)
         settings = report.get("configuration", {})
         runtime = stats.get("Runtime", {})
         file.started = float(runtime.get("Start time", "nan")) * ms

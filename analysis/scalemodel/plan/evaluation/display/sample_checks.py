@@ -110,7 +110,9 @@ class SampleCheck:
         return format_count(value) if self.key in ("iops", "connections") else self._figure_text(value)
 
     def _figure_text(self, figure: float) -> str:
-        return format_time(figure) if self.key in LATENCY_KEYS else format_share(round(figure, 2 if figure >= 0.1 else 3))
+        if self.key in LATENCY_KEYS:
+            return format_time(figure)
+        return format_share(round(figure, 2 if figure >= 0.1 else 3))
 
     @property
     def excess_text(self) -> str:
