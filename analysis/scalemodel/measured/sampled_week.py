@@ -81,7 +81,7 @@ class SampledWeek:
     def _busy_days(self) -> "pd.DataFrame":
         """The medians of the busy samples of each recent day that has some, at the rate of the reading."""
         busy = self.samples[self._is_busy]
-        costs = [key for key in busy if key in self.per_request]
+        costs = [key for key in busy.columns if key in self.per_request]
         totals = busy.assign(**{key: busy[key] * busy.get("nodes", 1) for key in costs})  # an autoscaler adds nodes
         medians = totals.groupby(self.days_of(busy)).median().head(RECENT_BUSY_DAYS)
         if "nodes" in medians:
@@ -157,9 +157,10 @@ def second_highest(levels: "pd.Series") -> int:
 
 
 def _days_ago(times: "pd.Index", end: "pd.Timestamp | None" = None) -> Ints:
-    return np.asarray(((end or times[-1]) - times).total_seconds() // days, int)
+    return np.asarray(((end or times[-1]) - pd.DatetimeIndex(times)).total_seconds() // days, int)
 
 
 def _step_of(times: "pd.Index") -> float:
-    distinct_times = times.unique()
-    return float(distinct_times.to_series().diff().median().total_seconds()) if len(distinct_times) > 1 else days
+    distinct_times = pd.DatetimeIndex(times).unique()
+    steps = (distinct_times[1:] - distinct_times[:-1]).total_seconds()
+    return float(np.median(steps)) if len(steps) else days

@@ -43,7 +43,7 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
     ax = axes(ax)
     week = check.week
     values = week.samples[check.key]
-    is_dense = len(values) > MAX_MARKED_SAMPLES
+    marker_size = 1.5 if len(values) > MAX_MARKED_SAMPLES else 4
     if check.key in week.per_request:
         modelled = _with_breaks(week.samples["rate"] * week.reading(check.key) / week.reading("rate"), week.step)
         ax.fill_between(modelled.index, modelled, color="0.87", linewidth=0, label="plan, which has no idle use")
@@ -56,10 +56,10 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
     for samples, colour, label in highlights:
         if len(samples):
             is_new = label not in ax.get_legend_handles_labels()[1]
-            style = {"linewidth": 2.2, "linestyle": "-", "marker": "o", "markersize": 1.5 if is_dense else 4}
-            ax.plot(_with_breaks(samples, week.step, 1.5), color=colour, label=label if is_new else None, **style)
+            runs = _with_breaks(samples, week.step, max_steps=1.5)
+            ax.plot(runs, "o-", color=colour, linewidth=2.2, markersize=marker_size, label=label if is_new else None)
     _draw_levels(check, ax, float(values.max()))
-    times = values.index
+    times = pd.DatetimeIndex(values.index)
     spans_days = (times[-1] - times[0]).total_seconds() > 2 * days
     ax.xaxis.set_major_locator(dates.DayLocator(tz=times.tz) if spans_days else dates.AutoDateLocator(times.tz, 3, 7))
     ax.xaxis.set_major_formatter(dates.DateFormatter("%a\n%d" if spans_days else "%a\n%H:%M", times.tz))
@@ -86,8 +86,9 @@ def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
 
 def _with_breaks(values: "pd.Series", step: float, max_steps: float = MAX_BRIDGED_STEPS) -> "pd.Series":
     """Return a Series with a missing value in each gap."""
-    is_before_gap = (values.index[1:] - values.index[:-1]).total_seconds() > max_steps * step
-    breaks = pd.Series(math.nan, values.index[np.flatnonzero(is_before_gap)] + pd.Timedelta(seconds=step))
+    times = pd.DatetimeIndex(values.index)
+    is_before_gap = (times[1:] - times[:-1]).total_seconds() > max_steps * step
+    breaks = pd.Series(math.nan, times[np.flatnonzero(is_before_gap)] + pd.Timedelta(seconds=step))
     return pd.concat([values, breaks]).sort_index(kind="stable") if len(breaks) else values
 
 

@@ -196,7 +196,7 @@ def _usual_periods(excess: "pd.Series", week: "SampledWeek") -> tuple[str, "pd.S
     slot_hours = math.ceil(week.step / hours)
     slot_count = math.ceil(24 / slot_hours)
     first_hour = week.samples.index[-1].hour % slot_hours
-    slots = np.asarray((excess.index.hour - first_hour) % 24 // slot_hours)
+    slots = np.asarray((pd.DatetimeIndex(excess.index).hour - first_hour) % 24 // slot_hours)
     day_counts = pd.Series(week.days_of(excess)).groupby(slots).nunique()
     usual_slots = set(day_counts.index[day_counts >= min(day_counts.max(), 2)])
     if len(usual_slots) == slot_count:

@@ -77,7 +77,7 @@ def one_reading(samples: Mapping[str, Any], table: str) -> dict[str, float]:
 
 def _reading_of_week(week: SampledWeek) -> dict[str, float]:
     reading = {}
-    for name in week.samples:
+    for name in week.samples.columns:
         times = week.used(name).index
         source = f"the median of the busy samples around {times[len(times) // 2]:%Y-%m-%d %H:%M %Z}".rstrip()
         reading[name] = _sampled_value(name, week.reading(name), source, week=week)
@@ -89,7 +89,8 @@ def _reading_of_busiest_rows(frame: "pd.DataFrame", table: str) -> dict[str, flo
     peak = frame.iloc[busiest(frame["rate"].to_numpy())]
     source = f"the median of the {len(peak):,} busiest of {len(frame):,} samples"
     reading = {}
-    for name, median in peak.median().items():
+    for name in frame.columns:
+        median = float(peak[name].median())
         warning = _mismatch(frame[name], median, table) if name == "cpu" else ""
         reading[name] = _sampled_value(name, median, source, warning)
     return reading
