@@ -153,7 +153,7 @@ def test_a_run_with_a_pause_counts_like_another_at_the_same_rate(tmp_path):
 def test_an_overload_at_a_constant_rate_is_no_pause():
     times = np.arange(6000) / 100
     load = MeasuredLoad(Measurement(0.003 + 0.1 * np.maximum(times - 30, 0), times))
-    assert load.at_low_load().percentile(1)[1] == 0.003
+    assert load.at_low_load().percentile(1)[1] == pytest.approx(0.003, rel=1e-12, abs=0)
 
 
 def test_a_report_that_ends_at_p95_keeps_the_pauses_that_it_shows(tmp_path):
