@@ -26,7 +26,7 @@ def test_one_placement_of_a_single_shard_gives_the_figures_of_many(monkeypatch):
         return Loaded(profile(plan.design.tables, keys, worst_of=-1), 3_000, 9_000, Exponential(0.002))
 
     one = state()
-    monkeypatch.setattr(load, "_placement_count", lambda _: load.MAX_PLACEMENTS)
+    monkeypatch.setattr(load, "_placement_count", lambda *_: load.MAX_PLACEMENTS)
     many = state()
     assert (len(one.profile.loads), len(many.profile.loads)) == (1, 400)
     assert one.utilisation == pytest.approx(many.utilisation, rel=1e-12)

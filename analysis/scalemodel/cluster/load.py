@@ -6,7 +6,7 @@ the same random numbers, and results are medians over these placements.
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
 import numpy as np
@@ -22,13 +22,19 @@ from .tables import Cluster, Shards
 MAX_PLACEMENTS = 400
 """The number of hot key placements. The median load of the busiest node then has a standard error of about 1%."""
 
-MIN_PLACEMENTS = 40
+MIN_PLACEMENTS = 24
+"""With 8 placements, a p99 is off by more than 1% even where the load of the nodes hardly varies."""
+
+MAX_LOAD_ERROR = 0.002
+"""The relative standard error of a node's mean load at which more placements are not worth their time."""
 
 MAX_HOT_KEYS = 32
 """Hot keys that are placed individually. The load of all other keys is normally distributed."""
 
-MAX_CELLS = 1_000_000
+MAX_CELLS = 200_000
 """Placements times nodes: large clusters get fewer placements, whose busiest nodes differ less."""
+
+MAX_CELLS_FOR_CHANCE = 1_000_000
 
 
 class Band(NamedTuple):
@@ -191,11 +197,28 @@ def _split_hot_keys(cluster: Cluster, keys: Keys) -> Requests:
     return Requests(hot=hot, others=others, squares=squares, shard=shard)
 
 
-def _placement_count(cluster: Cluster) -> int:
-    """Return how often the hot keys are placed. With one shard and no random tokens, all placements are equal."""
+def _placement_count(cluster: Cluster, keys: Keys) -> int:
+    """Return how often the hot keys are placed: the more the load of a node varies, the more often."""
     if len(cluster.shards) == 1 and np.isinf(cluster.shards.tokens) and cluster.shards.copies is None:
-        return 1
-    return int(np.clip(MAX_CELLS // len(cluster.nodes), MIN_PLACEMENTS, MAX_PLACEMENTS))
+        return 1  # all placements are equal
+    needed_placements = min(_load_variance(cluster, keys) / MAX_LOAD_ERROR**2, MAX_CELLS // len(cluster.nodes))
+    return int(min(max(needed_placements, MIN_PLACEMENTS), MAX_PLACEMENTS))
+
+
+def _load_variance(cluster: Cluster, keys: Keys) -> float:
+    """Return an upper bound on the relative variance of the load of a node, or of a shard that has limits."""
+    holders = max(len(cluster.nodes), len(cluster.shards) if cluster.limits else 0)
+    sides = [shares for shares in (keys.reads, keys.writes) if shares.any()]
+    squared_shares = max((keys.counts @ (shares / (keys.counts @ shares)) ** 2 for shares in sides), default=0.0)
+    if named_share := math.fsum(key.share for key in cluster.hot_keys):
+        served_reads = keys.counts @ keys.reads  # behind a cache, a named key can be most of these
+        squared_shares += (named_share / (served_reads or 1.0)) ** 2
+    return float(holders * squared_shares + 1 / cluster.shards.tokens)
+
+
+def placements_for_chance(cluster: Cluster) -> int:
+    """Return the placements that are needed to count how many of them meet a limit, however little they differ."""
+    return min(max(MAX_CELLS_FOR_CHANCE // len(cluster.nodes), MIN_PLACEMENTS), MAX_PLACEMENTS)
 
 
 class PlacedLoad(NamedTuple):
@@ -239,15 +262,13 @@ def _worst_node(tables: Sequence[SharedTable], region: int, placements: int) -> 
     return worst_failure(loads, failures, is_eligible, 1 / tables[0].cluster.nodes.capacity), is_eligible
 
 
-def shared_profiles(tables: Sequence[SharedTable], worst_of: int | None) -> list[tuple[float, Profile]]:
+def shared_profiles(
+    tables: Sequence[SharedTable], worst_of: int | None, min_placements: int = 1
+) -> list[tuple[float, Profile]]:
     """Return the share and the `profile` of each table. All lose the node that is worst for their sum."""
-    if worst_of is None:
-        return [(share, profile(cluster, keys)) for share, cluster, keys in tables]
-    lost, is_eligible = _worst_node(tables, worst_of, max(_placement_count(table.cluster) for table in tables))
-    return [
-        (share, replace(profile(cluster, keys, worst_of, lost), _is_eligible=is_eligible))
-        for share, cluster, keys in tables
-    ]
+    placements = max(min_placements, *(_placement_count(table.cluster, table.keys) for table in tables))
+    lost, is_eligible = (None, None) if worst_of is None else _worst_node(tables, worst_of, placements)
+    return [(share, _placed_profile(cluster, keys, placements, lost, is_eligible)) for share, cluster, keys in tables]
 
 
 def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Ints | None = None) -> Profile:
@@ -255,24 +276,28 @@ def profile(cluster: Cluster, keys: Keys, worst_of: int | None = None, lost: Int
 
     That node is the worst one of a region in each placement (-1 means any region), unless `lost` names it.
     """
-    nodes = len(cluster.nodes)
+    if worst_of is None or lost is None:
+        return shared_profiles([SharedTable(1.0, cluster, keys)], worst_of)[0][1]
+    placements = max(_placement_count(cluster, keys), len(lost))
+    return _placed_profile(cluster, keys, placements, np.resize(lost, placements), None)
+
+
+def _placed_profile(
+    cluster: Cluster, keys: Keys, placement_count: int, lost: Ints | None, is_eligible: Bools | None
+) -> Profile:
+    """Return the profile of a number of placements, each without its node in `lost`."""
     base_work = work(cluster)
-    placement_count = max(_placement_count(cluster), 0 if lost is None else len(lost))
     inverse_capacity = 1 / cluster.nodes.capacity
     requests, hot_shards, loads, hot_key_loads = _placed_load(cluster, np.array(keys, float).tobytes(), placement_count)
     unserved = base_work.unserved @ cluster.shards.share
-    is_eligible = None
-    if worst_of is not None:
-        if lost is None:
-            lost, is_eligible = _worst_node([SharedTable(1.0, cluster, keys)], worst_of, placement_count)
-        lost = np.broadcast_to(lost, placement_count)
+    if lost is not None:
         extra_failure = ExtraFailure(cluster, handover_of(cluster), requests, hot_shards)
         loads = extra_failure.shifted(loads, lost)
         unserved = extra_failure.handover.unserved[:, lost].max(axis=1)
     utilisation = np.maximum(loads, 0.0) * inverse_capacity
     shard_use = limits_used(cluster, requests.hot, requests.others, hot_shards) if cluster.limits else utilisation
     busiest = np.maximum(utilisation.max(axis=1), shard_use.max(axis=1))
-    live_nodes = nodes - (worst_of is not None) - int(cluster.down.sum())
+    live_nodes = len(cluster.nodes) - (lost is not None) - int(cluster.down.sum())
     reads, writes = map(cluster.on_nodes, np.array(base_work[:2]) * requests.total_shares[:, None, None])
     hottest_key_members = cluster.shards.members[hot_shards[:, :1]]
     hottest_key_use = (

@@ -221,9 +221,9 @@ def loaded_tables(cases: Sequence[Loaded]) -> Iterator[tuple[Loaded, Floats]]:
 
 
 def _repeated(profile: Profile, placements: int) -> Profile:
-    """Return a profile with a number of placements. A table with one shard has only one of its own."""
+    """Return a profile with a number of placements, by repeating its own."""
     if len(profile.loads) == placements:
         return profile
-    rows = np.zeros(placements, np.int64)
+    rows = np.arange(placements) % len(profile.loads)
     lost = None if profile.lost is None else profile.lost[rows]
     return replace(profile, most=profile.most[rows], loads=profile.loads[rows], where=profile.where[rows], lost=lost)

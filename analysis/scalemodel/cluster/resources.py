@@ -66,6 +66,9 @@ TableProfiles = tuple[tuple[float, Profile], ...]
 MIX_STEP = 1.1
 """Demands whose mixes of tasks differ by less than this factor usually share one search for the worst failure."""
 
+MAX_SHARE_OF_CPU = 0.8
+"""A resource that needs less than this share of the CPU's demand is not the busiest, whichever node is lost."""
+
 
 def task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
     """Return how often each member does a task for one request, given the members' operations."""
@@ -217,6 +220,25 @@ def busiest_resource(profiles: Sequence[Profile]) -> Profile:
         most=busiest,
         loads=loads,
     )
+
+
+def stays_below_cpu(demand: ResourceDemand, cpu: ResourceDemand | None, operations: Profile) -> bool:
+    """Return whether no node can be as busy with a resource as with its CPU, so that its load need not be placed.
+
+    A member responds at most once per read, and copies a write to at most all others. A node without a hot key does
+    more cold tasks than operations. If `cpu` is None, the CPU counts operations.
+    """
+    for _, table in operations.parts or ((1.0, operations),):
+        cluster = table.cluster
+        fastest_node = float(cluster.nodes.capacity.max())
+        table_cpu = cpu or ResourceDemand(read=1.0, write=cluster.writes.cost).scaled(1 / fastest_node)
+        cold_reads, cold_writes = (table._request_shares / np.maximum(table.others, 1e-12)).tolist()
+        copies = cluster.shards.members.shape[1] - 1
+        per_read = demand.read + demand.response + cold_reads * demand.cold_read
+        per_write = demand.write + demand.acknowledgement + copies * demand.copy + cold_writes * demand.cold_write
+        if per_read > MAX_SHARE_OF_CPU * table_cpu.read or per_write > MAX_SHARE_OF_CPU * table_cpu.write:
+            return False
+    return True
 
 
 def total_demand(cluster: Cluster, demand: ResourceDemand, reads: float, writes: float) -> float:

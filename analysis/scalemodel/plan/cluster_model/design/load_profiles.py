@@ -6,7 +6,7 @@ from functools import lru_cache
 
 from ...._array_cache import array_cache
 from ....cache import CheResult
-from ....cluster import Cluster, Keys, Profile, profile, together
+from ....cluster import Cluster, Keys, Profile, together
 from ....cluster.load import SharedTable, shared_profiles
 from ....workload import Popularity, Workload
 from .design import Design
@@ -53,9 +53,11 @@ def unit_profile(
     read_fraction: float,
     hits: CheResult | None,
     worst_of: int | None,
+    min_placements: int = 1,
 ) -> Profile:
     """Return the load on the nodes at one request per second."""
-    return profile(*at_nodes(cluster, popularity, read_fraction, hits), worst_of)
+    table = SharedTable(1.0, *at_nodes(cluster, popularity, read_fraction, hits))
+    return shared_profiles([table], worst_of, min_placements)[0][1]
 
 
 @array_cache(maxsize=128)
@@ -66,6 +68,7 @@ def table_profiles(
     read_fraction: float,
     hits: CheResult | None,
     worst_of: int | None,
+    min_placements: int = 1,
 ) -> tuple[Profile, ...]:
     """Return the profile of each table, including the load of the others, with the same nodes down."""
     tables = []
@@ -75,4 +78,4 @@ def table_profiles(
             layout = layout.without(cluster.lost)
         share_of_reads = read_fraction if table_read_fraction is None else table_read_fraction
         tables.append(SharedTable(share, *at_nodes(layout, popularity, share_of_reads, hits)))
-    return together(shared_profiles(tables, worst_of))
+    return together(shared_profiles(tables, worst_of, min_placements))

@@ -8,7 +8,8 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ....cluster import Cluster, ClusterLatency
+from ....cluster import Cluster, ClusterLatency, Loaded
+from ....cluster.loaded import loaded_tables
 from ....cluster.routes import serve
 from ....latency import Constant, Latency, from_percentiles
 from ....replication import Replication
@@ -273,3 +274,16 @@ def _local_miss_probability(
     return Replication(
         copies, contacted, local_acks, write=replica_latency, ack=instant, read=instant, response=instant
     ).staleness(seconds_after_write)
+
+
+def stale_share_of_tables(design: Design, cases: Sequence[Loaded], after: float) -> float | None:
+    """Return `stale_share` over the reads of all tables; None where it cannot be known."""
+    stale_shares = []
+    read_shares = []
+    for (_, table_design, _), (nodes, shares) in zip(design.parts, loaded_tables(cases), strict=True):
+        writes = nodes.writes
+        if writes is None and not always_fresh(table_design):
+            return None
+        stale_shares.append(0.0 if writes is None else stale_share(table_design, nodes.profile.cluster, writes, after))
+        read_shares.append(shares[0])
+    return float(np.average(stale_shares, weights=read_shares if any(read_shares) else None))

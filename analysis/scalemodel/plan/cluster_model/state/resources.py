@@ -1,6 +1,7 @@
 """Demand and supply of a node's CPU, network, disk operations, disk bandwidth and space, and of the store's quotas."""
 
 import math
+from bisect import bisect_left
 from collections.abc import Mapping
 from typing import NamedTuple
 
@@ -9,7 +10,7 @@ import numpy as np
 from ...._array_cache import array_cache
 from ....cache import CheResult, che
 from ....cluster import fullest
-from ....cluster.resources import READ_TASKS, ResourceDemand
+from ....cluster.resources import READ_TASKS, ResourceDemand, total_demand
 from ....stores import find_store
 from ....stores.class_limits import class_limits, is_express_broker, recommended_partitions
 from ....stores.log_segments import Segments
@@ -22,6 +23,8 @@ from ..design.design import Design
 from ..design.guessed_size import size_role
 from ..design.load_profiles import overall_read_fraction
 from ..design.node import Node
+
+MAX_NODES = 1_000_000
 
 CPU = "CPU"
 CPU_CREDITS = "CPU credits"
@@ -443,3 +446,24 @@ def has_rate_quota(design: Design) -> bool:
 def quota_uses(design: Design, amounts: Mapping[str, float]) -> list[QuotaUse]:
     """Return the use of each fixed or stated limit whose amount is known."""
     return [QuotaUse(key, amounts[key], limit) for key, limit in quota_limits(design).items() if key in amounts]
+
+
+def nodes_if_even(design: Design, workload: Workload, hits: CheResult | None, rate: float, limit: float) -> float:
+    """Return the nodes that keep each resource below a utilisation at a rate, if all nodes are equally busy."""
+    tables = design.tables
+    read_fraction = overall_read_fraction(design, workload)
+    rates = rate * read_fraction * (1.0 if hits is None else hits.miss_ratio), rate * (1 - read_fraction)
+    operations = cpu_demand(design, workload) or ResourceDemand(read=1.0, write=tables.writes.cost)
+    capacity = design.speed * float(np.mean(tables.nodes.capacity)) * len(tables.nodes) / design.nodes
+    nodes_for_cpu = total_demand(tables, operations, *rates) / capacity / limit
+
+    def nodes_for_io(nodes: int) -> float:
+        resources = [resource for resource in io_resources(design, workload, 1 / nodes, hits) if resource.checked]
+        return max((total_demand(tables, resource.shares(), *rates) / limit for resource in resources), default=0.0)
+
+    min_nodes = max(math.ceil(nodes_for_cpu * (1 - 1e-9)), 1)
+    max_nodes = min(math.ceil(nodes_for_io(min_nodes)), MAX_NODES)
+    if max_nodes <= min_nodes:
+        return nodes_for_cpu
+    counts = range(min_nodes, max_nodes)  # more nodes also cache more of the data
+    return min_nodes + bisect_left(counts, True, key=lambda nodes: nodes_for_io(nodes) * (1 - 1e-9) <= nodes)

@@ -1,7 +1,6 @@
 """The utilisation, latency, availability and cost of a design under a workload, in any situation."""
 
 import math
-from bisect import bisect_left
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
@@ -13,8 +12,7 @@ import numpy as np
 from ...._mapping import without_none
 from ....cache import CheResult, ExpiringResult
 from ....cluster import Band, Cluster, ClusterLatency, Loaded, Profile, fullest
-from ....cluster.loaded import loaded_tables
-from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
+from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, stays_below_cpu
 from ....latency import Constant, Latency
 from ....stores.quotas import QuotaUse
 from ....workload import ObjectSize, Popularity, Workload
@@ -25,7 +23,7 @@ from ..design.kept_imbalance import kept_imbalance
 from ..design.load_profiles import overall_read_fraction, table_profiles, unit_profile
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import ConnectionLoad, missing_connection_keys
-from .consistency import always_fresh, stale_share
+from .consistency import stale_share_of_tables
 from .costs import costs_of, volume_cost
 from .failures import Lost, after_losses, losses
 from .hot_keys import KnownKeys
@@ -43,14 +41,13 @@ from .resources import (
     cpu_demand,
     io_resources,
     missing_resource_keys,
+    nodes_if_even,
     quota_amounts,
     quota_uses,
     stored_bytes,
 )
 from .split_partitions import is_fully_split, split_further, with_further_splits
 from .through_cache import ThroughCache
-
-MAX_NODES = 1_000_000
 
 NEGLIGIBLE_SHARE = 1e-6
 """Share of the keys without a quorum that counts as none."""
@@ -239,26 +236,7 @@ class Model:
 
     def nodes_if_even(self, rate: float, limit: float) -> float:
         """Return the nodes needed at a rate with perfect balance, which is a lower bound."""
-        design = self.design
-        workload = self.workload
-        tables = self.design.tables
-        hits = self.hits(rate)
-        read_fraction = overall_read_fraction(design, workload)
-        rates = rate * read_fraction * (1.0 if hits is None else hits.miss_ratio), rate * (1 - read_fraction)
-        operations = cpu_demand(design, workload) or ResourceDemand(read=1.0, write=tables.writes.cost)
-        capacity = design.speed * float(np.mean(tables.nodes.capacity)) * len(tables.nodes) / design.nodes
-        nodes_for_cpu = total_demand(tables, operations, *rates) / capacity / limit
-
-        def nodes_for_io(nodes: int) -> float:
-            resources = [resource for resource in io_resources(design, workload, 1 / nodes, hits) if resource.checked]
-            return max((total_demand(tables, resource.shares(), *rates) / limit for resource in resources), default=0.0)
-
-        min_nodes = max(math.ceil(nodes_for_cpu * (1 - 1e-9)), 1)
-        max_nodes = min(math.ceil(nodes_for_io(min_nodes)), MAX_NODES)
-        if max_nodes <= min_nodes:
-            return nodes_for_cpu
-        counts = range(min_nodes, max_nodes)  # more nodes also cache more of the data
-        return min_nodes + bisect_left(counts, True, key=lambda nodes: nodes_for_io(nodes) * (1 - 1e-9) <= nodes)
+        return nodes_if_even(self.design, self.workload, self.hits(rate), rate, limit)
 
     @property
     def recovery(self) -> float | None:
@@ -311,6 +289,7 @@ class State:
     lost: Lost | None = None
     cold: bool = False
     layout: Cluster | None = field(default=None, repr=False)
+    _min_placements: int = field(default=1, repr=False)
 
     @cached_property
     def hits(self) -> CheResult | None:
@@ -348,7 +327,7 @@ class State:
                 dict.fromkeys((-1, cluster.first_region)) if extra_node_fails and len(design.regions) > 1 else (-1,)
             )
             for worst_of in regions if extra_node_fails else (None,):
-                arguments = workload.popularity, workload.read_fraction, self.hits, worst_of
+                arguments = workload.popularity, workload.read_fraction, self.hits, worst_of, self._min_placements
                 profiles += (
                     table_profiles(design, cluster, *arguments)
                     if design.others
@@ -386,17 +365,38 @@ class State:
         )
 
     @cached_property
-    def _by_resource(self) -> Mapping[str, tuple[Profile, ...]]:
-        """The profiles of each resource that requests use, CPU first, scaled so that supply is the design's speed."""
+    def _cpu_demand(self) -> ResourceDemand | None:
+        return self._with_kept_imbalance(CPU, cpu_demand(self.model.design, self.model.workload))
+
+    @cached_property
+    def _io_demands(self) -> Mapping[str, ResourceDemand]:
+        """The demand on each network and disk resource that is checked, scaled so that supply is the design's speed."""
+        speed = self.model.design.speed
+        return {resource.name: resource.shares().scaled(speed) for resource in self.io_resources if resource.checked}
+
+    def _profiles_with(self, io_demands: Mapping[str, ResourceDemand]) -> Mapping[str, tuple[Profile, ...]]:
+        """Return the profiles of the CPU, of some other resources, and of the pool if it limits the calls."""
         design = self.model.design
-        cpu = self._with_kept_imbalance(CPU, cpu_demand(design, self.model.workload))
         base_resource = PARTITION_THROUGHPUT if design.placing.partition else CPU
         calls = self._call_load
-        profiles = {base_resource: tuple(calls.of_operations(operations, cpu) for operations in self._operations)}
-        for resource in self.io_resources:
-            if resource.checked:
-                profiles[resource.name] = self._profiles_of(calls.applied_to(resource.shares().scaled(design.speed)))
+        profiles = {base_resource: tuple(calls.of_operations(load, self._cpu_demand) for load in self._operations)}
+        profiles |= {name: self._profiles_of(calls.applied_to(demand)) for name, demand in io_demands.items()}
         return profiles | ({POOL: self.connections.pool_profiles()} if design.connections.limits_calls else {})
+
+    @cached_property
+    def _by_resource(self) -> Mapping[str, tuple[Profile, ...]]:
+        """The profiles of each resource that requests use, CPU first."""
+        return self._profiles_with(self._io_demands)
+
+    @cached_property
+    def _contenders(self) -> Mapping[str, tuple[Profile, ...]]:
+        """The profiles of the resources that can be the busiest on some node, CPU first."""
+        demands = {
+            name: demand
+            for name, demand in self._io_demands.items()
+            if not stays_below_cpu(demand, self._cpu_demand, self._operations[0])
+        }
+        return self._profiles_with(demands)
 
     def _under_load(self, profiles: Iterable[Profile], node_profiles: Iterable[Profile] = ()) -> tuple[Loaded, ...]:
         design = self.model.design
@@ -430,14 +430,14 @@ class State:
 
         Each node is as busy as its busiest resource.
         """
-        profiles = map(busiest_resource, zip(*self._by_resource.values(), strict=True))
-        cases = self._node_loads(profiles, self._without_pool if POOL in self._by_resource else ())
+        profiles = map(busiest_resource, zip(*self._contenders.values(), strict=True))
+        cases = self._node_loads(profiles, self._without_pool if POOL in self._contenders else ())
         return self.connections.waiting_for_pool(cases) if self.bottleneck == POOL else cases
 
     @property
     def _without_pool(self) -> Iterable[Profile]:
         """The load of each node's own busiest resource, after each loss."""
-        resources = (profiles for name, profiles in self._by_resource.items() if name != POOL)
+        resources = (profiles for name, profiles in self._contenders.items() if name != POOL)
         return map(busiest_resource, zip(*resources, strict=True))
 
     @property
@@ -453,7 +453,7 @@ class State:
     @property
     def cpu(self) -> Loaded:
         """The nodes under this load by their CPU alone, which is what monitoring and autoscalers see."""
-        return self._under_load(next(iter(self._by_resource.values())))[0]
+        return self._under_load(next(iter(self._contenders.values())))[0]
 
     @cached_property
     def resources(self) -> Mapping[str, float]:
@@ -469,12 +469,12 @@ class State:
     @property
     def bottleneck(self) -> str:
         """The busiest of the resources that grow with the request rate."""
-        return max(self._by_resource, key=lambda name: max(p.busiest.median for p in self._by_resource[name]))
+        return max(self._contenders, key=lambda name: max(p.busiest.median for p in self._contenders[name]))
 
     @property
     def named_bottleneck(self) -> str:
         """The bottleneck where several resources are checked; empty where a node has only its one speed."""
-        return self.bottleneck if len(self._by_resource) > 1 else ""
+        return self.bottleneck if self._io_demands or POOL in self._contenders else ""
 
     @property
     def unknown_bottleneck(self) -> str:
@@ -579,17 +579,9 @@ class State:
 
     def stale_reads(self, after: float) -> float | None:
         """Return the share of the reads that miss a write of a given age; None where it cannot be known."""
-        stale_shares = []
-        read_shares = []
-        for (_, design, _), (nodes, shares) in zip(self.model.design.parts, loaded_tables(self.cases), strict=True):
-            writes = nodes.writes
-            if writes is None and not always_fresh(design):
-                return None
-            stale_shares.append(0.0 if writes is None else stale_share(design, nodes.profile.cluster, writes, after))
-            read_shares.append(shares[0])
-        stale_at_nodes = float(np.average(stale_shares, weights=read_shares if any(read_shares) else None))
+        stale_at_nodes = stale_share_of_tables(self.model.design, self.cases, after)
         hits = self.hits
-        if hits is None:
+        if hits is None or stale_at_nodes is None:
             return stale_at_nodes
         stale_hits = 0.0
         miss_ratio = hits.miss_ratio
