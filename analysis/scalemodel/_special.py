@@ -125,3 +125,25 @@ def root(function: Callable[[float], float], low: float, high: float, xtol: floa
         current += step if abs(step) > tolerance else math.copysign(tolerance, bisection_step)
         f_current = function(current)
     return current
+
+
+def highest_passing(excess: Callable[[float], float], low: float, high: float, rtol: float) -> float:
+    """Return the highest value at which an increasing excess is not positive.
+
+    `low` must pass and `high` must fail. Unlike a `root`, the result always passes.
+
+    Examples
+    --------
+    >>> 1.999 < highest_passing(lambda load: load**2 - 4, 0, 10, rtol=1e-4) <= 2
+    True
+    """
+    passing_values = [low]
+
+    def recorded_excess(value: float) -> float:
+        amount = excess(value)
+        if amount <= 0:
+            passing_values.append(value)
+        return amount
+
+    root(recorded_excess, low, high, xtol=1e-12 * high, rtol=rtol)
+    return max(passing_values)

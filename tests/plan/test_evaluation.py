@@ -9,7 +9,7 @@ from plans import even, orders
 
 from scalemodel.latency import from_percentiles, kth_of
 from scalemodel.plan import Design, Model, Plan, Targets, evaluate, explore, simulate_scenarios
-from scalemodel.plan.cluster_model.checks.measurements import highest_rates
+from scalemodel.plan.cluster_model.checks.highest_rates import highest_rates
 from scalemodel.plan.cluster_model.model import fewest_nodes
 from scalemodel.workload import Uniform, Workload
 

@@ -20,7 +20,7 @@ from scalemodel.plan import (
     sensitivity,
     simulate_scenarios,
 )
-from scalemodel.plan.cluster_model.checks.measurements import highest_rate
+from scalemodel.plan.cluster_model.checks.highest_rates import highest_rate
 from scalemodel.plan.cluster_model.model import fewest_nodes
 from scalemodel.plan.cluster_model.wording.wording import first_broken
 from scalemodel.workload import Uniform, Workload

@@ -3,13 +3,18 @@
 import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from functools import cache
 from typing import NamedTuple
 
+from .._special import highest_passing
 from .checks import Check, Measurable, Target, checks
 from .situations import Situation
 
 TOLERANCE = 0.005
 """Relative error of a load that is found by bisection."""
+
+SOLVED_TOLERANCE = 1e-3
+"""Relative error of a load that is solved for, where each step is expensive."""
 
 MAX_FACTOR = 1024.0
 """Multiple of the load up to which a target without a closed form is followed."""
@@ -52,7 +57,7 @@ def load_at(utilisation: float, utilisation_at: Callable[[float], float], load: 
     """Return the load that causes a utilisation, starting from some load. It is infinite if none below `max_load` does.
 
     That takes one step if the utilisation is proportional to the load, and more if it grows more slowly. If it grows
-    faster, a step passes the result, which is then found by bisection.
+    faster, a step passes the result, which is then solved for.
 
     Examples
     --------
@@ -61,12 +66,13 @@ def load_at(utilisation: float, utilisation_at: Callable[[float], float], load: 
     >>> round(load_at(0.64, lambda load: (load / 100) ** 2, 1, 10_000))
     80
     """
+    utilisation_at = cache(utilisation_at)
     low = 0.0
     high = math.inf
     while load < max_load and not math.isclose(current := utilisation_at(load), utilisation, rel_tol=1e-6):
         low, high = (load, high) if current < utilisation else (low, load)
         if 0 < low < high < math.inf:
-            return highest(lambda trial: utilisation_at(trial) <= utilisation, high, low)
+            return highest_passing(lambda trial: utilisation_at(trial) - utilisation, low, high, SOLVED_TOLERANCE)
         load *= utilisation / max(current, 1e-300)
     return load if load < max_load else math.inf
 
@@ -74,12 +80,17 @@ def load_at(utilisation: float, utilisation_at: Callable[[float], float], load: 
 def headroom(
     model: Measurable, situations: Sequence[Situation] | None = None, targets: Sequence[Target] | None = None
 ) -> LoadLimit:
-    """Return the limit that a growing load reaches first, of all binding situations and targets or of some."""
+    """Return the limit that a growing load reaches first, of all binding situations and targets or of some.
+
+    The slow targets come last, and their limit is only computed if they are missed at the first limit so far.
+    """
     binding_situations = situations or [situation for situation in model.demand.situations if situation.binding]
     limits = list[LoadLimit]()
     checks_to_bisect = list[Check]()
     for check in checks(model, targets, binding_situations):
         if not check.binding or check.situation not in binding_situations:
+            continue
+        if limits and _is_known_to_pass(check, min(limit.factor for limit in limits)):
             continue
         load = model.max_load(check.target, check.situation)
         if load is None:
@@ -92,6 +103,13 @@ def headroom(
         is_missed = Check(model, tightest.target, tightest.situation).missed
         tightest = tightest._replace(factor=min(tightest.factor, 1 - 1e-9) if is_missed else max(tightest.factor, 1.0))
     return _tightest_by_bisection(tightest, sorted(checks_to_bisect, key=lambda check: -order[check.situation]))
+
+
+def _is_known_to_pass(check: Check, factor: float) -> bool:
+    """Return whether the model can tell at once that a check passes at a multiple of its load."""
+    if not 0 < factor < MAX_FACTOR:
+        return False
+    return bool(check.model.meets(check.target, replace(check.situation, load=factor * check.situation.load)))
 
 
 def limits(model: Measurable) -> list[LoadLimit]:

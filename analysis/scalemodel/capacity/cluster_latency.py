@@ -18,7 +18,7 @@ from typing import NamedTuple
 import numpy as np
 
 from .._arrays import Floats
-from .._special import root
+from .._special import highest_passing, root
 from ..latency import Latency
 from .load_curve import LoadCurve
 from .uneven_nodes import MAX_NODES, PLACEMENTS, KeyLoads, Layout, Lost, NodeLoads, Operations, Quorum, node_loads
@@ -38,8 +38,8 @@ MAX_SHORT_GRID = 150
 MAX_SOLVED_QUANTILES = 16
 """More quantiles at once, as for a chart or a sample, are only interpolated."""
 
-LOAD_STEPS = np.linspace(0, 1, 33)
-"""The grid of loads at which the share of late requests is evaluated, in two passes of increasing precision."""
+ROOM_TOLERANCE = 1e-6
+"""The relative error of the load at which a latency reaches a limit."""
 
 
 class Band(NamedTuple):
@@ -330,23 +330,30 @@ class UnderLoad(Smooth):
 
     def room(self, within: float, late: float) -> float:
         """Return the multiple of the load at which more than a share `late` of requests exceeds the given time."""
+
+        @cache
+        def excess(load_factor: float) -> float:
+            return late_excess(float(self._late(np.asarray(within), load_factor)[0]), late)
+
+        if excess(0.0) > 0:
+            return 0.0
         loads = self._busy[self._busy > 0]
         if not loads.size:  # no node gets requests: there is no quorum, or a cache serves them all
-            return 0.0 if float(self._late(np.asarray(within))[0]) > late else math.inf
-        load_factors = LOAD_STEPS / loads.min()  # up to the load that overloads every node
-        late_shares = self._late(np.asarray(within), load_factors)
-        if late_shares[0] > late or late_shares[-1] <= late:
-            return 0.0 if late_shares[0] > late else math.inf
-        needs_refining = True
-        # With very unequal nodes, the result can lie in the first step of the grid, which is then refined again.
-        while needs_refining:
-            first_missed = int((late_shares > late).argmax())
-            load_factors = load_factors[first_missed - 1] + LOAD_STEPS * (
-                load_factors[first_missed] - load_factors[first_missed - 1]
-            )
-            late_shares = np.maximum.accumulate(self._late(np.asarray(within), load_factors))
-            needs_refining = 0 == load_factors[0] < load_factors[1]
-        return float(np.interp(late, late_shares, load_factors))
+            return math.inf
+        first_overload = 1 / float(loads.max())
+        last_overload = 1 / float(loads.min())
+        if excess(first_overload) > 0:
+            return highest_passing(excess, 0.0, first_overload, ROOM_TOLERANCE)
+        if excess(last_overload) > 0:
+            return highest_passing(excess, first_overload, last_overload, ROOM_TOLERANCE)
+        return math.inf
+
+
+def late_excess(late_share: float, allowed_share: float) -> float:
+    """Return by how much a share of late requests is too high, as a logarithm, whose root is found in fewer steps."""
+    if allowed_share <= 0:
+        return 1.0 if late_share > allowed_share else -1.0
+    return math.log(max(late_share / allowed_share, 1e-12))
 
 
 @dataclass(frozen=True, eq=False)

@@ -17,9 +17,11 @@ from .._arrays import Floats
 from .responses import ClusterLatency, MemberGroup, _MemberCdf, _StandbyLatency
 
 _POINTS, _WEIGHTS = np.polynomial.legendre.leggauss(5)
-_WAIT_FRACTIONS = ((_POINTS + 1) / 2) ** 2
+_WAIT_FRACTIONS = np.append(((_POINTS + 1) / 2) ** 2, 1.0)
 _WAIT_WEIGHTS = _WEIGHTS * (_POINTS + 1) / 2
-"""A quadrature over the wait. It is dense where the wait leaves the follower little time to respond."""
+"""A quadrature over the wait. It is dense where the wait leaves the follower little time to respond.
+
+The last fraction has no weight, and stands for a message that does not wait."""
 
 
 def with_fetches(writes: ClusterLatency, writes_per_rate: float) -> ClusterLatency:
@@ -51,19 +53,15 @@ class _Followers(ClusterLatency):
         cdf_without_wait = super()._member_cdf
 
         def p_acknowledged(part: MemberGroup, busy: Floats, trip: Floats) -> Floats:
-            def p_responded(seconds: Floats) -> Floats:
-                return cdf_without_wait(seconds, times)(part, busy, np.zeros(1))
-
             cycle = np.nan_to_num(trip, posinf=0.0) + max(float(part.node._own_service.quantile(0.5)), 1e-9)
             writes_per_cycle = self.writes_per_rate * self.rate * times * cycle
             p_in_flight = writes_per_cycle / (writes_per_cycle + np.exp(-writes_per_cycle))
             time_left = np.maximum(t - trip, 0.0)
             max_wait = np.minimum(time_left, cycle)
-            p_after_wait = sum(
-                weight * p_responded(time_left - max_wait * (1 - fraction))
-                for fraction, weight in zip(_WAIT_FRACTIONS, _WAIT_WEIGHTS, strict=True)
-            )
-            return (1 - p_in_flight) * p_responded(time_left) + p_in_flight * max_wait / cycle * p_after_wait
+            times_left = time_left - max_wait * (1 - _WAIT_FRACTIONS[:, None, None, None])
+            p_responded = cdf_without_wait(times_left, times)(part, busy, np.zeros(1))
+            p_after_wait = np.tensordot(_WAIT_WEIGHTS, p_responded[:-1], axes=1)
+            return (1 - p_in_flight) * p_responded[-1] + p_in_flight * max_wait / cycle * p_after_wait
 
         return p_acknowledged
 

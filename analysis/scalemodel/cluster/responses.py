@@ -5,7 +5,7 @@ to the most loaded. The queues of a shard's members are assumed to be independen
 """
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import NamedTuple
@@ -13,7 +13,6 @@ from typing import NamedTuple
 import numpy as np
 
 from .._arrays import Floats, Ints
-from .._special import root
 from ..capacity import LoadCurve
 from ..capacity.cluster_latency import UnderLoad
 from ..latency import Latency
@@ -37,6 +36,9 @@ STRATA_EDGES = np.concatenate([np.linspace(0, 0.8, 21), np.linspace(0.8, 0.96, 1
 
 DEGRADED_STRATA_EDGES = np.array([0, 0.2, 0.4, 0.6, 0.75, 0.85, 0.93, 1.0])
 """Coarser strata for the shards that have lost a member."""
+
+SAME_LOAD_STEP = 0.002
+"""Shards share one convolution if the loads of their members differ by less than this share of the highest load."""
 
 MAX_STANDBY_MEDIAN = 5e-3
 """The longest median time of a standby's round trip and flush, in seconds (an assumption). The rest of a slower write
@@ -254,14 +256,8 @@ class _StandbyLatency(ClusterLatency):
         client_trip = np.nan_to_num(primary.later[:, :1], posinf=0.0)
         standbys = [part._replace(later=(part.later - client_trip) * self._speedup) for part in followers]
         served_weight = self.weight / self.weight.sum()
-        return self._stage(self.weight, [primary], slice(1)), self._stage(served_weight, standbys, slice(None))
-
-    def _stage(self, weight: Floats, parts: list[MemberGroup], members: slice) -> ClusterLatency:
-        """Return the latency of some parts, with one row for all shards that are alike."""
-        columns = np.column_stack([column for part in parts for column in (part.busy, part.later, part.need)])
-        _, rows, row_of_shard = np.unique(columns, axis=0, return_index=True, return_inverse=True)
-        merged_parts = tuple(part._select(rows, members) for part in parts)
-        return ClusterLatency(np.bincount(row_of_shard.ravel(), weight).astype(np.float64), merged_parts, self.rate)
+        first_member = primary._select(slice(None), slice(1))
+        return _merged(self.weight, [first_member], self.rate), _merged(served_weight, standbys, self.rate)
 
     def _late(self, t: Floats, times: Floats | float = 1.0) -> Floats:
         """Return P(later than t) by a convolution over the time that the round trips leave."""
@@ -299,21 +295,8 @@ class _CoordinatedLatency(ClusterLatency):
     @cached_property
     def _stages(self) -> tuple[ClusterLatency, ClusterLatency]:
         """The response of the coordinator, and that of enough other members."""
-        coordinator = ClusterLatency(self.weight, self.parts[:1], self.rate)
-        return coordinator, replace(coordinator, parts=self.parts[1:])
-
-    def room(self, within: float, late: float) -> float:
-        """Return the highest multiple of the load. It is below that of parallel stages, which need no convolution."""
-
-        def excess(factor: float) -> float:
-            return float(self._late(np.asarray(within), factor)[0]) - late
-
-        if excess(0.0) > 0:
-            return 0.0
-        parallel_room = ClusterLatency(self.weight, self.parts, self.rate).room(within, late)
-        if math.isinf(parallel_room) or excess(parallel_room) <= 0:
-            return parallel_room
-        return root(excess, 0.0, parallel_room, xtol=1e-9 * parallel_room, rtol=1e-4)
+        shards = _merged(self.weight, self.parts, self.rate)
+        return replace(shards, parts=shards.parts[:1]), replace(shards, parts=shards.parts[1:])
 
     def _late(self, t: Floats, times: Floats | float = 1.0) -> Floats:
         """Return P(later than t) by a convolution for each shard, because a hot key slows both stages."""
@@ -333,7 +316,7 @@ class _CoordinatedLatency(ClusterLatency):
         coordinator_late = late(coordinator, splits)
         others_late = late(others, seconds - FORWARDING_SHARE * (splits[:, 1:] + splits[:, :-1]) / 2)
         shard_late = coordinator_late[..., -1] - (np.diff(coordinator_late) * others_late).sum(axis=2)
-        return 1 - self.weight @ (1 - shard_late)
+        return 1 - coordinator.weight @ (1 - shard_late)
 
 
 @dataclass(frozen=True, eq=False)
@@ -365,6 +348,24 @@ class _HedgedLatency(ClusterLatency):
                 rescued += self.delayed_twice * (self.hedge.rescued(p_responded) - rescued)
             p_completed = p_completed * (1 - p_late * (1 - rescued))
         return p_completed
+
+
+def _merged(weight: Floats, parts: Sequence[MemberGroup], rate: float) -> ClusterLatency:
+    """Return the latency of some parts with one row for all shards that are about equally busy, at their mean load."""
+    loads = np.hstack([load for part in parts for load in (part.busy, part.node_busy) if load is not None])
+    load_steps = np.rint(loads / max(SAME_LOAD_STEP * loads.max(initial=0.0), 1e-300))
+    columns = np.column_stack([load_steps, *(column for part in parts for column in (part.later, part.need))])
+    _, rows, row_of_shard = np.unique(columns, axis=0, return_index=True, return_inverse=True)
+    is_in_row = row_of_shard.ravel() == np.arange(len(rows))[:, None]
+    shard_weights = is_in_row * np.maximum(weight, 1e-30)  # a shard without a quorum has no weight
+    averaging = shard_weights / shard_weights.sum(axis=1, keepdims=True)
+    merged_parts = tuple(
+        part._select(rows)._replace(
+            busy=averaging @ part.busy, node_busy=None if part.node_busy is None else averaging @ part.node_busy
+        )
+        for part in parts
+    )
+    return ClusterLatency(is_in_row @ weight, merged_parts, rate)
 
 
 def coordinator_hop(idle_latency: Latency) -> float:

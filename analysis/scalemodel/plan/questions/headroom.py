@@ -15,7 +15,7 @@ from ...capacity import Overload, overloaded
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time, html_table
 from ...units import hours, minutes
 from ...workload import SpikeLoad
-from ..cluster_model.checks.measurements import highest_rate
+from ..cluster_model.checks.highest_rates import highest_rate
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose, down
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.clients import STALL, client_timeout

@@ -21,7 +21,7 @@ from ...latency import Histogram, Latency, fan_out
 from ...latency.table import piecewise_linear_table
 from ...resilience import Policy, SpeculativeReads
 from ...resilience.speculative_reads import LATENCY_TOLERANCE
-from ..cluster_model.checks.measurements import highest_rates
+from ..cluster_model.checks.highest_rates import highest_rates
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.clients import Clients
 from ..cluster_model.model import ClusterModel

@@ -18,7 +18,8 @@ from ...services.situations import demand_of, state_in
 from ...services.state import FULL, ResponseTime, SystemState
 from ...services.users import users_at, without_waiting_users
 from ...stores.quotas import QuotaUse
-from ..cluster_model.checks.measurements import METRICS, SURVIVAL_TARGET, MeasuredCluster
+from ..cluster_model.checks.highest_rates import METRICS
+from ..cluster_model.checks.measurements import SURVIVAL_TARGET, MeasuredCluster
 from ..cluster_model.design.connections import ConnectionUse
 from ..cluster_model.state.bill import Bill, combined
 from ..cluster_model.state.resources import has_rate_quota

@@ -6,7 +6,7 @@ from ..design.connections import CONNECTIONS, POOL
 from ..state.failures import Lost
 from ..state.resources import CPU, STATIC_QUOTAS, quota_uses
 from ..state.state import Model
-from .measurements import highest_rates
+from .highest_rates import highest_rates
 from .targets import MEASURES, Targets
 
 

@@ -1,41 +1,26 @@
-"""A cluster as the planner measures it: the value of each target, and the highest request rate that meets it."""
+"""A cluster as the planner measures it: the value of each target, and the highest load that meets it."""
 
 import math
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from functools import cached_property, lru_cache, partial
+from functools import cached_property
 
-import numpy as np
-
-from ...._planner.checks import Measurement, Metric, Target
-from ...._planner.headroom import highest, load_at
+from ...._planner.checks import Check, Measurement, Metric, Target
 from ...._planner.situations import Demand, Situation
 from ....stores.class_limits import unreserved_share
-from ....workload import DiurnalLoad, ObjectSize, Popularity, Workload
+from ....workload import Workload
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
 from ..state.cache_refill import fails_while_cold
-from ..state.failures import Lost
 from ..state.rebuilding import judged_disk
 from ..state.resources import has_rate_quota, max_retained_growth
 from ..state.split_partitions import split_further
 from ..state.state import NEGLIGIBLE_SHARE, Model, State
+from .highest_rates import IDLE_LOAD, METRICS, RateSearch, excess_timeouts, meets
 from .situations import ClusterSituation, cannot_lose, demand_of
 from .targets import MEASURES, Targets
 
 SURVIVAL_TARGET = Target(Metric("survive", per_situation=False), 0.0, implicit=True)
 """The implicit target that no tolerated failure takes down all nodes."""
-
-IDLE_LOAD = 1e-9
-"""A multiple of the mean load at which nothing waits."""
-
-MAX_CACHE_RELIEF = 1e4
-"""Ratio of the request rate to the total node capacity above which a cache counts as serving any load."""
-
-METRICS = {
-    name: Metric(name, measure.at_least, measure.per_situation, measure.yearly) for name, measure in MEASURES.items()
-}
-"""The planner's metric for each entry of `MEASURES`."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -115,10 +100,27 @@ class MeasuredCluster:
         return Measurement(value, state.named_bottleneck if name == "utilisation" else "")
 
     def meets(self, target: Target, situation: Situation) -> bool | None:
-        """Judge a percentile without computing it."""
-        if target == SURVIVAL_TARGET or MEASURES[target.metric.name].percentile is None:
+        """Judge a percentile without computing it, and a load below the peak by the peak."""
+        if self._is_easier_than_peak(target, situation) and Check(self, target, self.demand.at_peak).met:
+            return True
+        if not _is_latency(target):
             return None
-        return meets(self.state(situation), target.metric.name, self.limits)
+        return self._meets_latency(target, situation)
+
+    def _meets_latency(self, target: Target, situation: Situation) -> bool | None:
+        if (target, situation) not in self._latency_verdicts:
+            self._latency_verdicts[target, situation] = meets(self.state(situation), target.metric.name, self.limits)
+        return self._latency_verdicts[target, situation]
+
+    @cached_property
+    def _latency_verdicts(self) -> dict[tuple[Target, Situation], bool | None]:
+        return {}
+
+    def _is_easier_than_peak(self, target: Target, situation: Situation) -> bool:
+        """Return whether a check passes if that at peak does. Expiring entries have fewer hits under a lower load."""
+        rises_with_load = _is_latency(target) or target.metric.name in ("utilisation", "without_quorum")
+        is_usual_day = not (situation.lost or situation.cold or situation.event)
+        return rises_with_load and is_usual_day and situation.load < self.demand.peak and not self.model.expires
 
     def _state_for(self, target: Target, situation: Situation) -> State:
         factor = situation.load / self.demand.peak
@@ -139,13 +141,22 @@ class MeasuredCluster:
             billed_by_use = name == "cost" and (self.design.unit_prices or "traffic" in (self.model.costs or ()))
             limits_rate = name == "quota" and has_rate_quota(self.design)
             return None if name == "recovery" or billed_by_use or limits_rate else math.inf
-        idle = replace(situation, load=IDLE_LOAD)
-        if not self.model.expires and all(self.meets(target, case) is False for case in (situation, idle)):
+        if self._is_slow_when_idle(target, situation):
             return 0.0
         cluster_situation = ClusterSituation.under(self.workload, situation)
         model = replace(self.model, design=split_further(self.design)) if self.design.splits else self.model
-        rate = highest_rates(cluster_situation.then(model), self.limits, cluster_situation.lost).get(name, math.inf)
-        return rate / mean if mean else math.inf
+        rate = RateSearch.of(cluster_situation.then(model), self.limits, cluster_situation.lost).limit_of(name)
+        return rate / mean if mean and rate is not None else math.inf
+
+    def is_missed_at_any_load(self, target: Target, situation: Situation) -> bool:
+        """Return whether `max_load` is 0. For a latency, one check tells that, unless cache entries expire."""
+        if self.model.expires or not _is_latency(target):
+            return self.max_load(target, situation) == 0
+        return self._is_slow_when_idle(target, situation)
+
+    def _is_slow_when_idle(self, target: Target, situation: Situation) -> bool:
+        idle = replace(situation, load=IDLE_LOAD)
+        return not self.model.expires and all(self.meets(target, case) is False for case in (situation, idle))
 
     def _max_retained_load(self, target: Target) -> float:
         """Return the peak, as a multiple of today's mean, at which retained data reaches the disk target."""
@@ -171,112 +182,5 @@ class MeasuredCluster:
         return [(situation, self.state(situation)) for situation in self.demand.situations if situation.binding]
 
 
-def meets(state: State, name: str, targets: Targets) -> bool | None:
-    """Return whether a target is met in a state, or None if the design lacks the inputs to check it.
-
-    A percentile is judged by the share of slower requests, which is much quicker to compute than the percentile.
-    """
-    limit = getattr(targets, name)
-    measure = MEASURES[name]
-    if measure.percentile is None:
-        value = measure.of(state, targets)
-        return None if value is None else Target(METRICS[name], limit).allows(value)
-    side, share = measure.percentile
-    if not (latencies := state._judged_latencies(side)):
-        return None
-    is_fast_enough = all(float(latency.sf(limit)) <= (1 - share) * (1 + 1e-9) for latency in latencies)
-    return is_fast_enough and not excess_timeouts(state, name)
-
-
-def excess_timeouts(state: State, name: str) -> float:
-    """Return the share of a percentile's requests that time out, if it leaves too few for that percentile; else 0."""
-    clients = state.model.design.clients
-    percentile = MEASURES[name].percentile
-    if percentile is None or clients is None or clients._timeout is None or state.utilisation.median >= 1:
-        return 0.0
-    side, share = percentile
-    shares = np.array([1 - state.hit_ratio, 0.0] if side == "reads" else [0.0, 1.0])
-    failed_share = max(
-        state._calls.failed_share_from(case, case.profile.cluster.first_region, shares, state._call_load.granted)
-        for case in state.cases
-    )
-    return failed_share if failed_share > 1 - share else 0.0
-
-
-def highest_rate(model: Model, targets: Targets, lost: Lost | None = None) -> tuple[float, str]:
-    """Return how many requests per second a design can take before it misses a target, and which is the first.
-
-    Where a target is missed at any load, that is 0; where a cache serves every request, there is no limit.
-    """
-    rates = highest_rates(model, targets, lost)
-    first_missed = min(rates, key=lambda name: rates[name])
-    return rates[first_missed], first_missed
-
-
-def highest_rates(model: Model, targets: Targets, lost: Lost | None = None) -> Mapping[str, float]:
-    """Return the highest rate for each load-dependent target that can be checked."""
-    workload = model.workload
-    # The result does not depend on the current load, so the cache key omits it.
-    clients = model.design.clients
-    depends_on_mean = model.design.node.sustained_vcpu is not None or (clients and clients._timeout)
-    peak_to_mean = workload.load.peak_to_mean if depends_on_mean else 1.0
-    return _highest_rates(
-        model.design, workload.read_fraction, workload.popularity, workload.object_size, targets, lost, peak_to_mean
-    )
-
-
-@lru_cache(maxsize=4096)
-def _highest_rates(
-    design: Design,
-    read_fraction: float,
-    popularity: Popularity | None,
-    size: ObjectSize | None,
-    targets: Targets,
-    lost: Lost | None,
-    peak_to_mean: float,
-) -> Mapping[str, float]:
-    load = DiurnalLoad(1.0, peak_to_mean) if peak_to_mean > 1 else 1.0
-    model = Model(design, Workload(load, read_fraction, popularity, size))
-
-    def is_met(name: str, rate: float) -> bool | None:
-        return meets(model.under(rate, lost), name, targets)
-
-    def utilisation_at(rate: float) -> float:
-        return model.under(rate, lost).utilisation_in(targets.confidence or 0.5)
-
-    node_rate = design.nodes * design.capacity
-    max_rate = MAX_CACHE_RELIEF * node_rate
-    rate_limit = load_at(targets.utilisation or 1.0, utilisation_at, node_rate, max_rate)
-    full_rate = min(rate_limit, max_rate)
-    state = model.under(full_rate, lost)
-    rates = {"utilisation": rate_limit}
-    for name in targets.given:
-        measure = MEASURES[name]
-        if measure.yearly and lost is not None:
-            continue
-        if name in (POOL, CONNECTIONS):
-            if (share_used := measure.of(state, targets)) is None:
-                continue
-            if name == CONNECTIONS and design.connections.pooled:  # pools are open at any load
-                rates[name] = math.inf if meets(state, name, targets) else 0.0
-            elif model.expires and not meets(state, name, targets):
-                rates[name] = highest(partial(is_met, name), full_rate)
-            else:
-                rates[name] = full_rate * getattr(targets, name) / share_used if share_used else math.inf
-        elif measure.percentile is not None and not (model.expires or model._reacts_to_latency):
-            side, share = measure.percentile
-            if latencies := state._judged_latencies(side):
-                timeout = design.clients._timeout if design.clients else None
-                seconds = min(getattr(targets, name), timeout or math.inf)
-                room = min(latency.room(seconds, (1 - share) * (1 + 1e-9)) for latency in latencies)
-                rates[name] = full_rate * room
-                if design.splits and 0 < room < math.inf:  # the utilisation grows more slowly than the load
-                    rates[name] = load_at(room * utilisation_at(full_rate), utilisation_at, node_rate, max_rate)
-        elif (
-            measure.per_situation
-            and name != "utilisation"
-            and (met_at_full_rate := meets(state, name, targets)) is not None
-        ):
-            rate = full_rate if met_at_full_rate else highest(partial(is_met, name), full_rate)
-            rates[name] = rate if rate < full_rate else rate_limit
-    return rates
+def _is_latency(target: Target) -> bool:
+    return target != SURVIVAL_TARGET and MEASURES[target.metric.name].percentile is not None

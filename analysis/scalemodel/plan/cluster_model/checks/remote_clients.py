@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from ...values.text import listed
-from .measurements import MeasuredCluster, meets
+from .highest_rates import meets
+from .measurements import MeasuredCluster
 from .targets import MEASURES
 
 

@@ -9,7 +9,8 @@ from ...._planner.checks import Check, Target, checks, holds
 from ...._planner.sizing import MAX_SIZES_SCANNED
 from ....capacity import MOST_TIMES
 from ....workload import Workload
-from ..checks.measurements import IDLE_LOAD, SURVIVAL_TARGET, MeasuredCluster
+from ..checks.highest_rates import IDLE_LOAD
+from ..checks.measurements import SURVIVAL_TARGET, MeasuredCluster
 from ..checks.situations import situations
 from ..checks.targets import MEASURES, Targets
 from ..design.design import Design
@@ -223,7 +224,7 @@ def check_that_no_size_meets(cluster: MeasuredCluster) -> Check | None:
         elif name == "quota" and check.missed and (quota := cluster.model.closest_quota):
             if quota.key not in (*PER_NODE_QUOTAS, "max_cluster_nodes") and not cluster.design.placing.everywhere:
                 return check
-        elif check.missed and (check.met is None or cluster.max_load(check.target, check.situation) == 0):
+        elif check.missed and (check.met is None or cluster.is_missed_at_any_load(check.target, check.situation)):
             return check
     return None
 

@@ -7,7 +7,8 @@ from functools import partial
 from ...._planner.interface import Remedy
 from ...._planner.moves import CLIENT_SETTINGS
 from ....display import format_time
-from ..checks.measurements import MeasuredCluster, excess_timeouts
+from ..checks.highest_rates import excess_timeouts
+from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.state import Model
 from .moves import design_remedy

@@ -429,7 +429,9 @@ class ClusterWording:
             other_advice = ClusterWording(attempt.model).way_out(None)
             return joined(f"Use {listed(remedy.label for remedy in attempt.remedies)}.", other_advice)
         missed_at_any_load = [
-            check for check in checks(cluster) if check.missed and cluster.max_load(check.target, check.situation) == 0
+            check
+            for check in checks(cluster)
+            if check.missed and cluster.is_missed_at_any_load(check.target, check.situation)
         ]
         needs_third_region = regions == 2 and not cluster.design.tables.leaders_keep_region
         if needs_third_region and any(

@@ -10,7 +10,7 @@ from ...._arrays import Floats
 from ...._lazy import Axes, pd
 from ....display import PALETTE, Shown, axes, format_share, format_time
 from ....errors import InputError
-from ...cluster_model.checks.measurements import highest_rate
+from ...cluster_model.checks.highest_rates import highest_rate
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.state.state import Lost, Model
 

@@ -1,0 +1,213 @@
+"""Whether a cluster meets one target at a request rate, and the highest rate at which it does."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cache, lru_cache, partial
+from typing import Self
+
+import numpy as np
+
+from ...._mapping import without_none
+from ...._planner.checks import Metric, Target
+from ...._planner.headroom import SOLVED_TOLERANCE, highest, load_at
+from ...._special import highest_passing
+from ....capacity.cluster_latency import late_excess
+from ....workload import DiurnalLoad, ObjectSize, Popularity, Workload
+from ..design.connections import CONNECTIONS, POOL
+from ..design.design import Design
+from ..state.failures import Lost
+from ..state.state import Model, State
+from .targets import MEASURES, Targets
+
+IDLE_LOAD = 1e-9
+"""A multiple of the mean load at which nothing waits."""
+
+MAX_CACHE_RELIEF = 1e4
+"""Ratio of the request rate to the total node capacity above which a cache counts as serving any load."""
+
+METRICS = {
+    name: Metric(name, measure.at_least, measure.per_situation, measure.yearly) for name, measure in MEASURES.items()
+}
+"""The planner's metric for each entry of `MEASURES`."""
+
+
+def meets(state: State, name: str, targets: Targets) -> bool | None:
+    """Return whether a target is met in a state, or None if the design lacks the inputs to check it.
+
+    A percentile is judged by the share of slower requests, which is much quicker to compute than the percentile.
+    """
+    limit = getattr(targets, name)
+    measure = MEASURES[name]
+    if measure.percentile is None:
+        value = measure.of(state, targets)
+        return None if value is None else Target(METRICS[name], limit).allows(value)
+    excess = _latency_excess(state, name, limit)
+    return None if excess is None else excess <= 0
+
+
+def _allowed_late_share(percentile: float) -> float:
+    return (1 - percentile) * (1 + 1e-9)
+
+
+def _latency_excess(state: State, name: str, limit: float) -> float | None:
+    """Return the `late_excess` of the requests that exceed a latency limit or time out; None if it is unknown."""
+    percentile = MEASURES[name].percentile
+    assert percentile is not None
+    side, share = percentile
+    if not (latencies := state._judged_latencies(side)):
+        return None
+    late_share = max(excess_timeouts(state, name), *(float(latency.sf(limit)) for latency in latencies))
+    return late_excess(late_share, _allowed_late_share(share))
+
+
+def excess_timeouts(state: State, name: str) -> float:
+    """Return the share of a percentile's requests that time out, if it leaves too few for that percentile; else 0."""
+    clients = state.model.design.clients
+    percentile = MEASURES[name].percentile
+    if percentile is None or clients is None or clients._timeout is None or state.utilisation.median >= 1:
+        return 0.0
+    side, share = percentile
+    shares = np.array([1 - state.hit_ratio, 0.0] if side == "reads" else [0.0, 1.0])
+    failed_share = max(
+        state._calls.failed_share_from(case, case.profile.cluster.first_region, shares, state._call_load.granted)
+        for case in state.cases
+    )
+    return failed_share if failed_share > 1 - share else 0.0
+
+
+def highest_rate(model: Model, targets: Targets, lost: Lost | None = None) -> tuple[float, str]:
+    """Return how many requests per second a design can take before it misses a target, and which is the first.
+
+    Where a target is missed at any load, that is 0; where a cache serves every request, there is no limit.
+    """
+    rates = highest_rates(model, targets, lost)
+    first_missed = min(rates, key=lambda name: rates[name])
+    return rates[first_missed], first_missed
+
+
+def highest_rates(model: Model, targets: Targets, lost: Lost | None = None) -> Mapping[str, float]:
+    """Return the highest rate for each load-dependent target that can be checked."""
+    search = RateSearch.of(model, targets, lost)
+    return without_none({name: search.limit_of(name) for name in dict.fromkeys(("utilisation", *targets.given))})
+
+
+@dataclass(frozen=True)
+class RateSearch:
+    """What decides the highest rates of a design. The current load does not, so equal searches share their results."""
+
+    design: Design
+    read_fraction: float
+    popularity: Popularity | None
+    object_size: ObjectSize | float | None
+    peak_to_mean: float
+    targets: Targets
+    lost: Lost | None
+
+    @classmethod
+    def of(cls, model: Model, targets: Targets, lost: Lost | None) -> Self:
+        """Return the search for a model."""
+        workload = model.workload
+        clients = model.design.clients
+        depends_on_mean = model.design.node.sustained_vcpu is not None or (clients and clients._timeout)
+        peak_to_mean = workload.load.peak_to_mean if depends_on_mean else 1.0
+        return cls(
+            model.design, workload.read_fraction, workload.popularity, workload.object_size, peak_to_mean, targets, lost
+        )
+
+    def limit_of(self, name: str) -> float | None:
+        """Return the highest rate for a target, or None if it does not depend on the load or cannot be checked."""
+        return _cached_limit(self, name)
+
+    def solve(self, name: str) -> float | None:
+        """Compute `limit_of`."""
+        measure = MEASURES[name]
+        if name == "utilisation":
+            return self._rate_at_utilisation(self.targets.utilisation or 1.0)
+        if name not in self.targets.given or not measure.per_situation or (measure.yearly and self.lost is not None):
+            return None
+        if name in (POOL, CONNECTIONS):
+            return self._connection_limit(name)
+        if measure.percentile is None or self._model.expires:  # an idle cache has no hits, so there may be two roots
+            return self._bisected_limit(name)
+        if self._model._reacts_to_latency:
+            return self._latency_limit_with_extra_calls(name)
+        return self._latency_limit(name, *measure.percentile)
+
+    @property
+    def _model(self) -> Model:
+        load = DiurnalLoad(1.0, self.peak_to_mean) if self.peak_to_mean > 1 else 1.0
+        return Model(self.design, Workload(load, self.read_fraction, self.popularity, self.object_size))
+
+    def _state_at(self, rate: float) -> State:
+        return self._model.under(rate, self.lost)
+
+    def _is_met(self, name: str, rate: float) -> bool | None:
+        return meets(self._state_at(rate), name, self.targets)
+
+    def _utilisation_at(self, rate: float) -> float:
+        return self._state_at(rate).utilisation_in(self.targets.confidence or 0.5)
+
+    def _rate_at_utilisation(self, utilisation: float) -> float:
+        node_rate = self.design.nodes * self.design.capacity
+        return load_at(utilisation, self._utilisation_at, node_rate, MAX_CACHE_RELIEF * node_rate)
+
+    @property
+    def _full_rate(self) -> float:
+        """The rate at which the utilisation reaches its limit, or a very high one if it never does."""
+        max_rate = MAX_CACHE_RELIEF * self.design.nodes * self.design.capacity
+        return min(self.limit_of("utilisation") or 0.0, max_rate)
+
+    def _connection_limit(self, name: str) -> float | None:
+        full_rate = self._full_rate
+        state = self._state_at(full_rate)
+        share_used = MEASURES[name].of(state, self.targets)
+        if share_used is None:
+            return None
+        if name == CONNECTIONS and self.design.connections.pooled:  # pools are open at any load
+            return math.inf if meets(state, name, self.targets) else 0.0
+        if state.model.expires and not meets(state, name, self.targets):
+            return highest(partial(self._is_met, name), full_rate)
+        limit: float = getattr(self.targets, name)
+        return full_rate * limit / share_used if share_used else math.inf
+
+    def _bisected_limit(self, name: str) -> float | None:
+        """Return the highest rate for any target, up to the limit of the utilisation."""
+        full_rate = self._full_rate
+        is_met_at_full_rate = self._is_met(name, full_rate)
+        if is_met_at_full_rate is None:
+            return None
+        rate = full_rate if is_met_at_full_rate else highest(partial(self._is_met, name), full_rate)
+        return rate if rate < full_rate else self.limit_of("utilisation")
+
+    def _latency_limit_with_extra_calls(self, name: str) -> float | None:
+        """Return the highest rate for a latency if hedges or retries add load, up to the limit of the utilisation."""
+
+        @cache
+        def excess(rate: float) -> float | None:
+            return _latency_excess(self._state_at(rate), name, getattr(self.targets, name))
+
+        full_rate = self._full_rate
+        idle_rate = IDLE_LOAD * full_rate
+        if (full_excess := excess(full_rate)) is None:
+            return None
+        if full_excess <= 0:
+            return self.limit_of("utilisation")
+        if (excess(idle_rate) or 0.0) > 0:
+            return 0.0
+        return highest_passing(lambda rate: excess(rate) or 0.0, idle_rate, full_rate, SOLVED_TOLERANCE)
+
+    def _latency_limit(self, name: str, side: str, percentile: float) -> float | None:
+        """Return the highest rate for a latency, if the load of the nodes is proportional to the rate."""
+        full_rate = self._full_rate
+        if not (latencies := self._state_at(full_rate)._judged_latencies(side)):
+            return None
+        timeout = self.design.clients._timeout if self.design.clients else None
+        seconds = min(getattr(self.targets, name), timeout or math.inf)
+        room = min(latency.room(seconds, _allowed_late_share(percentile)) for latency in latencies)
+        if self.design.splits and 0 < room < math.inf:  # the utilisation grows more slowly than the load
+            return self._rate_at_utilisation(room * self._utilisation_at(full_rate))
+        return full_rate * room
+
+
+_cached_limit = lru_cache(maxsize=8192)(RateSearch.solve)
