@@ -298,10 +298,14 @@ def _monotone_interpolator(x: Floats, y: Floats) -> Callable[[Floats], Floats]:
 
 
 def _hermite_curve(x: Floats, y: Floats, derivatives: Floats, points: Floats) -> Floats:
-    i = np.clip(np.searchsorted(x, points, "right") - 1, 0, len(x) - 2)
-    w = (x[i + 1] - x[i])[:, None]
-    t = (points[:, None] - x[i, None]) / w
-    rise = y[i + 1] - y[i]
-    quadratic = 3 * rise - w * (2 * derivatives[i] + derivatives[i + 1])
-    cubic = w * (derivatives[i] + derivatives[i + 1]) - 2 * rise
-    return y[i] + t * (w * derivatives[i] + t * (quadratic + t * cubic))
+    width = np.diff(x)[:, None]
+    slopes = np.diff(y, axis=0) / width
+    quadratic = (3 * slopes - 2 * derivatives[:-1] - derivatives[1:]) / width
+    cubic = (derivatives[:-1] + derivatives[1:] - 2 * slopes) / width**2
+    interval = np.clip(np.searchsorted(x, points, "right") - 1, 0, len(x) - 2)
+    distance = (points - x[interval])[:, None]
+    values = cubic.take(interval, axis=0)
+    for coefficients in (quadratic, derivatives, y):  # Horner's rule
+        values *= distance
+        values += coefficients.take(interval, axis=0)
+    return values

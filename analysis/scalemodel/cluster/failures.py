@@ -4,10 +4,10 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from .._arrays import Bools
-from .operations import work
+from .._arrays import Bools, Ints
+from .operations import work_by_kind
 from .resources import task_work
-from .routes import Wait, serve
+from .routes import Wait, refuses, serve
 from .tables import Cluster
 
 SAME_HARM_TOLERANCE = 0.01
@@ -54,10 +54,13 @@ def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
     loads = np.zeros((3, len(cluster.nodes)))
     waits = []
     for share, table in tables:
-        operations = work(table)
-        unserved += list(operations.unserved @ table.shards.share)
-        copies = task_work(table, table.up, operations, "copy").writes  # these load the network of a leader
-        loads += share * np.array([table.on_nodes(tasks) for tasks in (operations.reads, operations.writes, copies)])
+        example_shards, kind_of_shard = table._kinds_of_shards
+        up = table.up[example_shards]
+        operations = work_by_kind(table, up, refuses(table))
+        unserved += list(operations.unserved @ np.bincount(kind_of_shard, table.shards.share))
+        copies = task_work(table, up, operations, "copy").writes  # these load the network of a leader
+        for row, tasks in enumerate((operations.reads, operations.writes, copies)):
+            loads[row] += share * table.on_nodes(tasks.take(kind_of_shard, axis=0))
         waits += _delays_and_needs(table)
     loads /= cluster.nodes.capacity
     concentrations = np.linalg.norm(loads, axis=1)  # higher if a hot key is more likely to land on a busy node
@@ -67,20 +70,24 @@ def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
 def _delays_and_needs(cluster: Cluster) -> list[float]:
     """Return for reads and for writes the delay of a quorum, and the share of the asked members that it needs."""
     delays_and_needs = []
+    example_shards, kind_of_shard = cluster._kinds_of_shards
+    shard_counts = np.bincount(kind_of_shard)
     for route in (cluster.reads, cluster.writes):
-        waits = serve(cluster, route, cluster.up, client=cluster.first_region).waits
-        delays_and_needs.append(max((float(_mean_quorum_delay(wait)) for wait in waits), default=0.0))
-        delays_and_needs.append(
-            max(
-                (float((wait.need / np.maximum((wait.asked > 0).sum(axis=1), 1)).mean()) for wait in waits), default=0.0
-            )
-        )
+        waits = serve(cluster, route, cluster.up[example_shards], example_shards, cluster.first_region).waits
+        delays_and_needs.append(max((_mean_quorum_delay(wait, shard_counts) for wait in waits), default=0.0))
+        delays_and_needs.append(max((_mean_needed_share(wait, shard_counts) for wait in waits), default=0.0))
     return delays_and_needs
 
 
-def _mean_quorum_delay(wait: Wait) -> float:
+def _mean_needed_share(wait: Wait, shard_counts: Ints) -> float:
+    """Return the mean share of the asked members that must respond. The wait has a row for each kind of shard."""
+    return float(np.average(wait.need / np.maximum((wait.asked > 0).sum(axis=1), 1), weights=shard_counts))
+
+
+def _mean_quorum_delay(wait: Wait, shard_counts: Ints) -> float:
     """Return the mean over the shards of the seconds after which enough members have been reached."""
     contacted, need, delays = wait
     sorted_delays = np.sort(np.where(contacted > 0, delays, np.inf), axis=1)
     quorum_delays = sorted_delays[np.arange(len(need)), np.clip(need, 1, sorted_delays.shape[1]) - 1]
-    return float(quorum_delays[np.isfinite(quorum_delays)].mean()) if np.isfinite(quorum_delays).any() else 0.0
+    has_quorum = np.isfinite(quorum_delays)
+    return float(np.average(quorum_delays[has_quorum], weights=shard_counts[has_quorum])) if has_quorum.any() else 0.0

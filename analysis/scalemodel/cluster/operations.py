@@ -52,12 +52,12 @@ def work(cluster: Cluster) -> Work:
     """Sum the operations that clients cause on each member that is up."""
     example_shards, kind_of_shard = cluster._kinds_of_shards
     by_kind = work_by_kind(cluster, cluster.up[example_shards], refuses(cluster))
-    reads = by_kind.reads[kind_of_shard]
+    reads = by_kind.reads.take(kind_of_shard, axis=0)
     return Work(
         reads=reads,
-        writes=by_kind.writes[kind_of_shard],
+        writes=by_kind.writes.take(kind_of_shard, axis=0),
         unserved=by_kind.unserved.take(kind_of_shard, axis=1),
-        hot_reads=by_kind.hot_reads[kind_of_shard] if cluster.reads.keeps_order else reads,
+        hot_reads=by_kind.hot_reads.take(kind_of_shard, axis=0) if cluster.reads.keeps_order else reads,
     )
 
 

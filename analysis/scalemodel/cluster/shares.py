@@ -10,6 +10,9 @@ from .tables import Shards
 FITTING_ROUNDS = 100
 """Rounds of iterative proportional fitting, which reach the one decimal that `nodetool status` prints."""
 
+SETTLED_CHANGE = 1e-5
+"""The fitting ends when a round changes no range by more than this, relative to the others."""
+
 MIN_RELATIVE_SHARE = 0.001
 """The smallest share of a node, as a multiple of the mean. A range of size 0 could never grow again."""
 
@@ -21,11 +24,15 @@ def node_shares(members: Ints, shares: Floats, nodes: int = 0) -> Floats:
 
 def fitted_shares(members: Ints, shares: Floats, ownership: Floats) -> Floats:
     """Scale the ranges until each node holds its share in `ownership`. A node with 0 may hold any share."""
+    columns = np.ascontiguousarray(members.T)
     for _ in range(FITTING_ROUNDS):
-        held_shares = node_shares(members, shares, len(ownership))
+        held_shares = np.sum([np.bincount(column, shares, len(ownership)) for column in columns], axis=0)
         factors = np.divide(ownership, held_shares, out=np.ones(len(ownership)), where=ownership * held_shares > 0)
-        shares = shares * factors[members].mean(axis=1)
+        range_factors = factors.take(columns).mean(axis=0)
+        shares = shares * range_factors
         shares /= shares.sum()
+        if np.ptp(range_factors) < SETTLED_CHANGE:
+            break
     return shares
 
 

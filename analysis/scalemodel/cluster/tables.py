@@ -309,11 +309,14 @@ class Cluster(ArrayHolder):
     @cached_property
     def _kinds_of_shards(self) -> tuple[Ints, Ints]:
         """One shard of each kind, and the kind of every shard; requests are routed alike within a kind."""
-        rows = np.ascontiguousarray(3 * self.region + self.there + self.up, np.int32)
-        _, example_shards, kind_of_shard = np.unique(
-            rows.view(f"V{rows[0].nbytes}").ravel(), return_index=True, return_inverse=True
-        )
-        return example_shards, kind_of_shard
+        member_kinds = 3 * self.region + self.there + self.up
+        sort_keys = np.ascontiguousarray(member_kinds.T, np.min_scalar_type(member_kinds.max()))  # for a radix sort
+        order = np.lexsort(sort_keys[::-1])
+        sorted_keys = sort_keys.take(order, axis=1)
+        starts_kind = np.append(True, (sorted_keys[:, 1:] != sorted_keys[:, :-1]).any(axis=0))
+        kind_of_shard = np.empty_like(order)
+        kind_of_shard[order] = np.cumsum(starts_kind) - 1
+        return order[starts_kind], kind_of_shard
 
     @cached_property
     def usual_capacity(self) -> float:
@@ -334,7 +337,7 @@ class Cluster(ArrayHolder):
     def places(self) -> Ints:
         """Places in the table of shards where each node stands, ``int64[nodes, most]``; -1 where it has fewer."""
         members = self.shards.members.ravel()
-        order = np.argsort(members, kind="stable")
+        order = np.argsort(members.astype(np.min_scalar_type(len(self.nodes))), kind="stable")  # a radix sort, if small
         order = order[self.there.ravel()[order]]
         places_per_node = np.bincount(members[order], minlength=len(self.nodes))
         place = np.arange(len(order)) - np.repeat(np.cumsum(places_per_node) - places_per_node, places_per_node)
