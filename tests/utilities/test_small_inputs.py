@@ -15,6 +15,7 @@ from scalemodel._jit import SAME_BITS, Compiled
 from scalemodel.availability import k_of_n_unavailability, spread_unavailability
 from scalemodel.hashing import key_bytes
 from scalemodel.latency import Exponential, LogNormal, Pareto, from_percentiles, kth_of
+from scalemodel.placement import CassandraRing
 from scalemodel.placement.schemes._kernels import ring
 from scalemodel.placement.schemes.partition_table import PartitionTable
 from scalemodel.placement.schemes.ring import build_index
@@ -34,6 +35,7 @@ from scalemodel.resilience import (
 )
 from scalemodel.resilience._kernels import clients
 from scalemodel.streams import random_keys
+from scalemodel.topology import Topology
 from scalemodel.workload import Trace, Zipf, irm_trace, loop_trace
 
 TEXTS = key_bytes([f"{'käse' * (i % 23)}{i}"[: i % 97] for i in range(3000)])
@@ -72,6 +74,7 @@ CASES = {
 def use_models():
     """Ask models for what the other kernels compute."""
     PartitionTable(9, partitions=40).add("n9").remove("n2")
+    CassandraRing(Topology.grid(10, zones=5), 16, None, "replicas", 3, "zone")
     measured, wide = from_percentiles({0.5: 0.001, 0.99: 0.02, 0.999: 0.1}), LogNormal(0.002, sigma=1.0)
     for law in (
         measured.on_grid(),
@@ -130,6 +133,7 @@ def test_the_small_input_fallback_returns_the_same_bits(name, case):
 
 
 @pytest.mark.skipif(not SAME_BITS, reason="kernels for this processor join products and sums")
+@pytest.mark.slow
 def test_python_returns_the_same_bits(monkeypatch):
     calls = []
     call = Compiled.__call__

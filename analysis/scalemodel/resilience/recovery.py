@@ -111,24 +111,7 @@ class Recovery(Shown):
     @property
     def title(self) -> str:
         """The verdict in one line."""
-        if self.comes_back:
-            return self._recovery_text
-        load_text = (
-            f"the load is {format_count(self.calls_when_down)} calls/s and the capacity is "
-            f"{format_count(self.capacity)}"
-        )
-        return f"{self._recovery_text}: {load_text}"
-
-    @property
-    def _recovery_text(self) -> str:
-        outage_text = f"after an outage of {format_time(self.stall)}"
-        if not self.comes_back:
-            return f"Not recovered {format_time(self.within)} {outage_text}"
-        return (
-            f"Recovered {format_time(self.seconds)} {outage_text}"
-            if self.seconds
-            else f"Recovered immediately {outage_text}"
-        )
+        return _title(self.seconds, self.stall, self.within, self.calls_when_down, self.capacity)
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the figures, one per row."""
@@ -160,9 +143,62 @@ class Recovery(Shown):
         ax.set_xlabel("time since the start of the outage (s)")
         ax.set_ylabel("rate (per second)")
         ax.yaxis.set_major_formatter(lambda value, _: format_count(value))
-        ax.set_title(self._recovery_text)
+        ax.set_title(_recovery_text(self.seconds, self.stall, self.within))
         ax.legend(loc="upper right", ncols=2)
         return ax
+
+
+def _recovery_text(seconds: float, stall: float, within: float) -> str:
+    outage_text = f"after an outage of {format_time(stall)}"
+    if math.isinf(seconds):
+        return f"Not recovered {format_time(within)} {outage_text}"
+    return f"Recovered {format_time(seconds)} {outage_text}" if seconds else f"Recovered immediately {outage_text}"
+
+
+def _title(seconds: float, stall: float, within: float, calls_when_down: float, capacity: float) -> str:
+    text = _recovery_text(seconds, stall, within)
+    if math.isfinite(seconds):
+        return text
+    return f"{text}: the load is {format_count(calls_when_down)} calls/s and the capacity is {format_count(capacity)}"
+
+
+def recovery_time(
+    capacity: float, rate: float, service: float, policy: Policy, *, stall: float, clients: int | None, within: float
+) -> tuple[float, str]:
+    """Return the `seconds` and the `title` of `after_stall`, from a formula where clients make a single attempt."""
+    serves_whole_backlog = policy.late == "served" and policy.codel is None and service < policy.timeout < stall
+    has_full_slices = rate >= MIN_REQUESTS_PER_SLICE * _process_count(capacity, policy)
+    if policy.retries is None and not policy._has_state and serves_whole_backlog and has_full_slices:
+        seconds = _seconds_to_drain(capacity, rate, service, policy, stall)
+        seconds = seconds if seconds < within else math.inf
+        return seconds, _title(seconds, stall, within, policy.calls_per_request * rate, capacity)
+    recovery = after_stall(capacity, rate, service, policy, stall=stall, clients=clients, within=within)
+    return recovery.seconds, recovery.title
+
+
+def _seconds_to_drain(capacity: float, rate: float, service: float, policy: Policy, stall: float) -> float:
+    """Return the time from the end of an outage to that of the last second in which over 5% of the requests fail.
+
+    While the wait exceeds the timeout, every request makes all its calls, which use a share ρ of the capacity. A
+    request that arrives t seconds into the outage thus waits for ``stall − (1 − ρ) t``.
+    """
+    busy_share = policy.calls_per_request * rate / capacity
+    if busy_share >= 1:
+        return math.inf
+    unsent_hedges = (policy.calls_per_request - 1) * (policy.hedge or 0.0) * rate / capacity  # in seconds of work
+    last_failing_arrival = max(stall + service - unsent_hedges - policy.timeout, 0.0) / (1 - busy_share)
+    tolerated_part_of_second = kernels.MOST_FAILED / (kernels.MOST_FAILED + busy_share)
+    return max(math.ceil(last_failing_arrival + policy.timeout - tolerated_part_of_second) - stall, 0.0)
+
+
+def _max_processes(capacity: float, policy: Policy) -> float:
+    shortest_wait = min(policy.timeout, max(policy.hedge or math.inf, MIN_RESOLVED_HEDGE))
+    return max(1.0, capacity * shortest_wait / MIN_CALLS_PER_TIMEOUT)
+
+
+def _process_count(capacity: float, policy: Policy) -> float:
+    """Return the client processes that are simulated by default."""
+    return min(_max_processes(capacity, policy), max(1.0, capacity / CAPACITY_PER_CLIENT))
 
 
 def after_stall(
@@ -221,12 +257,10 @@ def after_stall(
     stall = _check.number(stall, "the outage duration", hint=" of seconds")
     within = _check.positive(within, "the time allowed for recovery", " of seconds")
     policy = policy or Policy()
-    shortest_wait = min(policy.timeout, max(policy.hedge or math.inf, MIN_RESOLVED_HEDGE))
-    max_processes = max(1.0, capacity * shortest_wait / MIN_CALLS_PER_TIMEOUT)
-    processes = min(max_processes, max(1.0, capacity / CAPACITY_PER_CLIENT))
+    processes = _process_count(capacity, policy)
     process_policy = policy
     if clients is not None and policy._has_state:  # without per-process state, the number of clients has no effect
-        processes = min(max_processes, float(_check.whole(clients, "clients", 1)))
+        processes = min(_max_processes(capacity, policy), float(_check.whole(clients, "clients", 1)))
         process_policy = policy._pooled(clients / processes)
     tables = quantile_tables((as_latency(service, "service"),))
     simulated_seconds = OUTAGE_START + stall + within

@@ -271,7 +271,9 @@ class ClusterModel(MeasuredCluster):
 
     def savings(self, resized: Self) -> Iterator[Remedy[Self]]:
         """Propose a small cache, client settings, fewer shards, another billing mode, a pooler, or uneven zones."""
-        yield from map(self.remedy_of, savings(self.design, self.workload, self.stated_targets))
+        for edit in savings(self.design, self.workload, self.stated_targets):
+            if "clients.breaker" not in edit.change or self._may_be_sized_for_recovery(resized):
+                yield self.remedy_of(edit)
         yield from map(self.remedy_of, new_poolers(self))
         if resized._write_safety_lost(self):  # the new nodes may only avoid timeouts, by acknowledging from nearby
             yield from map(self.remedy_of, longer_timeout(self))
@@ -281,6 +283,10 @@ class ClusterModel(MeasuredCluster):
             sizes = range(min_nodes, math.ceil((1 - MIN_NODES_SAVED) * design.nodes))
             if nodes := next((size for size in sizes if holds(self.with_nodes(size), without_cost(self))), None):
                 yield Remedy("zones of different sizes", {}, methodcaller("with_nodes", nodes), move=UNEVEN_ZONES)
+
+    def _may_be_sized_for_recovery(self, resized: Self) -> bool:
+        """Return False if a cluster that already recovers from an outage has to grow. A breaker cannot spare that."""
+        return resized.design.nodes <= self.design.nodes or not holds(self, [self.target("recovery")])
 
     def alternatives(self, fixed: Self) -> list[Remedy[Self]]:
         """Return the options that cost less than a resized model. Kept for compatibility."""

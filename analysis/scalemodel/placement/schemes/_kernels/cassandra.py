@@ -5,6 +5,8 @@ it, or a token of its own group if that comes first. Tokens form a doubly linked
 midpoint of the range before token i.
 """
 
+from functools import partial
+
 import numpy as np
 
 from scalemodel._jit import inlined, kernel
@@ -113,7 +115,7 @@ def replay(tree, worths, i):
         at //= 2
 
 
-@kernel
+@partial(kernel, late=True, compile_time=6)
 def allocate(in_order, their_owners, groups, unit, replicas, fresh):
     """Return `fresh` tokens for a joining node.
 

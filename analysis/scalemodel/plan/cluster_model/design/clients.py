@@ -102,16 +102,15 @@ def rounded_arguments(servable: float, rate: float, service: float) -> tuple[flo
 def _recovery_time(
     clients: Clients, servable_rate: float, rate: float, service_time: float, stall_seconds: float
 ) -> tuple[float, str]:
-    from ....resilience import after_stall
+    from ....resilience.recovery import recovery_time
 
     if rate >= servable_rate:
         return math.inf, "The nodes are overloaded even without an outage"
     policy = clients.policy
     processes = clients.processes
-    recovery = after_stall(
+    return recovery_time(
         servable_rate, rate, service_time, policy, stall=stall_seconds, clients=processes, within=MAX_RECOVERY_TIME
     )
-    return recovery.seconds, recovery.title
 
 
 def risk_of_retries(clients: Clients | None, servable: float, rate: float) -> str:

@@ -12,20 +12,20 @@ from .... import _check
 from ...._mapping import FrozenMapping
 from ...._reprs import summarised
 from ....capacity.load_curve import stretch
-from ....cluster import Cluster, HotKey, Need
+from ....cluster import Cluster
 from ....errors import InputError
 from ....failures import FAILOVERS_PER_YEAR, Failures
 from ....latency import Latency
 from ....replication import answers_needed
 from ....stores.listings import Listing
 from ....stores.placing import IN_SYNC, Consistency, Placing
-from ....stores.tables import cluster_tables
 from ....topology import RoundTrips, Topology
 from ...values.catalogue import MachineType
 from ...values.managed_machines import known_machine, system_machine
 from .clients import Clients
 from .connections import Connections
 from .even_cluster import EvenCluster
+from .even_tables import even_tables
 from .imbalance import built_placement, with_imbalance
 from .node import Node
 from .zone_sizes import evenly as evenly
@@ -473,30 +473,10 @@ class Design(EvenCluster):
     @cached_property
     def tables(self) -> Cluster:
         """The nodes, the shards and the routes of the requests; capacities are in those of a node."""
-        region_names = tuple(self.held)
-        region_index = {"any": -1, **{name: i for i, name in enumerate(region_names)}}
-        reads, writes = (
-            tuple(
-                tuple(Need(count, region_index[name]) for name, count in self.needed(side, client_region).items())
-                for client_region in region_names
-            )
-            for side in ("reads", "writes")
-        )
-        trips = tuple(
-            tuple(self.trip(region, client_region) for region in region_names) for client_region in region_names
-        )
-        client_shares = self.sent_from or (1 / len(region_names),) * len(region_names)
         replicas = tuple(self.held.values())
-        placing = self.placing
-        listing = self.listed
-        hot_keys = tuple(
-            HotKey(share, -1 if listing is None else listing.shard_of(key)) for key, share in self.hot_keys.items()
+        return with_imbalance(
+            even_tables(self), self.placing, replicas, self.listing, is_listed=self.listed is not None
         )
-        item_bytes = self.item_bytes if placing.partition else 1.0  # other designs share tables across object sizes
-        tables = cluster_tables(
-            placing, self.sizes, replicas, reads, writes, trips, client_shares, item_bytes, listing, hot_keys
-        )
-        return with_imbalance(tables, placing, replicas, self.listing, is_listed=listing is not None)
 
     @property
     def speed(self) -> float:

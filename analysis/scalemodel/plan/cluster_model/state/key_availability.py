@@ -22,6 +22,7 @@ from ....stores.systems import terms_of
 from ....stores.tables import runs_kafka
 from ....topology import Topology
 from ....units import years
+from ..design.even_tables import even_tables
 from .failures import Lost, after_losses, losses
 
 if TYPE_CHECKING:
@@ -141,7 +142,7 @@ def system_unavailability(design: "Design", *, can_leave: bool) -> "SystemUnavai
 
 def coverage_refusals(design: "Design") -> float:
     """Return the share of a year in which a cluster that needs full coverage refuses a key for another shard's sake."""
-    return _refusal_probability(design.tables, design.topology, design.risks.failures, design, None)
+    return _refusal_probability(even_tables(design), design.topology, design.risks.failures, design, None)
 
 
 def sla_of(design: "Design") -> float | None:
@@ -158,7 +159,7 @@ def _either(first: float, second: float) -> float:
 def _without_failovers(design: "Design", lost: Lost | None, *, can_leave: bool) -> tuple[float, float]:
     """Return the read and write unavailability if a leader were replaced at once."""
     quorum_losses = _all_quorum_losses(design, lost, can_leave=can_leave)
-    refusals = _refusal_probability(design.tables, design.topology, design.risks.failures, design, lost)
+    refusals = _refusal_probability(even_tables(design), design.topology, design.risks.failures, design, lost)
     base_unavailability = _either(design.risks.errors, refusals)
     read = max(loss.read for loss in quorum_losses)
     write = max(loss.write for loss in quorum_losses)
@@ -175,7 +176,7 @@ def _all_quorum_losses(design: "Design", lost: Lost | None, *, can_leave: bool) 
 def _quorum_losses(design: "Design", lost: Lost | None, *, can_leave: bool) -> tuple[QuorumLoss, ...]:
     """Return the downtime of each placement of a key, for each region whose clients need other replicas."""
     domain_losses, extra_node_fails = losses(design, lost)
-    cluster = after_losses(design.tables, domain_losses)[0]
+    cluster = after_losses(even_tables(design), domain_losses)[0]
     client_by_needs: dict[object, int] = {}
     for client in np.flatnonzero(cluster.clients).tolist() or [0]:
         client_by_needs.setdefault((cluster.reads.needs[client], cluster.writes.needs[client]), client)
