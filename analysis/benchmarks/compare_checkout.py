@@ -23,9 +23,8 @@ from typing import NamedTuple
 import inputs
 from page import ROOT, Table, against_limit
 
-MAX_MEMORY_RATIO = 1.1
-MEMORY_RELEASE = "0.4.0"
-"""The release against which the memory of every row is judged."""
+MAX_MEMORY_RATIOS = {"0.4.0": 1.1, "0.6.0": 1.0}
+"""The releases against which the memory of every row is judged."""
 
 SLOW_RANDOM_PLAN = 188
 """The seed of a ScyllaDB cluster with 256 tokens per node."""
@@ -51,6 +50,10 @@ if sys.argv[1] == "holds":
     plan = scalemodel.read_plan(sys.argv[2])
     for step in range(15):
         plan.with_values({"workload.rate": 10_000 + 2_000 * step}).evaluate().holds
+elif sys.argv[1] == "slider":
+    plan = scalemodel.read_plan(sys.argv[2])
+    for rate in (50_000, 70_000, 80_000, 100_000):
+        str(plan.with_values({"workload.rate": rate}).evaluate())
 else:
     try:
         with contextlib.redirect_stdout(io.StringIO()):
@@ -82,7 +85,8 @@ class Cost(NamedTuple):
 
 
 REPORT = f"report --output {os.devnull}"
-DAILY_COMMANDS = ["evaluate", "check", "forecast", "compare --vary replicas=1,2,3,5 --sized"]
+SIZED_COMPARISON = "compare --vary replicas=1,2,3,5 --sized"
+DAILY_COMMANDS = ["evaluate", "check", "forecast", SIZED_COMPARISON]
 
 FIRST_RUN = "first-run"
 """The row that starts without compiled kernels, and must compile none."""
@@ -103,6 +107,20 @@ ROWS = {
     "evaluate-distant": Work("distant_quorum", ["evaluate"], "0.4.0", 1 / 3),
     "optimize-distant": Work("distant_quorum", ["optimize"], "0.4.0", 1 / 3),
     "daily-readme": Work("orders", DAILY_COMMANDS, "0.4.0", 1.0),
+    "evaluate-kafka": Work("kafka", ["evaluate"], "0.6.0", 0.33),
+    "evaluate-hedge": Work("hedge_pauses", ["evaluate"], "0.6.0", 0.4),
+    "evaluate-300": Work("nodes_300", ["evaluate"], "0.6.0", 0.4),
+    "evaluate-hot-3600": Work("nodes_3600", ["evaluate"], "0.6.0", 0.4),
+    "evaluate-regions": Work("two_regions", ["evaluate"], "0.6.0", 0.6),
+    "evaluate-tables": Work("two_tables", ["evaluate"], "0.6.0", 0.6),
+    "slider-orders": Work("orders", ["slider"], "0.6.0", 0.65),
+    "forecast-orders": Work("orders", ["forecast"], "0.6.0", 0.7),
+    "report-orders": Work("orders", [REPORT], "0.6.0", 0.85),
+    "sized-orders": Work("orders", [SIZED_COMPARISON], "0.6.0", 0.85),
+    "evaluate-postgresql": Work("postgresql", ["evaluate"], "0.6.0", 0.85),
+    "evaluate-redis": Work("redis_cache", ["evaluate"], "0.6.0", 0.9),
+    "compare-kafka": Work("meters", ["compare --vary replicas=2,3,4 --vary min_in_sync=1,2"], "0.6.0", 0.25),
+    "evaluate-system": Work("web_shop", ["evaluate"], "0.6.0", 1.05),
 }
 
 
@@ -145,6 +163,7 @@ def write_plans(folder: Path) -> None:
     """Write the plans of all rows. This process does not import the library, as commands inherit its peak memory."""
     planner_tests = ROOT / "tests" / "planner"
     shutil.copytree(ROOT / "tests" / "work" / "plans", folder, dirs_exist_ok=True)
+    shutil.copytree(Path(__file__).with_name("plans") / "verdicts", folder, dirs_exist_ok=True)
     shutil.copy(planner_tests / "corpus" / "postgresql_connections.toml", folder)
     shutil.copy(Path(__file__).with_name("plans") / "three_regions.toml", folder)
     shutil.copy(ROOT / "notebooks" / "orders.toml", folder)
@@ -180,7 +199,7 @@ def measure_row(name: str, checkout: Path, version: str, folder: Path) -> list[s
         ratio_text(new.seconds / old.seconds, max_ratio),
         target,
         ratio_text(new.seconds_with_imports / old.seconds_with_imports, math.inf),
-        ratio_text(new.megabytes / old.megabytes, MAX_MEMORY_RATIO if version == MEMORY_RELEASE else math.inf),
+        ratio_text(new.megabytes / old.megabytes, MAX_MEMORY_RATIOS.get(version, math.inf)),
     ]
 
 
