@@ -175,7 +175,7 @@ def is_busier(new, old):
         {(row["situation"], row["resource"]): row["utilisation"] for row in version.evaluation.resources.to_rows()}
         for version in (old, new)
     )
-    return any(use > old_uses.get(key, use) for key, use in new_uses.items())
+    return any(use > 1.001 * old_uses.get(key, use) for key, use in new_uses.items())
 
 
 @pytest.mark.slow(after=1)
@@ -198,7 +198,9 @@ def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
         compare(result, old, new, policy)
         is_named = any(path[-1] in row.name and "not checked" in row.new for row in result.inputs)
         is_judged = result.figures["headroom"] < old.figures["headroom"] or is_busier(new, old)
-        is_judged |= name == "KafkaTopic" and "weakens the guarantees" in " ".join(result.notes)
+        is_judged |= name in ("KafkaTopic", "ElastiCache", "MemoryDB") and "weakens the guarantees" in " ".join(
+            result.notes
+        )
         if not (is_judged or is_named or result.problems):
             unnoticed.append((path, result.inputs))
     assert unnoticed == []

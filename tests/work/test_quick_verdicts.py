@@ -16,7 +16,7 @@ from scalemodel.plan import Model, Plan, read_plan
 from scalemodel.plan.cluster_model.checks.highest_rates import highest_rates, meets
 from scalemodel.plan.cluster_model.checks.placement_chance import share_of_placements_met
 from scalemodel.plan.cluster_model.state import state as state_module
-from scalemodel.resilience import Policy, after_stall
+from scalemodel.resilience import Policy, simulate_outage
 from scalemodel.resilience.recovery import recovery_time
 from scalemodel.workload import Zipf
 
@@ -143,7 +143,7 @@ def test_the_formula_of_a_recovery_agrees_with_the_simulation():
         arguments = capacity, rng.uniform(0.05, 0.95) * capacity, rng.choice([0.001, 0.005, 0.05]), policy
         stall = rng.choice([4.5, 10.0])
         seconds, title = recovery_time(*arguments, stall=stall, clients=None, within=600)
-        simulated = after_stall(*arguments, stall=stall)
+        simulated = simulate_outage(*arguments, stall=stall)
         assert seconds == pytest.approx(simulated.seconds, abs=1, rel=0.01)
         equal += title == simulated.title
     assert equal >= 180

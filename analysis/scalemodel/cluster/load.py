@@ -136,6 +136,7 @@ def _draw_shares(nodes: int, tokens: float, placements: int) -> tuple[Floats, Fl
     """Draw each node's share of the key space relative to its expected share, and a standard normal deviate."""
     rng = stream(0)
     normal = rng.standard_normal((placements, nodes))
+    normal -= normal.mean(axis=0)  # so that the mean load of each node is exact, also with few placements
     return np.ones_like(normal) if np.isinf(tokens) else rng.gamma(tokens, 1 / tokens, normal.shape), normal
 
 
