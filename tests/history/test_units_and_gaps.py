@@ -243,6 +243,14 @@ def test_a_series_that_ends_early_is_filled_in_and_reported(tmp_path):
     assert history.recent == pytest.approx(12_000)
 
 
+def test_a_series_that_ends_when_another_starts_is_reported_if_the_sum_drops(tmp_path):
+    """Node c takes a share from node a, while the exporter of node b is down."""
+    cells = ["6000,6000," if day < 90 else "4000,,4000" for day in range(len(DATES))]
+    rows = [f"{date},{values}" for date, values in zip(DATES, cells, strict=True)]
+    history = read(tmp_path, "\n".join(["date,a,b,c", *rows]), sum=True)
+    assert history.reading.gaps == (("b", DATES[89], False),)
+
+
 def test_a_series_that_ended_over_four_weeks_ago_is_retired_and_reported(tmp_path):
     rows = [f"{date},7000,{5000 if day < 70 else ''}" for day, date in enumerate(DATES)]
     history = read(tmp_path, "\n".join(["date,a,b", *rows]), sum=True)

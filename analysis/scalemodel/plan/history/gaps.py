@@ -17,10 +17,12 @@ MIN_SERIES_SHARE = 0.05
 """A series with a smaller share of the sum may start late or end early without a warning."""
 
 MIN_MISSING_SHARE = 0.02
-"""Series that together have a smaller share of the sum may be missing, such as the counters of rare errors."""
+"""Series that together have a smaller share of the sum may be missing, such as the counters of rare errors.
+
+An assumption."""
 
 MAX_OUTAGE = 28 * days
-"""A series that ended longer ago than this counts as retired."""
+"""A series that ended longer ago than this counts as retired. An assumption."""
 
 WEEK = 7 * days
 
@@ -38,17 +40,17 @@ def short_last_row(series: Values) -> ShortLastRow | None:
 
 def completed_sum(parts: Sequence[tuple[str, Values]], total: Values) -> tuple[Values, list[Gap]]:
     """Return a sum with its missing series filled in, and what to report of these and of new or retired series."""
-    total, filled_series = _with_missing_series(parts, total)
+    total, last_gap = _with_missing_series(parts, total)
     retired_names = {name for name, part in parts if _is_retired(part, total)}
     gaps: list[Gap] = [gap for gap in short_series(parts, total) if gap.starts_late or gap.name in retired_names]
-    return total, gaps if filled_series is None else [filled_series, *gaps]
+    return total, gaps if last_gap is None else [last_gap, *gaps]
 
 
-def _with_missing_series(parts: Sequence[tuple[str, Values]], total: Values) -> tuple[Values, FilledSeries | None]:
+def _with_missing_series(parts: Sequence[tuple[str, Values]], total: Values) -> tuple[Values, Gap | None]:
     """Fill in the series that are missing from a sum, unless the others took over their share.
 
-    Each period with missing series is compared with the same weekdays and hours before it. The second result
-    describes the last period that was filled in.
+    Each period with missing series is compared with the same weekdays and hours before it. If a new series
+    may have replaced the missing one, a lower sum at the end is only reported. The second result is the last finding.
     """
     times = total.times
     missing_shares = np.zeros(len(times))
@@ -62,7 +64,7 @@ def _with_missing_series(parts: Sequence[tuple[str, Values]], total: Values) -> 
         largest_missing[rows] = np.where(shares > largest_shares[rows], index, largest_missing[rows])
         largest_shares[rows] = np.fmax(largest_shares[rows], shares)
     values = total.values.copy()
-    last_filled = None
+    last_gap: Gap | None = None
     edges = np.flatnonzero(np.diff(missing_shares > MIN_MISSING_SHARE, prepend=False, append=False))
     for first, end in edges.reshape(-1, 2):
         rows = slice(first, end)
@@ -71,11 +73,14 @@ def _with_missing_series(parts: Sequence[tuple[str, Values]], total: Values) -> 
         earlier_values = np.interp(earlier_times, times, values)
         missing_values = missing_shares[rows] * earlier_values
         has_fewer_series = series_counts[rows].mean() < np.interp(earlier_times, times, series_counts).mean() - 0.5
-        if has_fewer_series and (earlier_values - values[rows]).sum() > missing_values.sum() / 2:
+        has_dropped = (earlier_values - values[rows]).sum() > missing_values.sum() / 2
+        name = parts[largest_missing[first]][0]
+        if has_dropped and has_fewer_series:
             values[rows] += missing_values
-            first_day, last_day = (date_of(times[row] // days) for row in (first, end - 1))
-            last_filled = FilledSeries(parts[largest_missing[first]][0], first_day, last_day)
-    return total._replace(values=values), last_filled
+            last_gap = FilledSeries(name, date_of(times[first] // days), date_of(times[end - 1] // days))
+        elif has_dropped and end == len(times):
+            last_gap = ShortSeries(name, date_of(times[first - 1] // days), starts_late=False)
+    return total._replace(values=values), last_gap
 
 
 def _missing_shares(part: Values, total: Values) -> tuple[slice, Floats]:

@@ -8,7 +8,7 @@ from ..tables.timeline import Timeline
 from ..tables.workload import WorkloadTable
 
 MAX_SIZE_RATIO = 1.5
-"""The factor by which two statements of the same size may differ without a warning."""
+"""The factor by which two statements of the same size may differ without a warning. An assumption."""
 
 MAX_HISTORY_OVER_OBSERVED = 1.05
 """The factor by which a history may end above the data of an observed disk without a warning."""
