@@ -12,20 +12,20 @@ from .... import _check
 from ...._mapping import FrozenMapping
 from ...._reprs import summarised
 from ....capacity.load_curve import stretch
-from ....cluster import Cluster
+from ....cluster import Cluster, HotKey, Need
 from ....errors import InputError
 from ....failures import FAILOVERS_PER_YEAR, Failures
 from ....latency import Latency
 from ....replication import answers_needed
 from ....stores.listings import Listing
 from ....stores.placing import IN_SYNC, Consistency, Placing
+from ....stores.tables import cluster_tables
 from ....topology import RoundTrips, Topology
 from ...values.catalogue import MachineType
 from ...values.managed_machines import known_machine, system_machine
 from .clients import Clients
 from .connections import Connections
 from .even_cluster import EvenCluster
-from .even_tables import even_tables
 from .imbalance import built_placement, with_imbalance
 from .node import Node
 from .zone_sizes import evenly as evenly
@@ -390,16 +390,6 @@ class Design(EvenCluster):
         disk = new_node.space(self.placing)
         return replace(self, machine=name, node=new_node, capacity=capacity, price=price, disk=disk)
 
-    def worded(self, text: str) -> str:
-        """Replace generic terms in a text by those of the store, such as partitions. Kept for compatibility."""
-        if self.placing.in_memory:
-            text = text.replace("fullest disk", "memory use").replace("times the disk", "times the memory")
-        if self.placing.partition is None:
-            return text
-        for generic_term, store_term in (("busiest node", "busiest partition"), ("that node", "that partition")):
-            text = text.replace(generic_term, store_term)
-        return text.replace("node down", "replica down").replace("nodes down", "replicas down")
-
     @property
     def in_groups(self) -> bool:
         """Whether the nodes form groups, each for the replicas of a shard."""
@@ -567,6 +557,33 @@ class Design(EvenCluster):
                 float(np.poly(np.negative(sizes))[copies]) if one_per_zone else math.comb(sum(sizes), copies)
             )
         return min(combinations, self.nodes * float(tokens))
+
+
+def even_tables(design: Design) -> Cluster:
+    """Return the nodes, shards and routes of a design. They tell where the replicas are, but not who holds most."""
+    region_names = tuple(design.held)
+    region_index = {"any": -1, **{name: i for i, name in enumerate(region_names)}}
+    reads, writes = (
+        tuple(
+            tuple(Need(count, region_index[name]) for name, count in design.needed(side, client_region).items())
+            for client_region in region_names
+        )
+        for side in ("reads", "writes")
+    )
+    trips = tuple(
+        tuple(design.trip(region, client_region) for region in region_names) for client_region in region_names
+    )
+    client_shares = design.sent_from or (1 / len(region_names),) * len(region_names)
+    replicas = tuple(design.held.values())
+    placing = design.placing
+    listing = design.listed
+    hot_keys = tuple(
+        HotKey(share, -1 if listing is None else listing.shard_of(key)) for key, share in design.hot_keys.items()
+    )
+    item_bytes = design.item_bytes if placing.partition else 1.0  # other designs share tables across object sizes
+    return cluster_tables(
+        placing, design.sizes, replicas, reads, writes, trips, client_shares, item_bytes, listing, hot_keys
+    )
 
 
 @lru_cache(maxsize=64)

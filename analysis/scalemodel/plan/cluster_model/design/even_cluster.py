@@ -18,6 +18,16 @@ class EvenCluster:
 
         def __getattr__(self, name: str) -> Any: ...
 
+    def worded(self, text: str) -> str:
+        """Replace generic terms in a text by those of the store, such as partitions. Kept for compatibility."""
+        if self.placing.in_memory:
+            text = text.replace("fullest disk", "memory use").replace("times the disk", "times the memory")
+        if self.placing.partition is None:
+            return text
+        for generic_term, store_term in (("busiest node", "busiest partition"), ("that node", "that partition")):
+            text = text.replace(generic_term, store_term)
+        return text.replace("node down", "replica down").replace("nodes down", "replicas down")
+
     @property
     def zone_sizes(self) -> tuple[int, ...]:
         """Nodes in each zone of the first region."""

@@ -22,13 +22,12 @@ from ....stores.systems import terms_of
 from ....stores.tables import runs_kafka
 from ....topology import Topology
 from ....units import years
-from ..design.even_tables import even_tables
+from ..design.design import Design, even_tables
 from .failures import Lost, after_losses, losses
 
 if TYPE_CHECKING:
     from ....availability import SystemUnavailability
     from ....quorum import Node
-    from ..design.design import Design
 
 MAX_EXACT_VOTERS = 15
 """With more voters, only the failure of a zone that holds half of them counts as losing the majority."""
@@ -55,7 +54,7 @@ class QuorumLoss(NamedTuple):
     causes: "SystemUnavailability | None"
 
 
-def unavailable(design: "Design", lost: Lost | None, *, can_leave: bool) -> tuple[float, float] | None:
+def unavailable(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[float, float] | None:
     """Return the read and write unavailability of the worst key in the worst region; None without failure rates.
 
     Both include lost quorums, failovers if the request needs the leader, and errors that occur without a failure.
@@ -69,7 +68,7 @@ def unavailable(design: "Design", lost: Lost | None, *, can_leave: bool) -> tupl
 
 
 def yearly_unavailability(
-    design: "Design", read_fraction: float, lost: Lost | None = None, *, can_leave: bool
+    design: Design, read_fraction: float, lost: Lost | None = None, *, can_leave: bool
 ) -> float | None:
     """Return the unavailability by which a plan is judged: that of reads or of writes, whichever is higher.
 
@@ -82,7 +81,7 @@ def yearly_unavailability(
     return max(_either(read, read_failovers), _either(write, counted_failovers(design, read_fraction)))
 
 
-def needs_region_failover(design: "Design", read_fraction: float, target: float | None) -> bool:
+def needs_region_failover(design: Design, read_fraction: float, target: float | None) -> bool:
     """Return whether an availability target is met only if clients can leave a failed region."""
     if target is None or len(design.regions) < 2:
         return False
@@ -90,20 +89,20 @@ def needs_region_failover(design: "Design", read_fraction: float, target: float 
     return leaving <= 1 - target < staying
 
 
-def has_failovers(design: "Design") -> bool:
+def has_failovers(design: Design) -> bool:
     """Return whether a key has a leader that another replica replaces."""
     placing = design.placing
     has_successor = (design.replicas > 1 and placing.promotable != 1) or placing.hosted
     return placing.led and not placing.successors and has_successor
 
 
-def has_manual_region_failover(design: "Design") -> bool:
+def has_manual_region_failover(design: Design) -> bool:
     """Return whether a provider replaces a leader only within its region, so that an operator must promote another."""
     placing = design.placing
     return store_of(placing.system).managed and not (placing.hosted or placing.partition)
 
 
-def failover_unavailability(design: "Design") -> tuple[float, float]:
+def failover_unavailability(design: Design) -> tuple[float, float]:
     """Return the share of a year in which reads, and writes, wait for a failover; 0 if its duration is unknown."""
     if not has_failovers(design) or not design.risks.failovers_per_year:
         return 0.0, 0.0
@@ -112,7 +111,7 @@ def failover_unavailability(design: "Design") -> tuple[float, float]:
     return leaderless_share if design.placing.reads_need_leader else 0.0, stalled_share
 
 
-def replicas_that_stall_writes(design: "Design") -> int:
+def replicas_that_stall_writes(design: Design) -> int:
     """Return the replicas of a key whose failure stops its writes until a failover.
 
     Kafka waits for a failed follower as long as for a failed leader: it stays in sync until the controller fences it.
@@ -122,30 +121,30 @@ def replicas_that_stall_writes(design: "Design") -> int:
     return max(table.replicas if table.consistency.writes == IN_SYNC else 1 for _, table, _ in design.parts)
 
 
-def counted_failovers(design: "Design", read_fraction: float) -> float:
+def counted_failovers(design: Design, read_fraction: float) -> float:
     """Return the share of a year in which some request of a workload waits for a new leader."""
     read, write = failover_unavailability(design)
     has_writes = any((read_fraction if share is None else share) < 1 for _, _, share in design.parts)
     return write if has_writes else read
 
 
-def worst_quorum_loss(design: "Design", *, can_leave: bool) -> QuorumLoss:
+def worst_quorum_loss(design: Design, *, can_leave: bool) -> QuorumLoss:
     """Return the key and the clients with the most downtime, for a design with failure rates."""
     quorum_losses = _all_quorum_losses(design, None, can_leave=can_leave)
     return max(quorum_losses, key=lambda loss: round(max(loss.read, loss.write), 15))
 
 
-def system_unavailability(design: "Design", *, can_leave: bool) -> "SystemUnavailability | None":
+def system_unavailability(design: Design, *, can_leave: bool) -> "SystemUnavailability | None":
     """Return the worst key's lost quorums with their causes; None without failure rates, or if it has no quorum."""
     return None if design.risks.failures is None else worst_quorum_loss(design, can_leave=can_leave).causes
 
 
-def coverage_refusals(design: "Design") -> float:
+def coverage_refusals(design: Design) -> float:
     """Return the share of a year in which a cluster that needs full coverage refuses a key for another shard's sake."""
     return _refusal_probability(even_tables(design), design.topology, design.risks.failures, design, None)
 
 
-def sla_of(design: "Design") -> float | None:
+def sla_of(design: Design) -> float | None:
     """Return the availability that the provider of a managed product promises at most."""
     terms = terms_of(design.machine_system)
     return (terms.multi_region_sla if len(design.regions) > 1 else None) or terms.sla
@@ -156,7 +155,7 @@ def _either(first: float, second: float) -> float:
     return first + (1 - first) * second
 
 
-def _without_failovers(design: "Design", lost: Lost | None, *, can_leave: bool) -> tuple[float, float]:
+def _without_failovers(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[float, float]:
     """Return the read and write unavailability if a leader were replaced at once."""
     quorum_losses = _all_quorum_losses(design, lost, can_leave=can_leave)
     refusals = _refusal_probability(even_tables(design), design.topology, design.risks.failures, design, lost)
@@ -166,14 +165,14 @@ def _without_failovers(design: "Design", lost: Lost | None, *, can_leave: bool) 
     return _either(base_unavailability, read), _either(base_unavailability, write)
 
 
-def _all_quorum_losses(design: "Design", lost: Lost | None, *, can_leave: bool) -> list[QuorumLoss]:
+def _all_quorum_losses(design: Design, lost: Lost | None, *, can_leave: bool) -> list[QuorumLoss]:
     return [
         loss for _, table_design, _ in design.parts for loss in _quorum_losses(table_design, lost, can_leave=can_leave)
     ]
 
 
 @lru_cache(maxsize=256)
-def _quorum_losses(design: "Design", lost: Lost | None, *, can_leave: bool) -> tuple[QuorumLoss, ...]:
+def _quorum_losses(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[QuorumLoss, ...]:
     """Return the downtime of each placement of a key, for each region whose clients need other replicas."""
     domain_losses, extra_node_fails = losses(design, lost)
     cluster = after_losses(even_tables(design), domain_losses)[0]
@@ -220,7 +219,7 @@ def _needed_regions(cluster: Cluster, client: int) -> list[int]:
 
 
 def _quorum_loss(
-    design: "Design", cluster: Cluster, shard: int, client: int, *, extra_node_fails: bool, can_leave: bool
+    design: Design, cluster: Cluster, shard: int, client: int, *, extra_node_fails: bool, can_leave: bool
 ) -> QuorumLoss:
     """Return how often the quorums of one shard are missing for the clients of one region."""
     from ....availability import unavailability  # imported here because they are slow to import
@@ -281,7 +280,7 @@ def _quorum_loss(
     )
 
 
-def _is_local(design: "Design", route: Route, client: int) -> bool:
+def _is_local(design: Design, route: Route, client: int) -> bool:
     """Return whether a request needs only the client's region, so that any other region could serve it at once."""
     has_one_leader = design.placing.led and design.placing.partition is None
     return not has_one_leader and all(need.region == client for need in route.needs[client])
@@ -301,7 +300,7 @@ def _with_region_failover(failures: Failures, regions: Sequence[str]) -> Failure
 
 @array_cache(maxsize=256)
 def _refusal_probability(
-    tables: Cluster, topology: Topology, failures: Failures | None, design: "Design", lost: Lost | None
+    tables: Cluster, topology: Topology, failures: Failures | None, design: Design, lost: Lost | None
 ) -> float:
     """Return the probability that another shard is down, for a cluster that then rejects all requests.
 
