@@ -170,3 +170,11 @@ def test_a_first_answer_compiles_nothing(tmp_path, command):
     environment = os.environ | {"NUMBA_CACHE_DIR": str(tmp_path)}
     subprocess.run([sys.executable, "-c", code, *command], env=environment, check=True, capture_output=True)
     assert not list(tmp_path.rglob("*.nbc"))
+
+
+@pytest.mark.parametrize("utilisation", [0.1, 0.7, 0.95, 1.2])
+def test_the_bound_on_late_writes_is_never_below_their_share(utilisation):
+    model = model_of(read_plan(PLANS / "kafka.toml"))
+    writes = model.under(utilisation / model.under(1.0).utilisation.median).writes
+    for seconds in (0.001, 0.01, 0.03, 0.1):
+        assert writes._late_bound(seconds) >= 0.999 * writes.sf(seconds)

@@ -252,6 +252,10 @@ class Smooth(Latency):
     def _grid(self) -> Floats:
         """Increasing times between which the survival function is nearly linear on logarithmic axes."""
 
+    def _late_bound(self, seconds: float) -> float:
+        """Return an upper bound on the share that takes longer than a time. It is 1 unless it is quicker than `sf`."""
+        return 1.0
+
     @cached_property
     def _log_survival_curve(self) -> tuple[Floats, Floats]:
         return self._log_survival_at(self._grid)

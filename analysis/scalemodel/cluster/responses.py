@@ -276,6 +276,16 @@ class _StandbyLatency(ClusterLatency):
         standbys_late = late(standbys, (seconds - (splits[:, 1:] + splits[:, :-1]) / 2) * self._speedup)
         return np.asarray(primary_late[:, -1] - (np.diff(primary_late) * standbys_late).sum(axis=1))
 
+    def _late_bound(self, seconds: float) -> float:
+        """Return a bound without a convolution: in a late write, one stage has exceeded its part of the time."""
+        if len(self.parts) == 1 or not self.weight.any():
+            return 1.0
+        primary, standbys = self._stages
+        client_trip = _shortest_delay(primary)
+        spare_seconds = max(seconds - client_trip - _shortest_delay(standbys) / self._speedup, 0.0)
+        primary_seconds = client_trip + spare_seconds / self._serial_responses
+        return float(primary.sf(primary_seconds) + standbys.sf((seconds - primary_seconds) * self._speedup))
+
     @property
     def _serial_responses(self) -> float:
         return 1 + 1 / self._speedup

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import cache, lru_cache, partial
+from functools import cache, cached_property, lru_cache, partial
 from typing import Self
 
 import numpy as np
@@ -57,8 +57,10 @@ def _latency_excess(state: State, name: str, limit: float) -> float | None:
     side, share = percentile
     if not (latencies := state._judged_latencies(side)):
         return None
-    late_share = max(excess_timeouts(state, name), *(float(latency.sf(limit)) for latency in latencies))
-    return late_excess(late_share, _allowed_late_share(share))
+    allowed_share = _allowed_late_share(share)
+    close_latencies = [latency for latency in latencies if latency._late_bound(limit) > allowed_share / 2]
+    late_share = max([excess_timeouts(state, name), *(float(latency.sf(limit)) for latency in close_latencies)])
+    return late_excess(late_share, allowed_share)
 
 
 def excess_timeouts(state: State, name: str) -> float:
@@ -134,7 +136,7 @@ class RateSearch:
             return self._latency_limit_with_extra_calls(name)
         return self._latency_limit(name, *measure.percentile)
 
-    @property
+    @cached_property
     def _model(self) -> Model:
         load = DiurnalLoad(1.0, self.peak_to_mean) if self.peak_to_mean > 1 else 1.0
         return Model(self.design, Workload(load, self.read_fraction, self.popularity, self.object_size))
