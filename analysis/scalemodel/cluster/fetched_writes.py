@@ -2,7 +2,8 @@
 
 A follower has one fetch in flight, and acknowledges a message with its next fetch. If the fetch is waiting at the
 leader, a message takes one cycle: a round trip and the follower's response. Otherwise the message first waits for the
-rest of the current cycle, which is uniformly distributed. The followers' cycles are independent.
+rest of the current cycle. A long cycle meets more messages, so the density of that wait is proportional to the share of
+the cycles that are longer. The followers' cycles are independent.
 
 A fetch covers all partitions and topics of a pair of brokers. Every write of the cluster is therefore assumed to keep
 it busy, and more brokers do not shorten the wait.
@@ -13,15 +14,18 @@ from functools import cached_property
 
 import numpy as np
 
+from .._array_cache import array_cache
 from .._arrays import Floats
+from ..capacity import LoadCurve
 from .responses import ClusterLatency, MemberGroup, _MemberCdf, _StandbyLatency
 
 _POINTS, _WEIGHTS = np.polynomial.legendre.leggauss(5)
-_WAIT_FRACTIONS = np.append(((_POINTS + 1) / 2) ** 2, 1.0)
-_WAIT_WEIGHTS = _WEIGHTS * (_POINTS + 1) / 2
-"""A quadrature over the wait. It is dense where the wait leaves the follower little time to respond.
+_TRIP_FRACTIONS = 1 - ((_POINTS[:, None, None, None] + 1) / 2) ** 2
+_TRIP_WEIGHTS = (_WEIGHTS * (_POINTS + 1) / 2)[:, None, None, None]
+"""A quadrature over the waits up to one round trip. It is dense where they leave the follower little time."""
 
-The last fraction has no weight, and stands for a message that does not wait."""
+_RESPONSE_EDGES = np.array([0, 0.02, 0.06, 0.15, 0.3, 0.5, 0.68, 0.82, 0.92, 0.975, 1])[:, None, None, None]
+"""The fractions at which the time beyond that is split between the earlier response and the message's own."""
 
 
 def with_fetches(writes: ClusterLatency, writes_per_rate: float) -> ClusterLatency:
@@ -31,6 +35,14 @@ def with_fetches(writes: ClusterLatency, writes_per_rate: float) -> ClusterLaten
     return _FetchedLatency(
         writes.weight, writes.parts, writes.rate, writes.hot, writes.others, writes_per_rate=writes_per_rate
     )
+
+
+@array_cache(maxsize=32)
+def _capped_means(node: LoadCurve) -> tuple[Floats, Floats]:
+    """Return some times, and the mean of an idle follower's response if it is cut off at each."""
+    times = np.append(0.0, node.grid)
+    late_shares = node._own_service.sf(times)
+    return times, np.append(0.0, np.cumsum(np.diff(times) * (late_shares[1:] + late_shares[:-1]) / 2))
 
 
 def _with_second_trip(times: Floats, trips: Floats) -> Floats:
@@ -53,15 +65,23 @@ class _Followers(ClusterLatency):
         cdf_without_wait = super()._member_cdf
 
         def p_acknowledged(part: MemberGroup, busy: Floats, trip: Floats) -> Floats:
-            cycle = np.nan_to_num(trip, posinf=0.0) + max(float(part.node._own_service.quantile(0.5)), 1e-9)
+            response_times, capped_means = _capped_means(part.node)
+            finite_trip = np.nan_to_num(trip, posinf=0.0)
+            cycle = finite_trip + capped_means[-1]
             writes_per_cycle = self.writes_per_rate * self.rate * times * cycle
             p_in_flight = writes_per_cycle / (writes_per_cycle + np.exp(-writes_per_cycle))
             time_left = np.maximum(t - trip, 0.0)
-            max_wait = np.minimum(time_left, cycle)
-            times_left = time_left - max_wait * (1 - _WAIT_FRACTIONS[:, None, None, None])
-            p_responded = cdf_without_wait(times_left, times)(part, busy, np.zeros(1))
-            p_after_wait = np.tensordot(_WAIT_WEIGHTS, p_responded[:-1], axes=1)
-            return (1 - p_in_flight) * p_responded[-1] + p_in_flight * max_wait / cycle * p_after_wait
+            within_trip = np.minimum(time_left, finite_trip)
+            edges = (time_left - within_trip) * _RESPONSE_EDGES
+            waits = np.concatenate(
+                [within_trip * _TRIP_FRACTIONS, within_trip + (edges[1:] + edges[:-1]) / 2, np.zeros_like(edges[:1])]
+            )
+            wait_weights = np.concatenate(
+                [within_trip * _TRIP_WEIGHTS, np.diff(np.interp(edges, response_times, capped_means), axis=0)]
+            )
+            *p_after_waits, p_without_wait = cdf_without_wait(time_left - waits, times)(part, busy, np.zeros(1))
+            p_after_wait: Floats = (wait_weights * p_after_waits).sum(axis=0) / cycle
+            return (1 - p_in_flight) * p_without_wait + p_in_flight * p_after_wait
 
         return p_acknowledged
 
