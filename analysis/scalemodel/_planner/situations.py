@@ -171,28 +171,33 @@ class Demand:
 
     def _failures(self) -> Iterator[Situation]:
         """Yield each single failure, and the tolerated combination. Tolerating a zone implies a node."""
-        largest_level = max(map(LEVELS.index, self.tolerate), default=-1)
-        for size, level in enumerate(LEVELS):
+        for level in LEVELS:
             if not self.exhausted((level,)):
-                yield self.failure((level,), binding=size <= largest_level)
+                yield self.failure((level,), binding=(level,) in _implied_failures(self.tolerate))
         if len(self.tolerate) > 1 and not self.exhausted(self.tolerate):
             yield self.failure(self.tolerate)
 
     def _events(self) -> Iterator[Situation]:
-        """Yield each event, then its own failure. The largest event is also shown with the plan's failure."""
+        """Yield each event, then the failures that it tolerates. The largest is also shown with the plan's failure."""
         for event, load in self.events.items():
             yield Situation(event, event, load, event=event)
         largest_event = max(self.events, key=self.events.__getitem__, default=None)
         for event, load in self.events.items():
-            event_failure = self.tolerate_during.get(event, ())
+            event_failures = _implied_failures(self.tolerate_during.get(event, ()))
             plan_failure = self.tolerate if event == largest_event else ()
-            for lost in dict.fromkeys((event_failure, plan_failure)):
+            for lost in dict.fromkeys((*event_failures, plan_failure)):
                 if lost and not self.exhausted(lost):
                     name = f"{event}, {_failure_name(lost)}"
                     label = f"{event}, {down(lost, '1', self.node_term)}"
                     yield Situation(
-                        name, label, load, lost, binding=lost == event_failure, event=event, node_term=self.node_term
+                        name, label, load, lost, binding=lost in event_failures, event=event, node_term=self.node_term
                     )
+
+
+def _implied_failures(tolerated: Lost) -> list[Lost]:
+    """Return each single failure up to the largest of a tolerated combination, and that combination."""
+    largest_level = max(map(LEVELS.index, tolerated), default=-1)
+    return [*((level,) for level in LEVELS[: largest_level + 1]), tolerated]
 
 
 def _failure_name(lost: Lost) -> str:

@@ -5,7 +5,8 @@
 - Requests: the primary of a slot executes commands one at a time and responds immediately. Replication is
   asynchronous, so a failover can lose the latest writes. Replicas serve only clients that accept stale reads.
 - Failover: a replica is promoted by a majority of the cluster's primaries, or by a majority of the sentinels. A
-  cluster rejects all requests while any slot has no primary.
+  cluster rejects all requests while any slot has no primary. A former primary returns as a replica, so fail it back
+  with CLUSTER FAILOVER, or one zone may hold half of the primaries.
 - Limits: memory, the network for large values, and a single core for command execution.
 - Growth: one shard (a primary with its replicas) at a time. Replicas add no write capacity.
 """

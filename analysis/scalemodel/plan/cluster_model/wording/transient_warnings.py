@@ -1,11 +1,15 @@
 """Warnings about what no steady state shows: the rebuild of a lost node, and the refill of a cache."""
 
+import numpy as np
+
 from ...._planner.checks import Target
 from ....display import format_share, format_time
+from ....stores.systems import provider_failover
 from ...values.text import joined
 from ..checks.measurements import MeasuredCluster
 from ..state.cache_refill import overloading_stampede, refill, survives_refill, with_warm_cache
 from ..state.rebuilding import rebuilt_disk
+from ..state.state import NEGLIGIBLE_SHARE
 
 MIN_WAIT_FOR_WARNING = 0.01
 """A verdict warns of a cold cache if reads wait longer than this many seconds."""
@@ -55,6 +59,25 @@ def rebuild_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
     if cluster.stated_targets.tolerated or not before <= (cluster.limits.disk or 1.0) < after:
         return []
     return [f"Warning: {_rebuild_text(cluster, name)} To plan for this failure, set targets.tolerate."]
+
+
+def failback_warnings(cluster: MeasuredCluster, name: str = "") -> list[str]:
+    """Warn if Redis Cluster tolerates a zone only until a failover has moved too many primaries into another."""
+    tables = cluster.design.tables
+    fails_over_itself = tables.majority == "leaders" and not provider_failover(cluster.design.placing.system)
+    if not fails_over_itself or "zone" not in cluster.stated_targets.tolerated:
+        return []
+    failure = cluster.model.under(1.0, "zone")
+    if failure.without_quorum > NEGLIGIBLE_SHARE:
+        return []
+    members = tables.shards.members
+    new_primaries = members[np.arange(len(members)), failure.loaded.profile.cluster.up.argmax(axis=1)]
+    if 2 * np.bincount(tables.nodes.zone[new_primaries]).max() < len(members):
+        return []
+    return [
+        f"After a failover{f' in {name}' if name else ''}, run CLUSTER FAILOVER on each former primary. Until then, "
+        "the loss of another zone can stop the cluster."
+    ]
 
 
 def stampede_text(refreshes: float) -> str:

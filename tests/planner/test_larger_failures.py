@@ -1,0 +1,63 @@
+"""What survives a failure survives every smaller one, at peak and in an event."""
+
+import random
+
+import pytest
+
+from scalemodel.plan import Plan
+
+TOLERATED = [None, "node", "zone", ["zone", "node"]]
+STORES = {"cassandra": 3, "scylladb": 2, "redis": 2, "mongodb": 3, "kafka": 3, "cockroachdb": 3}
+
+
+def text_of(plan):
+    return " ".join(str(plan.evaluate()).split())
+
+
+def hot_key_plan(system, replicas, zones, *, at_peak=None, in_event=None, rate=10_000):
+    workload = {"rate": rate}
+    placement = {"replicas": replicas}
+    if system != "kafka":
+        workload |= {"read_fraction": 0.9, "objects": 10**6, "hot_keys": {"a": 0.3}}
+        placement |= {"reads_from": "any"}
+    return Plan.of(
+        system=system,
+        workload=workload,
+        cluster={"nodes": 12, "zones": zones, "capacity": 20_000},
+        placement=placement,
+        targets={"utilisation": "50%"} | ({"tolerate": at_peak} if at_peak else {}),
+        events={"sale": {"times": 2} | ({"tolerate": in_event} if in_event else {})},
+    )
+
+
+def test_an_event_that_tolerates_a_zone_also_tolerates_a_node():
+    evaluation = hot_key_plan("redis", 2, 4, in_event="zone", rate=16_000).evaluate()
+    assert "sale, a node lost" in {check.situation.name for check in evaluation.missed}
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("when", ["at_peak", "in_event"])
+@pytest.mark.parametrize("seed", range(18))
+def test_a_larger_or_an_added_failure_never_leaves_more_headroom(seed, when):
+    rng = random.Random(seed)
+    system = list(STORES)[seed % len(STORES)]
+    zones = rng.choice([3, 4, 6])
+    rate = rng.choice([3_000, 10_000])
+    plans = [hot_key_plan(system, STORES[system], zones, rate=rate, **{when: lost}) for lost in TOLERATED]
+    factors = [plan.evaluate().limit.factor for plan in plans]
+    assert factors == sorted(factors, reverse=True)
+
+
+def redis(nodes, zones, system="redis", tolerate="zone"):
+    cluster = {"nodes": nodes, "zones": zones, "capacity": 50_000}
+    return Plan.of(system=system, workload={"rate": 5000}, cluster=cluster, targets={"tolerate": tolerate})
+
+
+def test_redis_cluster_says_that_a_former_primary_must_be_failed_back():
+    """With three primaries, a real cluster stopped when a second zone failed after the first had returned."""
+    assert "run CLUSTER FAILOVER on each former primary" in text_of(redis(6, 3))
+
+
+@pytest.mark.parametrize("plan", [redis(6, 3, tolerate="node"), redis(6, 3, "elasticache"), redis(12, 6)])
+def test_no_failback_is_needed_where_one_zone_cannot_get_half_of_the_votes(plan):
+    assert "CLUSTER FAILOVER" not in text_of(plan)
