@@ -48,8 +48,8 @@ The figures of Express brokers are from copies of `MSK_QUOTAS`.
 """
 
 REDPANDA_SETTINGS = "https://github.com/redpanda-data/redpanda/blob/0055d78/src/v/config/configuration.cc"
-REDPANDA_PARTITIONS_PER_CORE = 1_000
-"""`topic_partitions_per_shard` in `REDPANDA_SETTINGS`."""
+REDPANDA_PARTITIONS_PER_CORE = 5_000
+"""`topic_partitions_per_shard` in Redpanda's src/v/config/configuration.cc. Older versions have 1,000."""
 
 _SIZES = ("large", "xlarge", "2xlarge", "4xlarge", "8xlarge", "12xlarge", "16xlarge")
 _C_VOLUMES = dict(zip(_SIZES, (256, 512, 1024, 1536, 3072, 4608, 6144), strict=True))
@@ -109,7 +109,7 @@ def recommended_partitions(vcpu: float | None, product: str = "", machine: str =
     Examples
     --------
     >>> recommended_partitions(8), recommended_partitions(None), recommended_partitions(8, "redpanda", cores=4)
-    (2000, 4000, 4000)
+    (2000, 4000, 20000)
     """
     if product == "redpanda" and cores:
         return REDPANDA_PARTITIONS_PER_CORE * max(int(cores), 1)

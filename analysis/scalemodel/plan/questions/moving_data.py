@@ -169,12 +169,13 @@ class MovingData(AnswerWithFix):
 
     @property
     def _ingest(self) -> float:
-        """The bytes per second that producers add to one replica of Kafka's data. A throttled broker must copy them."""
+        """The bytes per second that producers add to one replica of Kafka's data at peak. A broker must copy more."""
         design = self.plan.design
         workload = self.plan.workload
         if not runs_kafka(design.placing) or workload.object_size is None:
             return 0.0
-        return workload.write_rate * bytes_per_object(design, workload.mean_object_size) / design.copies
+        peak_rate = workload.write_rate * workload.load.peak_to_mean
+        return peak_rate * bytes_per_object(design, workload.mean_object_size) / design.copies
 
     def _needed_bandwidth(self, backlog: Copying) -> float:
         """Return the ingest of the partitions that the busiest broker copies. It never catches up at or below it."""
@@ -202,7 +203,7 @@ class MovingData(AnswerWithFix):
     def _failure_backlog(self) -> Copying:
         if self._throttles_only_senders:
             return self._streaming_from_survivors()
-        if self.disks is None:
+        if self.disks is None or self._advises_replacement:
             node_bytes = self.data * float(self.plan.design.tables.held.max())
             receivers = self._shard_receivers
             return Copying(node_bytes, np.full(max(receivers, 2), node_bytes / receivers) / self.bandwidth)
@@ -219,7 +220,7 @@ class MovingData(AnswerWithFix):
 
     def _streaming_from_survivors(self) -> Copying:
         """Return the streaming of a failed node's ranges: to its replacement, or to the nodes that take them over."""
-        if self.disks is None:
+        if self.disks is None or self._advises_replacement:
             received = np.array([self.data * float(self.plan.design.tables.held.max())])
         else:
             received = self._removal(self.disks.worst_failure).received
@@ -228,7 +229,8 @@ class MovingData(AnswerWithFix):
         sending_seconds = moved / senders / self.bandwidth
         receiving_seconds = np.maximum(received[received > 0] / self._receive_bandwidth, sending_seconds)
         seconds = np.append(receiving_seconds, np.full(senders, sending_seconds))
-        return Copying(moved, seconds[: fullest_region(self.plan.design).nodes - (self.disks is not None)])
+        is_removed = self.disks is not None and not self._advises_replacement
+        return Copying(moved, seconds[: fullest_region(self.plan.design).nodes - is_removed])
 
     @cached_property
     def _growth_backlog(self) -> Copying:
@@ -269,6 +271,11 @@ class MovingData(AnswerWithFix):
         return self.evaluation.planned.limits.disk or 1.0
 
     @property
+    def _advises_replacement(self) -> bool:
+        """Whether the other nodes lack the room for a failed node's data, and the store leaves it to an operator."""
+        return self.disks is not None and self._rebuild_growth is None and (self.disk_after or 0.0) > self._disk_limit
+
+    @property
     def _storage_term(self) -> str:
         return "memory" if self.plan.design.placing.in_memory else "disk"
 
@@ -307,7 +314,7 @@ class MovingData(AnswerWithFix):
             return self._room_decision
         return (
             f"Raise the replication throttle well above {_bandwidth_text(self._min_bandwidth)}, which producers write "
-            f"to the copied partitions. At {_bandwidth_text(self.bandwidth)}, a broker never catches up"
+            f"to the copied partitions at peak. At {_bandwidth_text(self.bandwidth)}, a broker never catches up"
         )
 
     @property
@@ -332,7 +339,7 @@ class MovingData(AnswerWithFix):
         if self._own_fix is not None:
             action = f"Use {self._node_count_text} to make" if self._node_count_text else "Make"
             return f"{action} room for a failed node's data. At the current size, {growth}"
-        if self._rebuild_growth is None and not has_room:
+        if self._advises_replacement:
             growth += f" (target: {format_share(self._disk_limit)})"
             return f"Replace a failed node instead of removing it. Without a replacement, {growth}"
         return f"The other nodes {'can' if has_room else 'cannot'} absorb the data of a failed node: {growth}"
@@ -363,10 +370,8 @@ class MovingData(AnswerWithFix):
             else "These times assume 1 TB of data before replication. Set workload.object_bytes to use your own size.",
         )
         if self.disks is not None or self._rebuild_growth is not None:
-            return (
-                f"Re-replication after a permanent node failure takes {format_time(self.failure.longest)}.",
-                bootstrap_text,
-            )
+            step = "The replacement" if self._advises_replacement else "Re-replication after a permanent node failure"
+            return f"{step} takes {format_time(self.failure.longest)}.", bootstrap_text
         if self._grows_by_shards:
             return "No data moves between other shards when a node fails.", bootstrap_text
         return "Too few nodes or zones are left to take over the replicas of a failed node.", bootstrap_text
