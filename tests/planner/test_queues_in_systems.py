@@ -67,7 +67,7 @@ def test_the_brokers_of_the_smallest_zone_share_one_replica_of_every_partition(n
 
 
 def test_the_only_broker_of_a_zone_writes_every_message():
-    """Of 50 MB/s, it writes all and leads 35 of 100 partitions. Without a zone, it leads 54, with one follower."""
+    """Of 50 MB/s, it writes all and leads 34 of 100 partitions. After a zone's return, it still leads 54."""
     queue = Kafka(
         nodes=4,
         partitions=100,
@@ -80,12 +80,12 @@ def test_the_only_broker_of_a_zone_writes_every_message():
     assert queue.through(50_000) == pytest.approx(
         {
             "inbound bandwidth": 50 / 100,
-            "outbound bandwidth": 50 * 0.35 * 3 / 100,
+            "outbound bandwidth": 50 * 0.34 * 3 / 100,
             "disk bandwidth": 50 / 200,
-            "capacity": 50_000 * 0.35 / 1e5,
+            "capacity": 50_000 * 0.34 / 1e5,
         }
     )
-    assert queue.through(50_000, ["zone"])["outbound bandwidth"] == pytest.approx(50 * 0.54 * 2 / 100)
+    assert queue.through(50_000, ["zone"])["outbound bandwidth"] == pytest.approx(50 * 0.54 * 3 / 100)
     assert queue.kept(50_000)["partition limit"] == pytest.approx(100 / 1_000)
 
 

@@ -48,9 +48,9 @@ def test_kafka_bandwidth_counts_replicas_and_consumer_groups():
 
 
 def test_surviving_brokers_lead_more_partitions():
-    """Of 6 brokers in 3 zones, 4 are left. Each still stores what it did, and sends 100 x (2 + 2 - 1) / 4 MB/s."""
+    """Of 6 brokers in 3 zones, 4 are left. Each still stores what it did, and sends 100 x (2 + 2) / 4 MB/s."""
     used = Kafka(nodes=6, partitions=12, groups=2, bandwidth=100e6).through(100_000, ["zone"])
-    assert used == pytest.approx({"inbound bandwidth": 0.5, "outbound bandwidth": 0.75})
+    assert used == pytest.approx({"inbound bandwidth": 0.5, "outbound bandwidth": 1.0})
     assert Kafka(nodes=6, partitions=12).through(1, ["node", "zone"]) == {"replicas in sync": math.inf}
 
 

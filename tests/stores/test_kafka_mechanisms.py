@@ -151,12 +151,15 @@ def test_writes_over_distance_take_as_long_as_on_real_brokers(acks, rate, p50, p
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.parametrize(("trip", "replicas"), [(0.02, 3), (0.1, 2), (0.002, 3), (0.04, 5)])
+@pytest.mark.parametrize(("trip", "replicas"), [(1e-6, 3), (0.02, 3), (0.1, 2), (0.002, 3), (0.04, 5)])
 def test_busy_writes_agree_with_a_simulation_of_the_fetches(trip, replicas):
     plan = stretched(2000, trip, replicas)
     draws = np.random.default_rng(0).random((2, replicas, 100_000))
     responses = plan.design.latency.write.quantile(draws[0])
-    seconds = responses[0] + (draws[1, 1:] * (trip + 1.4 * ms) + trip + responses[1:]).max(axis=0)
+    fetch_ends = np.cumsum(trip + plan.design.latency.write.quantile(np.random.default_rng(1).random(300_000)))
+    arrivals = draws[1, 1:] * fetch_ends[-1]
+    waits = fetch_ends[np.searchsorted(fetch_ends, arrivals)] - arrivals
+    seconds = responses[0] + (waits + trip + responses[1:]).max(axis=0)
     writes = at_mean_load(plan).writes
     for share in (0.1, 0.5, 0.99):
         assert writes.quantile(share) == pytest.approx(np.quantile(seconds, share), rel=0.03)
@@ -249,6 +252,20 @@ def test_the_stalls_of_every_replica_use_the_error_budget():
     assert shares[0] == pytest.approx(3 * shares[1])
 
 
+def test_a_throttle_must_exceed_the_ingest_at_peak():
+    answer = brokers(6, partitions=60, ingest="60 MB/s", retention="3 days", peak=2).moving_data(40e6)
+    assert answer.failure.longest == math.inf
+    assert "above 60 MB/s" in answer.decision
+
+
+def test_a_broker_that_must_be_replaced_is_timed_as_a_replacement():
+    """One new broker copies 1.2 TB at 100 MB/s, of which producers take 12 MB/s."""
+    cluster = {"nodes": 5, "machine": "m5.2xlarge", "disk": "1.6 TB", "rebalance_bandwidth": "100 MB/s"}
+    answer = Plan.of(system="kafka", workload={"ingest": "20 MB/s", "data": "2 TB"}, cluster=cluster).moving_data()
+    assert answer.decision.startswith("Replace a failed node")
+    assert answer.failure.longest == pytest.approx(1.2e12 / 88e6)
+
+
 def test_a_broker_catches_up_only_above_the_ingest_of_its_partitions():
     """The other broker of a zone takes half of the partitions: 30 MB/s for 3 days."""
     plan = brokers(6, partitions=60, ingest="60 MB/s", retention="3 days")
@@ -267,7 +284,7 @@ def test_a_broker_catches_up_only_above_the_ingest_of_its_partitions():
         ("kafka", "m6i.large", 1000),
         ("kafka", "m6i.2xlarge", 2000),
         ("msk", "kafka.t3.small", 300),
-        ("redpanda", "m6i.xlarge", 2000),
+        ("redpanda", "m6i.xlarge", 10_000),
     ],
 )
 @pytest.mark.parametrize("excess", [0, 3])

@@ -223,6 +223,7 @@ CHANGES = {
     "placement.max_replicas": (2,),
     "placement.max_cluster_nodes": (5,),
     "placement.max_node_shards": (10, {"placement.partitions": 60}),
+    "placement.topics": (12, LOG | {"placement.partitions": 36, "targets.tolerate": "zone"}),
     "placement.max_shard_writes": ("1 MB/s",),
     "placement.max_read_units": (100, DYNAMODB),
     "placement.max_write_units": (100, DYNAMODB),

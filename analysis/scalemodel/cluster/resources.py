@@ -85,6 +85,8 @@ def task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
         total_writes = writes.sum(axis=1, keepdims=True)
         served_share = 1 - operations.unserved[1][:, None]
         receivers = total_writes if cluster.writes.replayed else served_share * up.sum(axis=1, keepdims=True)
+        if cluster.writes.feeds_lost_members:
+            receivers = served_share * up.shape[1]
         messages = np.maximum(receivers - served_share, 0.0) if task == "copy" else served_share
         if cluster.writes.to == "leader":
             writes = messages * (np.arange(up.shape[1]) == up.argmax(axis=1)[:, None])

@@ -1,8 +1,9 @@
-"""The placement that Kafka's controller gives the partitions of a new topic.
+"""The placement that Kafka's controller gives the partitions of new topics.
 
 The racks take turns to lead, and the followers are in the next racks. Each rack hands out its brokers in turn, to
 leaders and followers alike, so some brokers may always get the followers. After as many partitions as there are
-brokers, the racks and their brokers are shuffled. See `StripedReplicaPlacer` in https://github.com/apache/kafka.
+brokers, the racks and their brokers are shuffled. Each topic starts with the racks in order, so small topics hand all
+leaders of a rack to the next one. See `StripedReplicaPlacer` in https://github.com/apache/kafka.
 """
 
 import math
@@ -11,32 +12,51 @@ import numpy as np
 
 from .._array_cache import array_cache
 from .._arrays import Ints
+from ..errors import InputError
 from ..streams import stream
+from .placing import MAX_RANGES
 from .tables import Shards
 
-MAX_TOPICS = 101
-"""The random topics of which the most typical one is chosen."""
+MAX_LAYOUTS = 101
+"""The random layouts of all topics, of which the most typical one is chosen."""
 
 MAX_PLACED_CELLS = 100_000
-"""The partitions of these topics times the racks. A large topic differs little from the next, so fewer are needed."""
+"""The partitions of these layouts times the racks. A large layout differs little from the next, so fewer are needed."""
+
+MAX_CELLS_OF_LAYOUT = 2_000_000
+"""The same for one layout. Further topics repeat the first ones, which are already spread evenly."""
+
+
+def check_topics(topics: int, partitions: int) -> None:
+    """Refuse more topics than partitions."""
+    if topics > partitions:
+        raise InputError(
+            f"topics must not exceed the {partitions:,} partitions (got {topics:,}): "
+            "set partitions to the total of all topics"
+        )
 
 
 @array_cache(maxsize=256)
-def striped(zones: tuple[tuple[int, ...], ...], replicas: tuple[int, ...], partition_count: int) -> Shards:
-    """Place a typical topic on the brokers of each region, which are numbered zone by zone.
+def striped(
+    zones: tuple[tuple[int, ...], ...], replicas: tuple[int, ...], partition_count: int, topic_count: int = 1
+) -> Shards:
+    """Place equally large topics on the brokers of each region, which are numbered zone by zone.
 
     Examples
     --------
     >>> int(np.bincount(striped(((3, 3, 3),), (3,), 36).members[:, 0]).max())
     9
     """
+    if partition_count > MAX_RANGES:  # fewer topics of the same size
+        topic_count = math.ceil(topic_count * MAX_RANGES / partition_count)
+        partition_count = MAX_RANGES
     columns = []
     first_broker = 0
     for region, (sizes, copies) in enumerate(zip(zones, replicas, strict=True)):
         if copies:
             rack_sizes = np.array([size for size in sizes if size])
-            topics = _random_topics(rack_sizes, copies, partition_count, region)
-            columns.append(first_broker + _typical_topic(topics, rack_sizes))
+            layouts = _random_layouts(rack_sizes, copies, partition_count, topic_count, region)
+            columns.append(first_broker + _typical_layout(layouts, rack_sizes))
         first_broker += sum(sizes)
     return Shards(np.hstack(columns), np.full(partition_count, 1 / partition_count))
 
@@ -55,15 +75,26 @@ def skips_leaders(brokers: int, racks: int, replicas: int, regions: int = 1) -> 
     return any(size > 1 and math.gcd(size, min(replicas, racks)) > 1 for size in rack_sizes)
 
 
-def _random_topics(rack_sizes: Ints, copies: int, partition_count: int, region: int) -> Ints:
-    """Return the replicas of several topics, ``int64[topics, partitions, copies]``."""
+def _random_layouts(rack_sizes: Ints, copies: int, partition_count: int, topic_count: int, region: int) -> Ints:
+    """Return the replicas of all topics in several layouts, ``int64[layouts, partitions, copies]``."""
+    brokers = int(rack_sizes.sum())
+    rounds = math.ceil(partition_count / topic_count / brokers)
+    cells_per_topic = rounds * brokers * len(rack_sizes)
+    drawn_topics = min(topic_count, max(MAX_CELLS_OF_LAYOUT // cells_per_topic, 1))
+    layout_count = min(max(MAX_PLACED_CELLS // (drawn_topics * cells_per_topic), 1), MAX_LAYOUTS)
+    topics = _random_topics(rack_sizes, copies, layout_count * drawn_topics, rounds, region)
+    index_in_topic, topic = np.divmod(np.arange(partition_count), topic_count)
+    return topics.reshape(layout_count, drawn_topics, -1, copies)[:, topic % drawn_topics, index_in_topic]
+
+
+def _random_topics(rack_sizes: Ints, copies: int, topic_count: int, rounds: int, region: int) -> Ints:
+    """Return topics with some rounds of one partition per broker, ``int64[topics, partitions, copies]``."""
     racks = len(rack_sizes)
     brokers = int(rack_sizes.sum())
-    shuffles_per_topic = math.ceil(partition_count / brokers)
-    topic_count = min(max(MAX_PLACED_CELLS // (shuffles_per_topic * brokers * racks), 1), MAX_TOPICS)
-    shuffle_count = topic_count * shuffles_per_topic
+    shuffle_count = topic_count * rounds
     draws = stream(4, region).random((shuffle_count, racks + brokers))
     rack_order = draws[:, :racks].argsort(axis=1, kind="stable")
+    rack_order[::rounds] = (rack_order[::rounds, :1] + np.arange(racks)) % racks  # only the first rack is random
     broker_order = (np.repeat(np.arange(racks), rack_sizes) + draws[:, racks:]).argsort(axis=1, kind="stable")
 
     partition = np.arange(shuffle_count * brokers)[:, None]
@@ -79,21 +110,29 @@ def _random_topics(rack_sizes: Ints, copies: int, partition_count: int, region: 
     turn = np.cumsum(is_rack_used, axis=0)[partition, rack] + used_visits // racks
     first_broker = np.cumsum(rack_sizes) - rack_sizes
     members = broker_order[shuffle, first_broker[rack] + turn % rack_sizes[rack]]
-    return members.reshape(topic_count, -1, copies)[:, :partition_count]
+    return members.reshape(topic_count, -1, copies)
 
 
-def _typical_topic(topics: Ints, rack_sizes: Ints) -> Ints:
-    """Return the topic nearest to the medians: of the most leaders, the most replicas, and the most after a failure."""
+def _typical_layout(layouts: Ints, rack_sizes: Ints) -> Ints:
+    """Return the layout nearest to the medians: of the most leaders, replicas, and leaders after a failure."""
     rack_of = np.repeat(np.arange(len(rack_sizes)), rack_sizes)
-    leaders = topics[..., 0]
-    successors = topics[..., min(1, topics.shape[2] - 1)]
+    leaders = layouts[..., 0]
+    successors = layouts[..., min(1, layouts.shape[2] - 1)]
 
     def most_on_a_broker(brokers: Ints) -> Ints:
-        cells = brokers.reshape(len(topics), -1) + len(rack_of) * np.arange(len(topics))[:, None]
-        return np.bincount(cells.ravel(), minlength=len(topics) * len(rack_of)).reshape(len(topics), -1).max(axis=1)
+        cells = brokers.reshape(len(layouts), -1) + len(rack_of) * np.arange(len(layouts))[:, None]
+        return np.bincount(cells.ravel(), minlength=len(layouts) * len(rack_of)).reshape(len(layouts), -1).max(axis=1)
 
     leaders_without_rack = (np.where(rack_of[leaders] == rack, successors, leaders) for rack in range(len(rack_sizes)))
-    most_after_failure = np.max(list(map(most_on_a_broker, leaders_without_rack)), axis=0)
-    figures = np.array([most_after_failure, most_on_a_broker(topics), most_on_a_broker(leaders)])
-    medians = np.sort(figures, axis=1)[:, [len(topics) // 2]]
-    return topics[np.lexsort(np.abs(figures - medians))[0]].copy()
+    most_without_rack = np.max(list(map(most_on_a_broker, leaders_without_rack)), axis=0)
+    most_without_broker = list(map(_most_led_without_a_broker, leaders, successors))
+    figures = np.array([most_without_broker, most_without_rack, most_on_a_broker(layouts), most_on_a_broker(leaders)])
+    medians = np.sort(figures, axis=1)[:, [len(layouts) // 2]]
+    return layouts[np.lexsort(np.abs(figures - medians))[0]].copy()
+
+
+def _most_led_without_a_broker(leaders: Ints, successors: Ints) -> int:
+    """Return the most partitions that a broker leads after it has taken over those of another."""
+    brokers = int(max(leaders.max(), successors.max())) + 1
+    pairs, handed_over = np.unique(leaders * brokers + successors, return_counts=True)
+    return int((np.bincount(leaders, minlength=brokers)[pairs % brokers] + handed_over).max())

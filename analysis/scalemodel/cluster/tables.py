@@ -163,6 +163,9 @@ class Route:
         Whether every coordinator asks the other members of a key in the same order, so that they do not take turns.
     fetched : bool
         Whether the other members fetch a write from the leader, each with one fetch in flight.
+    feeds_lost_members : bool
+        Whether a leader also sends a write to the lost members. That is the state after their return and before they
+        lead again, in which no node that stayed up has less to do than during the failure.
     """
 
     needs: tuple[tuple[Need, ...], ...]
@@ -180,6 +183,7 @@ class Route:
     coordinated: bool = field(default=False, repr=False)
     keeps_order: bool = field(default=False, repr=False)
     fetched: bool = field(default=False, repr=False)
+    feeds_lost_members: bool = field(default=False, repr=False)
 
     @property
     def needs_leader(self) -> bool:

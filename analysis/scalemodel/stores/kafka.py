@@ -4,7 +4,8 @@
 - Requests: producers and consumers connect to the partition's leader. With acks=all, a message is acknowledged when
   all in-sync replicas have it. It is rejected if fewer than min.insync.replicas are in sync.
 - Failover: the controllers run separately and promote another in-sync replica. One in-sync replica is enough. A failed
-  follower stalls writes with acks=all for one failover time.
+  follower stalls writes with acks=all for one failover time. The other brokers are busiest after a broker has
+  returned, because they feed it again and still lead its partitions.
 - Limits: network, disks, and partitions per broker. Every replica writes each message. Consumer groups and followers
   read it from the leader.
 - Growth: one broker at a time, after partitions are reassigned. A single partition does not get faster.
@@ -12,10 +13,12 @@
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
 from .._mapping import FrozenMapping
+from ..cluster.striped import check_topics
+from ..errors import InputError
 from ..latency import Constant, Latency, Uniform, slowest
 from ..units import GB, GiB, MiB, days
 from .class_limits import REDPANDA_SETTINGS, recommended_partitions
@@ -157,6 +160,8 @@ class Kafka(Brokers):
     ----------
     partitions : int
         The total partition count of all topics. One worker per consumer group reads each partition, in order.
+    topics : int, optional
+        The number of topics, which share the partitions equally. By default, there is one.
     groups : int
         Consumer groups that read every message.
     min_in_sync : int
@@ -203,6 +208,17 @@ class Kafka(Brokers):
     vcpu: float | None = None
     max_partitions: int | None = None
     rack_aware: bool = False
+    topics: int | None = field(default=None, repr=False)
+
+    def __post_init__(self) -> None:
+        super().__post_init__()
+        if self.topics is None:
+            return
+        if not self._is_striped:
+            raise InputError(
+                "topics applies only to Kafka's brokers in the zones of one region: state the zones, or remove topics"
+            )
+        check_topics(self.topics, self.partitions)
 
     @property
     def least_in_sync(self) -> int:
@@ -253,7 +269,8 @@ class Kafka(Brokers):
         return self.rack_aware and self.regions == 1
 
     def _striped_shares(self, lost: Sequence[str] = ()) -> tuple[float, float]:
-        return striped_shares(self.nodes, self.replicas, min(self.zones, self.nodes), self.partitions, tuple(lost))
+        racks = min(self.zones, self.nodes)
+        return striped_shares(self.nodes, self.replicas, racks, self.partitions, tuple(lost), self.topics or 1)
 
     @property
     def busiest_share(self) -> float:
@@ -276,19 +293,22 @@ class Kafka(Brokers):
         """Return the bytes of the segments that await deletion."""
         return self.segments.expired_bytes(rate * self.message, self.partitions)
 
+    def _followers_fed(self, lost_brokers: float) -> float:
+        """Return all followers, because lost brokers fetch again before they lead again."""
+        return self.replicas - 1
+
     def through(self, rate: float, lost: Sequence[str] = ()) -> UsedShares:
         """Return the utilisation of the busiest broker at a message rate.
 
-        Failures hit the largest zones.
+        Failures hit the largest zones. A broker sends the most after their return, until leaders are elected again.
         """
         if self.replicas_left(lost) < self.least_in_sync:
             return {"replicas in sync": math.inf}
         live_brokers = self.nodes_left(lost)
         byte_rate = rate * self.message
-        lowest_share = self._replica_shares[0]
         busiest_share = self.busiest_share
         led_share = self._striped_shares(lost)[1] if self._is_striped else 1 / live_brokers
-        followers_per_partition = max(self.replicas - (self.nodes - live_brokers) * lowest_share - 1, 0.0)
+        followers_per_partition = self._followers_fed(self.nodes - live_brokers)
         shares = {
             "inbound bandwidth": byte_rate * busiest_share / self.bandwidth,
             "outbound bandwidth": byte_rate * (self.groups + followers_per_partition) * led_share / self.bandwidth,
@@ -321,6 +341,9 @@ class Redpanda(Kafka):
     @property
     def _is_striped(self) -> bool:
         return False
+
+    def _followers_fed(self, lost_brokers: float) -> float:
+        return max(self.replicas - lost_brokers * self._replica_shares[0] - 1, 0.0)
 
     @property
     def replicas_that_stall_writes(self) -> int:

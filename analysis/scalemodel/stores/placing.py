@@ -197,11 +197,13 @@ class Placing:
     has_write_coordinator : bool
         Whether a write without a leader passes through one replica, which forwards it to the others. So does a read.
     has_balanced_leaders : bool
-        Whether Kafka's leaders count as even, because an observed network includes whatever imbalance they have.
+        Whether Kafka's leaders have been reassigned evenly.
     has_even_shares : bool
         Whether the nodes are as even as the stated facts allow, with no guess about tokens or leaders.
     has_idle_fetches : bool
         Whether an observed latency shows that writes do not wait for the next fetch of Kafka's followers.
+    topics : int, optional
+        The number of Kafka's topics, which share the partitions equally. By default, there is one.
     """
 
     scheme: str = "table"
@@ -261,6 +263,7 @@ class Placing:
     has_idle_fetches: bool = field(default=False, repr=False)
     max_voters: int | None = field(default=None, repr=False)
     has_even_shares: bool = field(default=False, repr=False)
+    topics: int | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))

@@ -10,7 +10,7 @@ from functools import lru_cache
 import numpy as np
 
 from .._arrays import Bools, Ints
-from ..cluster.placing import MAX_RANGES, ranges
+from ..cluster.placing import ranges
 from ..cluster.striped import striped
 
 
@@ -44,9 +44,9 @@ def replica_shares(brokers: int, replicas: int, levels: tuple[int, ...]) -> tupl
 
 @lru_cache(maxsize=1024)
 def striped_shares(
-    brokers: int, replicas: int, racks: int, partitions: int, lost: tuple[str, ...]
+    brokers: int, replicas: int, racks: int, partitions: int, lost: tuple[str, ...], topics: int = 1
 ) -> tuple[float, float]:
-    """Return the highest share of a new Kafka topic that a broker holds, and that one leads after some failures.
+    """Return the highest share of new Kafka topics that a broker holds, and that one leads after some failures.
 
     Each lost node or zone is the one that leaves the most partitions to one leader.
 
@@ -56,7 +56,7 @@ def striped_shares(
     ((0.5, 0.16666666666666666), 0.25)
     """
     rack_of = np.sort(np.arange(brokers) % racks)
-    members = striped((tuple(np.bincount(rack_of).tolist()),), (replicas,), min(partitions, MAX_RANGES)).members
+    members = striped((tuple(np.bincount(rack_of).tolist()),), (replicas,), partitions, topics).members
     is_up = np.ones(members.shape, bool)
     for level in lost:
         domain_of_member = members if level == "node" else rack_of[members]

@@ -66,8 +66,8 @@ def cluster_tables(
     elif partitions and placing.shards and not shards_per_search:
         shards, zone_of = groups(zones, replicas, placing.apart)
         shards = unequal_groups(shards, partitions)
-    elif partitions and partitions <= MAX_RANGES and has_kafka_placement(placing):
-        shards = striped(zones, replicas, partitions)
+    elif partitions and (partitions <= MAX_RANGES or placing.topics) and has_kafka_placement(placing):
+        shards = striped(zones, replicas, partitions, placing.topics or 1)
     elif partitions and partitions <= MAX_RANGES and not (placing.hosted or placing.successors):
         shards, zone_of = partitioned(
             zones, replicas, partitions, staggered=bool(shards_per_search), apart=placing.apart
@@ -128,6 +128,7 @@ def cluster_tables(
             after_leader=placing.ships_after_flush or placing.ships_after_apply,
             coordinated=is_coordinated,
             fetched=runs_kafka(placing) and not placing.has_idle_fetches,
+            feeds_lost_members=runs_kafka(placing) and not placing.successors,
         ),
         trips=np.array(trips),
         clients=np.array(clients),

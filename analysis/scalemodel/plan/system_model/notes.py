@@ -8,7 +8,7 @@ from ..._mapping import without_none
 from ..._planner.checks import Check, Target, missed_checks
 from ...display import format_share
 from ...services.causes import LatencyCause
-from ...services.components import System
+from ...services.components import Part, System
 from ...services.losses import nodes_left
 from ...services.queue_rules import QueueRules
 from ...services.saturation import after_failing, overload, recovers
@@ -18,7 +18,7 @@ from ...stores.kafka import Kafka
 from ...stores.queues import DISK as QUEUE_DISK
 from ..cluster_model.design.connections import CONNECTIONS, POOL
 from ..cluster_model.state.resources import DATABASE_SIZE, DISK_SPACE, MEMORY, NETWORK_IN, NETWORK_OUT
-from ..cluster_model.wording.log_wording import assumed_segments
+from ..cluster_model.wording.log_wording import assumed_segments, assumed_topics
 from ..cluster_model.wording.machine_wording import node_price_note
 from ..cluster_model.wording.notes import vendor_notes
 from ..values.note import Note, as_notes
@@ -72,14 +72,23 @@ def price_notes_of(model: MeasuredSystem) -> list[Note]:
     notes = as_notes(node_price_note(store.design.node) for store in model.stores.values())
     notes += [note for name in model.stores for note in vendor_notes(store_cluster(model.system, name))]
     notes += [note for name in model.system.parts for note in _segment_notes(model, name)]
+    for name, part in model.system.parts.items():
+        queue = kafka_of(part)
+        if queue is not None and queue._is_striped and queue.topics is None and queue.nodes > queue.replicas:
+            notes.append(assumed_topics(f"queues.{name}.topics"))
     return list(dict.fromkeys(notes))
+
+
+def kafka_of(part: Part) -> Kafka | None:
+    """Return the brokers of a queue on Kafka or Redpanda."""
+    queue = part.rules.queue if isinstance(part.rules, QueueRules) else None
+    return queue if isinstance(queue, Kafka) else None
 
 
 def _segment_notes(model: MeasuredSystem, name: str) -> list[Note]:
     """Return the note on the segments of a queue whose disks are checked."""
-    rules = model.system.parts[name].rules
-    queue = rules.queue if isinstance(rules, QueueRules) else None
-    if not isinstance(queue, Kafka) or queue.disk is None or queue.retention is None:
+    queue = kafka_of(model.system.parts[name])
+    if queue is None or queue.disk is None or queue.retention is None:
         return []
     rate = loads_of(model.system, [name]).get(name, IDLE_LOAD)["rate"]
     expired_bytes = queue.expired_bytes(rate)

@@ -20,9 +20,10 @@ from ...services.queue_rules import QueueRules
 from ...services.state import FULL
 from ...stores.quotas import QUANTITIES
 from ..cluster_model.state.costs import currency_of
+from ..cluster_model.wording.log_wording import REASSIGNMENT
 from ..cluster_model.wording.machine_wording import machine_warnings
 from ..cluster_model.wording.notes import crowded_zone, vendor_limit_warnings
-from ..cluster_model.wording.transient_warnings import rebuild_warnings
+from ..cluster_model.wording.transient_warnings import failback_warnings, rebuild_warnings
 from ..values.catalogue import machine_types
 from ..values.text import digits_near, fails, joined, listed
 from .connection_remedies import lacks_connections
@@ -31,7 +32,7 @@ from .failures import culprits, is_about_failures
 from .figures import name_of, overuse_text, utilisation_text, value_text
 from .measurements import AVAILABILITY, CONNECTIONS, LAGS, LATENCIES, QUOTA, TIMES, UTILISATION
 from .model import SystemModel
-from .notes import cold_risk, retry_risk
+from .notes import cold_risk, kafka_of, retry_risk
 from .partition_counts import roomy_partition_count
 from .polling import polling_hint
 from .sizes import changed_sizes, partitions_of, size_text
@@ -203,8 +204,13 @@ class SystemWording:
         )
 
     def about(self, fixed: SystemModel) -> str:
-        """Say why a fix adds partitions, or return an empty text."""
+        """Say why a fix adds partitions, and that new brokers need a reassignment; or return an empty text."""
         new_sizes = changed_sizes(self.model.system, fixed.system)
+        logs = [kafka_of(part) for name, part in self.model.system.parts.items() if name in new_sizes]
+        resizes_kafka = any(log is not None and log.system == "kafka" for log in logs)
+        return joined(self._about_partitions(fixed, new_sizes), REASSIGNMENT if resizes_kafka else "")
+
+    def _about_partitions(self, fixed: SystemModel, new_sizes: Mapping[str, int]) -> str:
         for queue in self.model.system.parts.values():
             if queue.consumer is None or not queue.partitions or partitions_of(queue) not in new_sizes:
                 continue
@@ -267,6 +273,7 @@ class SystemWording:
             if store.design.listing is not None:
                 risks += [f'Store "{name}": {note}' for note in store.design.listing.notes]
             risks += vendor_limit_warnings(store, name) + rebuild_warnings(store, name)
+            risks += failback_warnings(store, name)
             risks += machine_warnings(store.design.node.machine, store.design.placing.system, name)
         return risks + list(filter(None, [*self._queue_warnings(), *connection_warnings(self.model)]))
 

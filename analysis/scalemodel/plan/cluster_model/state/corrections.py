@@ -8,7 +8,6 @@ from ....cluster import fullest
 from ....cluster.resources import ResourceDemand
 from ....errors import InputError
 from ....latency import Latency
-from ....stores.tables import runs_kafka
 from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance
 from ..design.connections import ObservedConnections
 from ..design.design import Design, Latencies
@@ -49,16 +48,6 @@ def with_observed_cpu(design: Design) -> Design:
     return replace(design, placing=replace(placing, replays_writes=False)) if placing.has_shared_volume else design
 
 
-def with_observed_leaders(design: Design) -> Design:
-    """Return a design as an observed network is read for it: Kafka's leaders are even.
-
-    The correction then includes their real imbalance, and keeps it at every size. The imbalance of a new topic would
-    explain a part of the measured traffic as load that disappears with more brokers.
-    """
-    placing = design.placing
-    return replace(design, placing=replace(placing, has_balanced_leaders=True)) if runs_kafka(placing) else design
-
-
 def shows_idle_fetches(design: Design, write_p99: float) -> bool:
     """Return whether an observed p99 is too low for Kafka's writes to wait for a second round trip."""
     trip = max(design.trips)
@@ -69,8 +58,6 @@ def calibrated(design: Design, calibration: Calibration) -> Design:
     """Return an uncalibrated design with the corrections of an observation."""
     if calibration.of("cpu"):
         design = with_observed_cpu(design)
-    if calibration.of("network"):
-        design = with_observed_leaders(design)
     if calibration._has_idle_fetches and "write_p99" not in calibration.replaced_inputs:
         design = replace(design, placing=replace(design.placing, has_idle_fetches=True))
     latency_factors = {key: calibration.factor(key) for key in LATENCY_KEYS if calibration.of(key)}

@@ -44,10 +44,10 @@ from ..state.state import NEGLIGIBLE_SHARE, Model
 from .availability_wording import downtime_causes, replica_setting_cause, timeout_clause
 from .connection_wording import connection_warnings, limit_failure, pool_failure
 from .growth_notes import cold_nodes_note, hot_key_note
-from .log_wording import leaders_cause, segments_cause
+from .log_wording import leaders_cause, reassignment_text, return_text, segments_cause
 from .machine_wording import link_cause, machine_warnings
 from .notes import advised_fill_note, crowded_zone, vendor_limit_warnings
-from .transient_warnings import cache_warnings, rebuild_clause, rebuild_note, rebuild_warnings
+from .transient_warnings import cache_warnings, failback_warnings, rebuild_clause, rebuild_note, rebuild_warnings
 
 MIN_HOT_KEY_SHARE = 0.25
 """Share of a node's load above which a single key is named as its cause."""
@@ -266,7 +266,8 @@ class ClusterWording:
     def about(self, fixed: ClusterModel) -> str:
         """Say what is to be known about the new nodes of a fix, or return an empty text."""
         current = self.cluster.design
-        return joined(self._about_size(fixed), cold_nodes_note(current, fixed.design), hot_key_note(current, fixed))
+        steps = reassignment_text(current, fixed.design), cold_nodes_note(current, fixed.design)
+        return joined(self._about_size(fixed), *steps, hot_key_note(current, fixed))
 
     def _about_size(self, fixed: ClusterModel) -> str:
         """Say where a first replica belongs, how full the disks stay, or why a smaller size is not the fix."""
@@ -536,9 +537,10 @@ class ClusterWording:
             *vendor_limit_warnings(cluster),
             *connection_warnings(cluster),
             *rebuild_warnings(cluster),
+            *failback_warnings(cluster),
             *cache_warnings(cluster),
             *machine_warnings(cluster.design.node.machine, cluster.design.placing.system),
-            *filter(None, [remote_miss_text(cluster)]),
+            *filter(None, [remote_miss_text(cluster), return_text(cluster)]),
         ]
 
 

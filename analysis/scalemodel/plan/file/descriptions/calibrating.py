@@ -28,7 +28,6 @@ from ...cluster_model.state.corrections import (
     shows_idle_fetches,
     task_scale,
     with_observed_cpu,
-    with_observed_leaders,
 )
 from ...cluster_model.state.observed_latency import with_latency_corrections
 from ...cluster_model.state.resources import stored_bytes
@@ -130,7 +129,7 @@ class Calibrator(NamedTuple):
         def model_with(trial_values: Mapping[str, Any]) -> Model:
             model = self._model(design_tables, trial_values)._with_call_load(call_load)
             design = with_observed_cpu(model.design) if "cpu" in measurements else model.design
-            return Model(with_observed_leaders(design) if "network" in measurements else design, model.workload)
+            return Model(design, model.workload)
 
         model = model_with(values)
         _check_measurable(model, measurements)

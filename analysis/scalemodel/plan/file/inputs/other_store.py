@@ -73,6 +73,8 @@ def _drop_keys(table: dict[str, Any], store: Store, *, is_placement: bool) -> li
     """Remove the keys of a table that a store does not have, and return them."""
     rules = {rule.key: rule.value for rule in store.rules}
     names = [name for name in dict.fromkeys(_foreign_keys(table, rules, is_placement=is_placement)) if name in table]
+    if "topics" in table and not store.runs_kafka:
+        names.append("topics")
     for name in names:
         del table[name]
     if "placement.partition" in rules and isinstance(table.get("regions"), dict):

@@ -190,6 +190,7 @@ class PlacementTable(StrictTable):
     max_write_units: Positive | None = None
     max_cores: Whole | None = None
     standbys: Annotated[int, Field(ge=0)] = 0
+    topics: Whole | None = None
     coordinator: CoordinatorTable | None = None
 
     def build(self, options: Mapping[str, Any], system: str = "custom") -> Placing:

@@ -6,11 +6,13 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, ConfigDict, Field
 
+from ....cluster.striped import check_topics
 from ....errors import InputError
 from ....stores import read_nodes, store_of
 from ....stores.listings import Listing, sorted_by_place
 from ....stores.placing import Placing
 from ....stores.systems import replicates_like
+from ....stores.tables import has_kafka_placement
 from ....topology import RoundTrips
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
@@ -173,6 +175,7 @@ class PlanTables(StrictTable):
         if placement.partition is not None and zones == 1 and "zone" in self.targets().lost:
             zones = replicas // max(len(regions), 1)  # a provider keeps the replicas of a partition apart
         placing = placement.build(_scheme_options(placement), self._system)
+        _check_topics(placing)
         if placing.reads_from == "all_shards" and self.workload.retention is not None:
             placing = replace(placing, has_rolling_indices=True)
         if self.workload.data is not None:  # a size on disk includes the indices
@@ -421,6 +424,16 @@ def by_region(table: Any, regions: tuple[str, ...], key: str, default: float | N
             f"(got {', '.join(table)})"
         )
     return tuple(table.get(region, default) for region in regions)
+
+
+def _check_topics(placing: Placing) -> None:
+    if placing.topics is None:
+        return
+    if not has_kafka_placement(placing):
+        raise InputError("placement.topics applies only to partitions that Kafka spreads over zones: remove it")
+    if placing.partitions is None:
+        raise InputError("placement.topics needs placement.partitions: set that to the total of all topics")
+    check_topics(placing.topics, placing.partitions)
 
 
 def _scheme_options(placement: PlacementTable) -> dict[str, Any]:

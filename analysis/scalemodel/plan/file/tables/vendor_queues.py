@@ -61,6 +61,7 @@ class VendorQueueTable(CallersTable):
     zones: Whole | None = None
     shards: Whole | None = None
     partitions: Whole | None = None
+    topics: Whole | None = None
     queues: Whole | None = None
     streams: Whole | None = None
     replicas: Whole | None = None
