@@ -51,6 +51,7 @@ EXPERIMENTS = (
     "kafka_acks",
     "kafka_partitions",
     "kafka_held_out",
+    "kafka_failures",
 )
 
 

@@ -42,7 +42,13 @@ fixed.
 
 Topics have 36 partitions. Segments and copies are scaled down to megabytes. Kafka used nine tenths of its throttle.
 
-{partitions}"""
+{partitions}
+
+These are the bytes that the busiest of six brokers sends, as a multiple of the ingest, with two consumer groups. Each
+cell is the median of seven sets of topics in their worst failure. A broker or rack that is *back* does not lead yet.
+Five replicas were first run after the model was fixed.
+
+{failures}"""
 
 UNIT_SUFFIXES = {"": "", "%": "%", "s": " s", "MB": " MB"}
 
@@ -65,6 +71,7 @@ def sections(results: Path) -> list[str]:
             release=_release(kafka),
             acks=_acks_table(kafka),
             partitions=_figures_table(kafka[kafka["experiment"] == "kafka_partitions"]),
+            failures=_bytes_table(kafka),
         ),
     ]
 
@@ -103,6 +110,21 @@ def _acks_table(figures: pd.DataFrame) -> str:
                 for label in kafka_model.PERCENTILES
             }
             for distance in kafka_model.DISTANCES + kafka_model.HELD_OUT_DISTANCES
+        ]
+    )
+
+
+def _bytes_table(figures: pd.DataFrame) -> str:
+    def cell(quantity: str) -> str:
+        if quantity not in figures.index:
+            return "not run"
+        return f"{figures['measured'][quantity]:.2f} ({figures['predicted'][quantity]:.2f})"
+
+    return markdown_table(
+        [
+            {"36 partitions in": topics.name}
+            | {state: cell(kafka_model.BYTES_OUT.format(topics.name, state)) for state in kafka_model.FAILURE_STATES}
+            for topics in kafka_model.TOPICS
         ]
     )
 

@@ -3,13 +3,14 @@
 import math
 import os
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager
 from functools import partial
 from typing import Any
 
 import numpy as np
 import pandas as pd
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, ElectionType, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from confluent_kafka.cimpl import NewTopic
 
@@ -52,6 +53,50 @@ class KafkaClient:
             "message.timeout.ms": 1000 * MAX_DELIVERY_SECONDS,
         }
         return Producers([Producer(settings) for _ in range(count)], topic, len(self._partitions(topic)))
+
+    def wait_until_in_sync(self) -> None:
+        """Wait until the replicas of all running brokers are in sync, and no others."""
+        running = set(self.cluster.processes)
+        self._wait_for_partitions(lambda partition: set(partition.isrs) == set(partition.replicas) & running)
+
+    def elect_preferred_leaders(self) -> None:
+        """Give each partition its first leader back."""
+        self._admin.elect_leaders(ElectionType.PREFERRED).result()
+        self._wait_for_partitions(lambda partition: partition.leader == partition.replicas[0])
+
+    @contextmanager
+    def round_trip(
+        self, partitions: Sequence[tuple[str, int]], messages: int, message_bytes: int, groups: int
+    ) -> Iterator[None]:
+        """Write messages to each partition, and read them in each group. The connections stay open in the block."""
+        settings = self._settings | {"bootstrap.servers": self.cluster.bootstrap}
+        producer = Producer(settings | {"enable.idempotence": True})
+        reports: list[Any] = []
+        for topic, partition in partitions:
+            for _ in range(messages):
+                value = os.urandom(message_bytes)
+                producer.produce(topic, value, partition=partition, on_delivery=lambda _, sent: reports.append(sent))
+        if producer.flush(MAX_DELIVERY_SECONDS) or any(report.error() for report in reports):
+            raise RuntimeError("not all messages were delivered")
+        first_offsets = {(report.topic(), report.partition()): report.offset() for report in reversed(reports)}
+        with ExitStack() as consumers:
+            for group in range(groups):
+                consumer = Consumer(settings | {"group.id": f"group-{group}", "enable.auto.commit": False})
+                consumers.enter_context(closing(consumer))
+                consumer.assign([TopicPartition(*partition, offset) for partition, offset in first_offsets.items()])
+                if len(consumer.consume(len(reports), MAX_DELIVERY_SECONDS)) < len(reports):
+                    raise RuntimeError("not all messages were read")
+            yield
+
+    def _wait_for_partitions(self, is_ready: Callable[[Any], bool]) -> None:
+        def all_are_ready() -> bool:
+            try:
+                topics = self._metadata().topics.values()
+            except KafkaException:  # the broker that was asked has just stopped
+                return False
+            return all(is_ready(partition) for topic in topics for partition in topic.partitions.values())
+
+        self._wait_for(all_are_ready, "all partitions")
 
     def _metadata(self) -> Any:
         return self._admin.list_topics(timeout=10)

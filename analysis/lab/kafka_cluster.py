@@ -42,8 +42,8 @@ class KafkaCluster:
 
     @property
     def bootstrap(self) -> str:
-        """The address at which clients find the cluster."""
-        return f"127.0.0.1:{self._ports[1]}"
+        """The addresses at which clients find the cluster."""
+        return ",".join(f"127.0.0.1:{self._ports[node]}" for node in self.processes if node)
 
     def grow(self, brokers: int) -> None:
         """Start nodes until the cluster has the given number of brokers."""
@@ -61,10 +61,10 @@ class KafkaCluster:
         self.processes[node] = process
         self.servers.wait_for(lambda: listens(self._ports[node]), f"node {node}", process, java.MAX_WAIT_SECONDS)
 
-    def kill(self, *nodes: int) -> None:
-        """End nodes without a controlled shutdown. By default, all are ended."""
+    def kill(self, *nodes: int, how: signal.Signals = signal.SIGKILL) -> None:
+        """End nodes, or by default all. SIGTERM causes a controlled shutdown."""
         for node in nodes or list(self.processes):
-            self.servers.end(self.processes.pop(node), signal.SIGKILL)
+            self.servers.end(self.processes.pop(node), how)
 
     def reassign(self, topic: str, replicas: Sequence[int], throttle: float) -> None:
         """Move the only partition of a topic with Kafka's own tool, at a limited number of bytes per second."""

@@ -3,11 +3,14 @@
 import itertools
 import math
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, NamedTuple
 
 import numpy as np
 
 from scalemodel.plan import Model, Plan
+from scalemodel.plan.cluster_model.state.resources import network_demands
+from scalemodel.plan.cluster_model.wording.log_wording import still_down
 from scalemodel.stores.kafka import SEGMENTS
 from scalemodel.units import ms
 
@@ -56,6 +59,37 @@ HELD_OUT_DISTANCES = (
     Distance("100 ms apart, busy", round_trip=100 * ms, rate=60),
     Distance("five replicas, 15 ms apart, busy", round_trip=15 * ms, rate=150, replicas=5),
 )
+
+
+class Topics(NamedTuple):
+    """Topics that share `PARTITIONS` equally, on `FAILOVER_BROKERS` in three racks."""
+
+    name: str
+    topics: int
+    replicas: int = 3
+
+
+TOPICS = (Topics("one topic", 1), Topics("12 topics", 12), Topics("3 topics, five replicas", 3, replicas=5))
+GROUPS = 2
+FAILURE_STATES = ("healthy", "broker down", "broker back", "rack down", "rack back")
+BYTES_OUT = "{}: bytes out, {}"
+
+
+def bytes_out(condition: Topics) -> dict[str, float]:
+    """Return what the busiest broker sends in each of `FAILURE_STATES`, as a multiple of the ingest."""
+    plan = Plan.of(
+        system="kafka",
+        workload={"ingest": "100 MB/s", "object_bytes": "10 kB", "groups": GROUPS},
+        cluster={"nodes": FAILOVER_BROKERS, "zones": 3, "capacity": 1e6},
+        placement={"partitions": PARTITIONS, "topics": condition.topics, "replicas": condition.replicas},
+    )
+    healthy = Model(plan.design, plan.workload).under(plan.workload.load.mean())
+    states = [healthy]
+    for lost in ("node", "zone"):
+        returned = replace(healthy, lost=lost)
+        states += [still_down(returned), returned]
+    _, sent = network_demands(1 / plan.workload.write_rate)
+    return {name: state.busiest_use(sent) for name, state in zip(FAILURE_STATES, states, strict=True)}
 
 
 def write_latency(reading: Mapping[str, float], distance: Distance) -> dict[str, float]:

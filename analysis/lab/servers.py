@@ -31,6 +31,7 @@ PACKAGES = {
     "prometheus-postgres-exporter": "prometheus-postgres-exporter",
     "prometheus-redis-exporter": "prometheus-redis-exporter",
     "redis-server": "redis-server",
+    "ss": "iproute2",
 }
 """The Debian and Ubuntu package of each program."""
 

@@ -18,7 +18,8 @@ def test_without_java_the_lab_says_what_to_install(monkeypatch, capsys, store):
     pytest.importorskip("confluent_kafka")
     monkeypatch.setattr(servers, "find", lambda program: None)
     assert main([store]) == 0
-    assert capsys.readouterr().out.count("Run: sudo apt-get install openjdk-17-jre-headless maven\n") == 3
+    advice = "Run: sudo apt-get install openjdk-17-jre-headless maven"
+    assert capsys.readouterr().out.count(advice) == {"cassandra": 3, "kafka": 4}[store]
 
 
 def test_jars_are_fetched_once_and_a_failed_download_leaves_nothing(monkeypatch, tmp_path):

@@ -6,7 +6,7 @@ from lab.findings import read_findings
 from paths import DATA
 from recorded_runs import factor, measured, readings
 
-FIGURES = measured("kafka_acks", "kafka_partitions")
+FIGURES = measured("kafka_acks", "kafka_partitions", "kafka_failures")
 READING = {label: readings("kafka_acks")[model.READING.format(label)] for label in model.PERCENTILES}
 
 
@@ -42,3 +42,14 @@ def test_a_broker_that_copies_more_slowly_than_producers_write_never_catches_up(
     (finding,) = (row for row in read_findings(DATA / "measured" / "rules") if row["question"] == model.SLOW_CATCH_UP)
     assert finding["measured"] == "no"
     assert not model.catches_up_with_faster_ingest()
+
+
+@pytest.mark.parametrize("topics", model.TOPICS, ids=lambda topics: topics.name)
+def test_a_failure_and_its_return_raise_the_bytes_of_the_busiest_broker_as_predicted(topics):
+    predicted_bytes = model.bytes_out(topics)
+    real_bytes = {
+        state: FIGURES.loc[model.BYTES_OUT.format(topics.name, state), "measured"] for state in predicted_bytes
+    }
+    for state in model.FAILURE_STATES[1:]:
+        real_ratio = real_bytes[state] / real_bytes["healthy"]
+        assert predicted_bytes[state] / predicted_bytes["healthy"] == pytest.approx(real_ratio, rel=0.12), state
