@@ -202,7 +202,8 @@ def _placement_count(cluster: Cluster, keys: Keys) -> int:
     """Return how often the hot keys are placed: the more the load of a node varies, the more often."""
     if len(cluster.shards) == 1 and np.isinf(cluster.shards.tokens) and cluster.shards.copies is None:
         return 1  # all placements are equal
-    needed_placements = min(_load_variance(cluster, keys) / MAX_LOAD_ERROR**2, MAX_CELLS // len(cluster.nodes))
+    placements_for_skew = _load_variance(cluster, keys) / MAX_LOAD_ERROR**2 + 1e-6  # round inputs give whole numbers
+    needed_placements = min(placements_for_skew, MAX_CELLS // len(cluster.nodes))
     return int(min(max(needed_placements, MIN_PLACEMENTS), MAX_PLACEMENTS))
 
 
