@@ -67,7 +67,7 @@ def test_a_hot_key_cache_is_preferred_to_nodes_that_pass_only_by_luck():
     assert cache.change == {"cache.objects": 10, "cache.policy": "lfu"}
     assert (cache.nodes, cache.disruption, round(cache.headroom, 2)) == (36, "redesign", 0.18)
     assert "stale" in cache.tradeoffs[0]
-    assert (nodes.change, round(nodes.chance, 2)) == ({"cluster.nodes": 51}, 0.56)
+    assert (nodes.change, round(nodes.chance, 2)) == ({"cluster.nodes": 51}, 0.55)
     assert cache.chance >= 0.9
 
 
@@ -168,7 +168,7 @@ def test_a_migration_that_saves_half_is_only_listed():
             machines(3, "m5.large", disk="2 TB"),
             (60_000, 2, 0.66),
             (1_700_000_000, "1 kB", 0),
-            {"cluster.machine": "m7g.large", "cluster.disk": 2_400_000_000_000},
+            {"cluster.machine": "m5.xlarge", "cluster.disk": 2_400_000_000_000},
         ),
         (
             "rds",
@@ -369,7 +369,7 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
         "  option                           nodes  cost/year  headroom  chance",
         "> a cache for the 10 hottest keys     36    $56,300       18%    100%",
         "    Redesign: reads may be stale, and each client needs the cache.",
-        "  51 nodes                            51    $79,700      < 1%     56%",
+        "  51 nodes                            51    $79,700      < 1%     55%",
     ]
 
 

@@ -129,12 +129,12 @@ def test_a_broker_takes_over_the_consumers_of_two_partitions():
     most_streams = 0
     for lost in range(12):
         live_replicas = [[node for node in replicas if node != lost] for replicas in members]
-        streams = np.bincount([live[0] for live in live_replicas], [len(live) - 1 + 4 for live in live_replicas])
+        streams = (2 + 4) * np.bincount([live[0] for live in live_replicas])  # after the return, with both followers
         most_streams = max(most_streams, streams.max())
     model = Model(plan.design, plan.workload)
     healthy, degraded = (model.under(500_000, lost).utilisation.median for lost in (None, "node"))
-    assert most_streams == 26
-    assert degraded / healthy == pytest.approx(26 / 18, rel=1e-3)
+    assert most_streams == 30
+    assert degraded / healthy == pytest.approx(30 / 18, rel=1e-3)
     evaluation = plan.evaluate()
     assert not evaluation.holds
     assert "Reassigning" not in evaluation.verdict

@@ -19,10 +19,10 @@ RULES = QueueRules(BROKERS, Constant(0.002), clusters=3, handling=0.2, retained_
 
 
 def test_throughput_with_a_region_and_a_broker_down():
-    """A region gets 600 messages/s. Five leaders send each to four groups and to 1.5 followers."""
-    expected = {"inbound bandwidth": 0.15, "outbound bandwidth": 0.3 * 5.5 / 5, "disk bandwidth": 0.075}
+    """A region gets 600 messages/s. Five leaders send each to four groups and, after the return, to both followers."""
+    expected = {"inbound bandwidth": 0.15, "outbound bandwidth": 0.3 * 6 / 5, "disk bandwidth": 0.075}
     assert RULES.through(1200, ("region", "node")) == pytest.approx(expected)
-    assert RULES.under(200, 1000, ("region", "node")).utilisation == pytest.approx(0.33)
+    assert RULES.under(200, 1000, ("region", "node")).utilisation == pytest.approx(0.36)
     assert RULES.capacity == pytest.approx(2000 / 6)
     assert RULES.fewest == 9
     assert RULES.amounts(1200)["max_in_flight"] == pytest.approx(80)

@@ -146,8 +146,8 @@ def test_express_brokers_hold_more_partitions(machine, partitions, holds):
     assert msk_queue(machine=machine, partitions=partitions).evaluate().holds is holds
 
 
-@pytest.mark.parametrize(("partitions", "holds"), [(7900, True), (8100, False)])
-def test_redpanda_holds_1000_partitions_per_core(partitions, holds):
+@pytest.mark.parametrize(("partitions", "holds"), [(39_900, True), (40_100, False)])
+def test_redpanda_holds_5000_partitions_per_core(partitions, holds):
     assert msk_queue(system="redpanda", machine="i4i.4xlarge", partitions=partitions).evaluate().holds is holds
 
 

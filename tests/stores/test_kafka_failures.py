@@ -46,7 +46,7 @@ def test_redpanda_is_judged_while_its_brokers_are_down():
 
 def test_the_answer_names_the_state_the_topics_and_the_reassignment():
     text = text_of(six_brokers().evaluate())
-    assert "is at 83% with one zone down. The table shows 111%" in text
+    assert "is at 83% with one zone down, and at 111% when the lost brokers are back" in text
     assert "one topic (placement.topics)" in text
     assert "also reassign them" in text
     assert "one topic" not in text_of(six_brokers(topics=1).evaluate())

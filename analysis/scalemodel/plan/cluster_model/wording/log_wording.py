@@ -62,8 +62,8 @@ def return_text(cluster: MeasuredCluster) -> str:
     if use_when_down == use_after_return or returned.without_quorum > NEGLIGIBLE_SHARE:
         return ""
     return (
-        f"The busiest broker is at {use_when_down} {situation.when}. The table shows {use_after_return}, which it "
-        "reaches when the lost brokers are back but do not lead yet."
+        f"The busiest broker is at {use_when_down} {situation.when}, and at {use_after_return} when the lost brokers "
+        "are back but do not lead yet. The target applies to the higher figure."
     )
 
 
