@@ -198,9 +198,8 @@ def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
         compare(result, old, new, policy)
         is_named = any(path[-1] in row.name and "not checked" in row.new for row in result.inputs)
         is_judged = result.figures["headroom"] < old.figures["headroom"] or is_busier(new, old)
-        is_judged |= name in ("KafkaTopic", "ElastiCache", "MemoryDB") and "weakens the guarantees" in " ".join(
-            result.notes
-        )
+        only_loses_copies = name == "KafkaTopic" or path[-1] in ("replicas_per_node_group", "num_replicas_per_shard")
+        is_judged |= only_loses_copies and "weakens the guarantees" in " ".join(result.notes)
         if not (is_judged or is_named or result.problems):
             unnoticed.append((path, result.inputs))
     assert unnoticed == []

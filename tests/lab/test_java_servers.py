@@ -19,7 +19,9 @@ def test_without_java_the_lab_says_what_to_install(monkeypatch, capsys, store):
     monkeypatch.setattr(servers, "find", lambda program: None)
     assert main([store]) == 0
     advice = "Run: sudo apt-get install openjdk-17-jre-headless maven"
-    assert capsys.readouterr().out.count(advice) == {"cassandra": 3, "kafka": 4}[store]
+    output = capsys.readouterr().out
+    assert output.count(f"{advice}\n") == 3
+    assert output.count(f"{advice} iproute2\n") == (store == "kafka")
 
 
 def test_jars_are_fetched_once_and_a_failed_download_leaves_nothing(monkeypatch, tmp_path):

@@ -106,7 +106,7 @@ def headroom(
 
 
 def _is_known_to_pass(check: Check, factor: float) -> bool:
-    """Return whether the model can tell at once that a check passes at a multiple of its load."""
+    """Return whether a shortcut of the model shows that a check passes at a multiple of its load."""
     if not 0 < factor < MAX_FACTOR:
         return False
     return bool(check.model.meets(check.target, replace(check.situation, load=factor * check.situation.load)))

@@ -149,7 +149,7 @@ class MeasuredCluster:
         return rate / mean if mean and rate is not None else math.inf
 
     def is_missed_at_any_load(self, target: Target, situation: Situation) -> bool:
-        """Return whether `max_load` is 0. For a latency, one check tells that, unless cache entries expire."""
+        """Return whether `max_load` is 0. For a latency, an idle check decides, unless cache entries expire."""
         if self.model.expires or not _is_latency(target):
             return self.max_load(target, situation) == 0
         return self._is_slow_when_idle(target, situation)

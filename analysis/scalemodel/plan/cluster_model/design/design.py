@@ -560,7 +560,7 @@ class Design(EvenCluster):
 
 
 def even_tables(design: Design) -> Cluster:
-    """Return the nodes, shards and routes of a design. They tell where the replicas are, but not who holds most."""
+    """Return the nodes, shards and routes of a design, before its scheme or listing makes the shares unequal."""
     region_names = tuple(design.held)
     region_index = {"any": -1, **{name: i for i, name in enumerate(region_names)}}
     reads, writes = (

@@ -11,7 +11,7 @@ MAX_SIZE_RATIO = 1.5
 """The factor by which two statements of the same size may differ without a warning. An assumption."""
 
 MAX_HISTORY_OVER_OBSERVED = 1.05
-"""The factor by which a history may end above the data of an observed disk without a warning."""
+"""The factor by which a history may end above the data of an observed disk without a warning. An assumption."""
 
 
 def with_objects(table: WorkloadTable, compression: float, overhead: float) -> WorkloadTable:
