@@ -40,6 +40,14 @@ USUAL_ZONE = 1e-4
 FAILOVERS_PER_YEAR = 24
 """Default number of times per year that the leader of a key fails or restarts."""
 
+MAX_CRASHES_PER_YEAR = 3
+"""The most failovers per year that are taken for crashes (an assumption). The others are orderly restarts."""
+
+
+def write_stalls_per_year(failovers_per_year: float, stalling_replicas: int) -> float:
+    """Return how often a key's writes wait for a failover. A follower that restarts in order stalls nothing."""
+    return failovers_per_year + (stalling_replicas - 1) * min(failovers_per_year, MAX_CRASHES_PER_YEAR)
+
 
 def down_from_mtbf(mtbf: float, mttr: float) -> float:
     """Return the unavailability for a mean uptime and a mean repair time in seconds: ``mttr / (mtbf + mttr)``.

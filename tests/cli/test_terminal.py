@@ -70,8 +70,9 @@ def test_an_example_fits_40_lines_and_all_has_the_rest(path):
 
 
 def test_the_largest_miss_is_named_after_the_first():
-    text = one_line(str(orders_evaluation()))
-    assert text.index("Fails with one zone down") < text.index("Largest miss: 77% on Black Friday.")
+    plan = Plan.of(**tomllib.loads(ORDERS_PLAN)).with_values({"events": {"Black Friday": 3.2}})
+    text = one_line(str(plan.evaluate()))
+    assert text.index("Fails with one zone down") < text.index("Largest miss: 82% on Black Friday.")
 
 
 def test_the_largest_miss_of_an_overload_is_the_utilisation():

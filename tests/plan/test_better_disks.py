@@ -70,7 +70,7 @@ def test_a_guessed_disk_leaves_the_headroom_to_the_measured_cpu(iops):
         observed={"rate": 19_200, "nodes": 6, "machine": "r6i.4xlarge", "cpu": "24%", "disk": "700 GB"},
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
-    assert plan.evaluate().headroom == pytest.approx(1.39, abs=0.01)
+    assert plan.evaluate().headroom == pytest.approx(1.34, abs=0.01)
 
 
 def random_tables(system, measurements):

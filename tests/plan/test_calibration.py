@@ -54,13 +54,14 @@ def test_observed_cpu_defines_the_capacity_without_a_machine():
     assert plan.design.capacity == pytest.approx(2.3 * 12_000 / 6 / 0.45, rel=1e-3)
     shares = [cpu_of(plan, 8_000), cpu_of(plan), cpu_of(plan, lost="zone")]
     reads = 0.7 * (0.6 + 2 * 0.4)  # once for the request, and on two replicas
-    assert shares == pytest.approx([0.30, 0.45, 0.45 * 6 / 4 * (reads + 0.3 * 2) / (reads + 0.3 * 3)], abs=0.005)
+    healthy, degraded = (reads + 0.3 * (0.6 + replicas * 0.4) for replicas in (3, 2))
+    assert shares == pytest.approx([0.30, 0.45, 0.45 * 6 / 4 * degraded / healthy], abs=0.005)
     assert plan.replace(rate=16_000).evaluate().change.change == {"cluster.nodes": 12}
 
 
 @pytest.mark.parametrize(
     ("change", "cpu"),
-    [({"nodes": 3}, 0.90), ({"nodes": 9}, 0.30), ({"replicas": 5}, 0.717), ({"consistency.reads": "ONE"}, 0.383)],
+    [({"nodes": 3}, 0.90), ({"nodes": 9}, 0.30), ({"replicas": 5}, 0.656), ({"consistency.reads": "ONE"}, 0.367)],
 )
 def test_a_changed_design_does_not_run_at_the_observed_cpu(change, cpu):
     assert cpu_of(plan_of(CASSANDRA).replace(**change)) == pytest.approx(cpu, abs=0.005)
@@ -140,7 +141,7 @@ def test_the_context_states_what_the_plan_has_changed_since():
 def test_a_new_observation_calibrates_the_design_as_read():
     plan = plan_of(CASSANDRA).replace(**{"consistency.reads": "ONE"}).replace(**{"observed.cpu": 0.9})
     assert plan.design.capacity == pytest.approx(plan_of(CASSANDRA).design.capacity / 2)
-    assert cpu_of(plan) == pytest.approx(2 * 0.383, abs=0.005)
+    assert cpu_of(plan) == pytest.approx(2 * 0.367, abs=0.005)
 
 
 def test_another_store_keeps_only_the_data():

@@ -38,7 +38,8 @@ def test_quorum_expressions_counts_and_levels_are_equivalent():
 
 def test_a_lost_zone_leaves_two_copies_that_answer_every_read():
     lost = model(even()).under(330_000, "zone")
-    assert lost.utilisation.median == pytest.approx(330_000 * 2 / 24 / 15_000, rel=0.002)
+    operations = 0.7 * 2 + 0.3 * 3 * (0.6 + 2 * 0.4) / (0.6 + 3 * 0.4)  # a write still needs its coordinator
+    assert lost.utilisation.median == pytest.approx(330_000 * operations / 24 / 15_000, rel=0.002)
     hottest = orders().workload.popularity.pmf(0) * 330_000
     loads = [330_000 * model(orders()).under(330_000, lost).loaded.profile.hottest for lost in (None, "zone")]
     assert loads == pytest.approx([hottest, hottest], rel=1e-9)  # one replica has all reads even before the loss

@@ -147,7 +147,7 @@ def test_requests_that_time_out_are_not_available():
     plan = Plan.of(**IMPATIENT)
     state = peak(plan)
     failed_share = 0.7 * state.reads.sf(0.005) + 0.3 * state.writes.sf(0.005)
-    assert failed_share == pytest.approx(0.35, abs=0.005)
+    assert failed_share == pytest.approx(0.355, abs=0.005)
     assert plan.evaluate().availability == pytest.approx(1 - failed_share, abs=1e-4)
 
 

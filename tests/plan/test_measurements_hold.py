@@ -216,7 +216,7 @@ def test_other_measurements_keep_their_imbalance_too(key, resource):
 
 def test_other_replicas_keep_the_guessed_imbalance():
     plan = observed_store("cassandra", 24, 2, read_fraction=0)
-    assert cpu_of(plan.replace(replicas=3)) == pytest.approx(0.3 * 3 / 2, rel=0.005)
+    assert cpu_of(plan.replace(replicas=3)) == pytest.approx(0.3 * (0.6 + 3 * 0.4) / (0.6 + 2 * 0.4), rel=0.005)
 
 
 def test_more_tokens_are_a_stated_reason_for_less_imbalance():

@@ -44,7 +44,7 @@ def test_a_lasting_event_raises_the_peak_from_its_date_on(plan_with):
 def test_a_search_sizes_for_a_lasting_event():
     model = at_horizon(cassandra(customer=CUSTOMER | {"lasting": True}))[0]
     assert model.workload.load.peak() == pytest.approx(51_000 * 1.2 * 1.4)
-    assert model.fewest_nodes() == 18
+    assert model.fewest_nodes() == 21
 
 
 def test_a_lasting_event_raises_only_later_events():

@@ -45,7 +45,8 @@ def test_a_region_failure_breaks_a_global_quorum():
 def test_the_surviving_region_takes_the_whole_load():
     """Of 10 requests, 7 read two copies, half of them here and now all; 3 are written to three copies here anyway."""
     peak, lost = states("LOCAL_QUORUM", "the peak", "a region lost")
-    assert lost.utilisation.median == pytest.approx((7 * 2 + 3 * 3) / (7 + 3 * 3) * peak.utilisation.median, rel=1e-4)
+    writes = 3 * 3 * (0.4 + 0.6 / 3) / (0.4 + 0.6 / 6)  # three replicas coordinate them all, instead of six
+    assert lost.utilisation.median == pytest.approx((7 * 2 + writes) / (7 + 3 * 3) * peak.utilisation.median, rel=1e-4)
     assert lost.reads.quantile(0.5) < 0.005
 
 

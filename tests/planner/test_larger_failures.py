@@ -2,9 +2,10 @@
 
 import random
 
+import numpy as np
 import pytest
 
-from scalemodel.plan import Plan
+from scalemodel.plan import Model, Plan
 
 TOLERATED = [None, "node", "zone", ["zone", "node"]]
 STORES = {"cassandra": 3, "scylladb": 2, "redis": 2, "mongodb": 3, "kafka": 3, "cockroachdb": 3}
@@ -61,3 +62,26 @@ def test_redis_cluster_says_that_a_former_primary_must_be_failed_back():
 @pytest.mark.parametrize("plan", [redis(6, 3, tolerate="node"), redis(6, 3, "elasticache"), redis(12, 6)])
 def test_no_failback_is_needed_where_one_zone_cannot_get_half_of_the_votes(plan):
     assert "CLUSTER FAILOVER" not in text_of(plan)
+
+
+@pytest.mark.parametrize(
+    ("system", "replicas", "zones", "hottest"),
+    [("scylladb", 2, 4, 0.1), ("redis", 2, 4, 0.3), ("cassandra", 3, 6, 0.2)],
+)
+def test_the_worst_zone_is_chosen_for_each_placement(system, replicas, zones, hottest):
+    """The median placement has the hot key outside any one zone, so the worst zone on average hid it."""
+    plan = Plan.of(
+        system=system,
+        workload={"rate": 10_000, "read_fraction": 0.9, "objects": 10**6, "hot_keys": {"a": hottest}},
+        cluster={"nodes": 12, "zones": zones, "capacity": 10_000},
+        placement={"replicas": replicas, "reads_from": "any"},
+        consistency={"reads": "ONE", "writes": "ONE"},
+        latency={"read": {"p50": "1 ms", "p99": "5 ms"}},
+    )
+    model = Model(plan.design, plan.workload)
+    named_zones = [model.under(10_000, zone) for zone in sorted(set(plan.design.topology.places["zone"]))]
+    worst_by_placement = np.max([state.loaded.profile.most for state in named_zones], axis=0)
+    node_down, zone_down = (model.under(10_000, lost) for lost in ("node", "zone"))
+    assert zone_down.utilisation.median == pytest.approx(np.median(worst_by_placement), rel=0.01)
+    assert zone_down.utilisation.median >= 0.99 * node_down.utilisation.median
+    assert zone_down.reads.quantile(0.99) >= 0.97 * node_down.reads.quantile(0.99)

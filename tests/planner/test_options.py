@@ -67,7 +67,7 @@ def test_a_hot_key_cache_is_preferred_to_nodes_that_pass_only_by_luck():
     assert cache.change == {"cache.objects": 10, "cache.policy": "lfu"}
     assert (cache.nodes, cache.disruption, round(cache.headroom, 2)) == (36, "redesign", 0.18)
     assert "stale" in cache.tradeoffs[0]
-    assert (nodes.change, round(nodes.chance, 2)) == ({"cluster.nodes": 51}, 0.55)
+    assert (nodes.change, round(nodes.chance, 2)) == ({"cluster.nodes": 51}, 0.54)
     assert cache.chance >= 0.9
 
 
@@ -369,7 +369,7 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
         "  option                           nodes  cost/year  headroom  chance",
         "> a cache for the 10 hottest keys     36    $56,300       18%    100%",
         "    Redesign: reads may be stale, and each client needs the cache.",
-        "  51 nodes                            51    $79,700      < 1%     55%",
+        "  51 nodes                            51    $79,700        1%     54%",
     ]
 
 

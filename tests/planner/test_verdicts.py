@@ -77,12 +77,12 @@ def test_requests_that_fail_outside_the_targets_are_reported():
 @pytest.mark.slow(after=1)
 @pytest.mark.parametrize("kind", [alone, within])
 def test_an_event_can_make_its_failure_binding(kind):
-    """With a zone down, the busiest node is at 102% of its capacity in the event, and at 75% at peak."""
+    """With a zone down, the busiest node is at 109% of its capacity in the event, and at 80% at peak."""
     shown = kind(targets={"tolerate": "zone"}, events={"Sale": 3}).evaluate()
     assert shown.holds
     assert shown.to_dict()["uncovered"] == ["Sale, a zone lost"]
     binding = kind(events={"Sale": {"times": 3, "tolerate": "zone"}}).evaluate()
-    assert failure(binding)[1:] == overloaded("", "Sale, a zone lost", 1.016)[1:]
+    assert failure(binding)[1:] == overloaded("", "Sale, a zone lost", 1.094)[1:]
     assert not binding.uncovered
     assert (
         kind(events={"Sale": 3}).with_values({"events.Sale.tolerate": "zone"}).evaluate().fix.change

@@ -141,8 +141,8 @@ def test_a_broker_takes_over_the_consumers_of_two_partitions():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("nodes", [12, 24, 36, 60])
-def test_a_failed_node_hands_over_almost_as_much_as_in_an_allocated_ring(nodes):
+@pytest.mark.parametrize("nodes", [6, 9, 12, 24, 36, 60])
+def test_a_failed_node_hands_over_at_least_as_much_as_in_an_allocated_ring(nodes):
     """The other two replicas of a key each serve all of its quorum reads, instead of two thirds."""
     peak_loads = []
     for seed in range(5):
@@ -162,8 +162,7 @@ def test_a_failed_node_hands_over_almost_as_much_as_in_an_allocated_ring(nodes):
         / model.under(1_000).loaded.mean_utilisation
         / np.median(peak_loads)
     )
-    print(f"{nodes} nodes: model / ring = {ratio:.2f}")
-    assert 0.9 <= ratio <= 1
+    assert 1 <= ratio <= 1.1
 
 
 def test_rounding_does_not_choose_among_equal_failures():

@@ -29,8 +29,9 @@ def test_latencies_are_order_statistics():
     def slowest(n):  # a read asks as many as it waits for
         return -1e3 * MEAN * math.log(1 - 0.99 ** (1 / n))
 
-    def late_writes(t):  # the coordinator takes X, and after 0.8 X the faster of two other replicas starts
-        return math.exp(-t) + math.exp(-2 * t) * math.expm1(0.6 * t) / 0.6
+    def late_writes(t):  # the coordinator takes X, and the faster of two others starts 0.2 medians before that
+        p_other_is_late = math.exp(-2 * 0.2 * math.log(2))
+        return math.exp(-t) + p_other_is_late * (math.exp(-t) - math.exp(-2 * t))
 
     quorum_write = brentq(lambda t: late_writes(t) - 0.01, 1, 10)
     assert row(answer, "LOCAL_ONE")["read_p99_ms"] == pytest.approx(slowest(1), rel=0.02)

@@ -80,6 +80,37 @@ def test_no_observation_softens_a_failure(seed):
             assert observed_use / observed_healthy >= 0.999 * use / healthy, resource
 
 
+@pytest.mark.parametrize("nodes", [6, 9, 12, 18])
+def test_an_observed_cluster_fails_over_at_least_like_one_with_even_leaders(nodes):
+    """Even brokers lead 36 / nodes partitions, and a failure gives one of them at least one more."""
+    plan = Plan.of(
+        system="kafka",
+        workload={"ingest": "100 MB/s", "object_bytes": "1 kB", "groups": 2},
+        cluster={"nodes": nodes, "zones": 3, "network": "125 MB/s", "capacity": 10**7},
+        placement={"partitions": 36},
+        observed={"rate": 100_000, "nodes": nodes, "network": "60 MB/s"},
+    )
+    healthy, node_down, zone_down = uses(plan)
+    assert healthy == pytest.approx(0.48)
+    assert node_down >= 0.999 * healthy * (1 + nodes / 36)
+    assert zone_down >= 0.999 * healthy * 1.5
+    assert uses(plan, "network in")[0] >= 0.999 * 0.48 * 3 / 4
+
+
+def test_writes_wait_for_the_followers_that_have_returned():
+    """With the slowest of two followers instead of one, an idle cluster is no faster in a failure."""
+    plan = brokers(3, partitions=3)
+    model = Model(plan.design, plan.workload)
+    healthy, returned = (model.under(1, lost).writes.quantile(0.99) for lost in (None, "zone"))
+    assert returned == pytest.approx(healthy, rel=0.01)
+
+
+def test_a_system_says_that_its_brokers_fail_after_the_return():
+    keys = {"nodes": 6, "zones": 3, "partitions": 36, "groups": 2, "bandwidth": "100 MB/s"}
+    plan = in_a_system(80_000, {"targets": {"utilisation": "70%", "tolerate": "zone"}}, **keys)
+    assert "when the lost brokers are back, but do not lead yet" in text_of(plan.evaluate())
+
+
 @pytest.mark.parametrize(
     ("keys", "message"),
     [

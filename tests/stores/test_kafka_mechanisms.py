@@ -245,11 +245,13 @@ def test_a_dead_follower_stalls_writes():
         assert "stalled_writes_percent" not in plan.failover().to_frame()
 
 
-def test_the_stalls_of_every_replica_use_the_error_budget():
+def test_the_crashes_of_followers_use_the_error_budget_but_not_their_restarts():
+    """Of 24 stops per year, 3 are crashes."""
     shares = [
         brokers(system=system, availability="99.99%").failover().share_of_target for system in ("kafka", "redpanda")
     ]
-    assert shares[0] == pytest.approx(3 * shares[1])
+    assert shares[0] == pytest.approx((24 + 2 * 3) / 24 * shares[1])
+    assert shares[0] < 0.1  # so 99.999% is within reach
 
 
 def test_a_throttle_must_exceed_the_ingest_at_peak():
@@ -273,7 +275,7 @@ def test_a_broker_catches_up_only_above_the_ingest_of_its_partitions():
     assert answer.failure.longest == math.inf
     assert answer.to_dict()["numbers"]["failure_seconds"] is None
     assert "above 30 MB/s" in answer.decision
-    assert "never catches up" in answer.decision
+    assert "falls behind" in answer.decision
     assert answer.plot() is not None
     assert plan.moving_data(40e6).failure.longest == pytest.approx((30e6 * 3 * days + 30 * GiB) / (40e6 - 30e6))
 
@@ -288,12 +290,14 @@ def test_a_broker_catches_up_only_above_the_ingest_of_its_partitions():
     ],
 )
 @pytest.mark.parametrize("excess", [0, 3])
-def test_a_cluster_and_a_queue_have_the_same_limit_on_partitions(system, machine, limit, excess):
+def test_a_cluster_warns_at_the_limit_on_partitions_of_a_queue(system, machine, limit, excess):
     cluster = {"nodes": 3, "zones": 3, "machine": machine}
     targets = {"utilisation": "70%"}
     plan = Plan.of(
         system=system, workload={"rate": 10}, cluster=cluster, placement={"partitions": limit + excess}, targets=targets
     )
     queue = in_a_system(10, {"targets": targets}, system=system, partitions=limit + excess, **cluster)
-    assert plan.evaluate().holds == queue.evaluate().holds == (not excess)
-    assert plan.replace(max_node_shards=2 * limit).evaluate().holds
+    assert queue.evaluate().holds == (not excess)
+    assert plan.evaluate().holds
+    assert ("shard copies per node, above the default limit" in text_of(plan.evaluate())) == bool(excess)
+    assert plan.replace(max_node_shards=limit).evaluate().holds == (not excess)

@@ -5,7 +5,7 @@ the same random numbers, and results are medians over these placements.
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple, Self
 
@@ -113,6 +113,8 @@ class Profile(ArrayHolder):
     """Where several tables share the nodes: each table's share of the requests, and its own profile."""
     _is_eligible: Bools | None = field(default=None, repr=False)
     """The nodes of which `lost` is the worst, in each placement. None if no node is lost, or the caller named it."""
+    _typical_rank: float = field(default=0.5, repr=False)
+    """The quantile of `loads` whose busiest node is at `busiest.median`. It is higher if `most` covers other losses."""
 
     @property
     def _request_shares(self) -> Floats:
@@ -121,7 +123,7 @@ class Profile(ArrayHolder):
 
     def busiest_in(self, confidence: float) -> float:
         """Return a quantile of the busiest node's utilisation over the placements."""
-        return float(np.sort(self.most)[round(confidence * (len(self.most) - 1))])
+        return busiest_of([self], confidence)
 
     def members_up(self, placement: Ints, shard: Ints) -> Bools:
         """Return which members of some shards are up, each in its placement."""
@@ -129,6 +131,12 @@ class Profile(ArrayHolder):
         if self.lost is None:
             return up
         return up & (self.cluster.shards.members[shard] != self.lost[placement][:, None])
+
+
+def busiest_of(profiles: Iterable[Profile], confidence: float = 0.5) -> float:
+    """Return a quantile of the busiest node's utilisation, if each placement has the worst of some profiles."""
+    most = np.sort(np.maximum.reduce([profile.most for profile in profiles]))
+    return float(most[round(confidence * (len(most) - 1))])
 
 
 @array_cache(maxsize=32)

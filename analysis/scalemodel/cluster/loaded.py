@@ -213,6 +213,33 @@ def together(parts: Sequence[tuple[float, Profile]]) -> tuple[Profile, ...]:
     )
 
 
+def worst_cases(cases: Sequence[Loaded], kept: int) -> tuple[Loaded, ...]:
+    """Return the first `kept` losses and the worst one, which comes first.
+
+    Hot keys land in another zone in each placement. The worst case therefore takes the utilisation of whichever loss is
+    the worst in each placement. Its latency comes from those of its own placements that are as busy.
+    """
+    worst = max((case.profile for case in cases), key=lambda profile: profile.busiest.median)
+    most = np.maximum.reduce([case.profile.most for case in cases])
+    busiest = band_of(most)
+    rank = max(float(np.mean(worst.most < busiest.median * (1 - 1e-9))), 0.5)
+    worst_tables = []
+    other_cases = []
+    for index, case in enumerate(cases):
+        profile = case.profile
+        if profile.busiest == worst.busiest and np.array_equal(profile.cluster.down, worst.cluster.down):
+            worst_tables.append(replace(case, profile=_with_busiest(profile, most, rank)))
+        elif index < kept:
+            other_cases.append(case)
+    return *worst_tables, *sorted(other_cases, key=lambda case: case.utilisation.median, reverse=True)
+
+
+def _with_busiest(profile: Profile, most: Floats, rank: float) -> Profile:
+    if np.array_equal(profile.most, most):
+        return profile
+    return replace(profile, busiest=band_of(most), most=most, _typical_rank=rank)
+
+
 def loaded_tables(cases: Sequence[Loaded]) -> Iterator[tuple[Loaded, Floats]]:
     """Yield the tables that are `together` with the first case, each with its shares of all reads and writes."""
     first = cases[0].profile

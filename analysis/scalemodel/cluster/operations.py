@@ -39,12 +39,15 @@ class Work(NamedTuple):
         Share of the reads, and of the writes, that have too few members.
     hot_reads : float64[shards, replicas]
         Operations of one read of a hot key. Over many keys, a fixed order of the members evens out to `reads`.
+    coordinators : float64[shards, replicas], optional
+        The share of the writes that each member coordinates, if writes have a coordinator.
     """
 
     reads: Floats
     writes: Floats
     unserved: Floats
     hot_reads: Floats
+    coordinators: Floats | None = None
 
 
 @array_cache(maxsize=64)
@@ -58,6 +61,7 @@ def work(cluster: Cluster) -> Work:
         writes=by_kind.writes.take(kind_of_shard, axis=0),
         unserved=by_kind.unserved.take(kind_of_shard, axis=1),
         hot_reads=by_kind.hot_reads.take(kind_of_shard, axis=0) if cluster.reads.keeps_order else reads,
+        coordinators=None if by_kind.coordinators is None else by_kind.coordinators.take(kind_of_shard, axis=0),
     )
 
 
@@ -81,8 +85,23 @@ def work_by_kind(cluster: Cluster, up: Bools, refused: bool = False) -> Work:
             hot_reads = sum(ordered_reads, start=np.zeros(up.shape))
     reads, writes = work_by_route
     return Work(
-        reads=reads, writes=writes, unserved=np.array(unserved), hot_reads=reads if hot_reads is None else hot_reads
+        reads=reads,
+        writes=writes,
+        unserved=np.array(unserved),
+        hot_reads=reads if hot_reads is None else hot_reads,
+        coordinators=_nearest_members(cluster, up) if cluster.writes.coordinated else None,
     )
+
+
+def _nearest_members(cluster: Cluster, up: Bools) -> Floats:
+    """Return the share of the clients to whom each member is the nearest, by kind of shard. Equal ones take turns."""
+    region = cluster.region[cluster._kinds_of_shards[0]]
+    shares = np.zeros(up.shape)
+    for trips, client_share in zip(cluster.trips, cluster.clients, strict=True):
+        distance = np.where(up, trips[region], np.inf)
+        is_nearest = up & (distance == distance.min(axis=1, keepdims=True))
+        shares += client_share * is_nearest / np.maximum(is_nearest.sum(axis=1, keepdims=True), 1)
+    return shares
 
 
 def _client_shares(cluster: Cluster, route: Route) -> list[tuple[int, float]]:

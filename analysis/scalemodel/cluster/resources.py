@@ -41,7 +41,7 @@ class ResourceDemand(NamedTuple):
     cold_read, cold_write : float
         A read or a write on a replica, spread like the data and not like the requests: hot keys are in the page cache.
     acknowledgement : float
-        Answering a client's write, which the leader or one of the replicas does.
+        Answering a client's write, which the leader or the coordinator does.
     """
 
     read: float = 0.0
@@ -90,6 +90,8 @@ def task_work(cluster: Cluster, up: Bools, operations: Work, task: str) -> Work:
         messages = np.maximum(receivers - served_share, 0.0) if task == "copy" else served_share
         if cluster.writes.to == "leader":
             writes = messages * (np.arange(up.shape[1]) == up.argmax(axis=1)[:, None])
+        elif task == "acknowledgement" and operations.coordinators is not None:
+            writes = messages * operations.coordinators
         else:
             writes = messages * writes / np.maximum(total_writes, 1e-300)
     return operations._replace(reads=zeros, writes=writes, hot_reads=zeros)

@@ -47,9 +47,9 @@ is execution, which a commit does not wait for twice."""
 _PRIMARY_FRACTIONS = np.concatenate([[0.0], 1 / (1 + np.exp(-np.sinh(np.linspace(-2.7, 2.7, 47)))), [1.0]])
 """The fractions at which a response time is split between a primary and its standbys."""
 
-FORWARDING_SHARE = 0.8
-"""The share of a coordinator's time for a write that does not overlap with the other replicas. An assumption: unlike a
-plain sum, it keeps the default write p99 below the read p99."""
+OVERLAP_SHARE = 0.2
+"""The share of a coordinator's median time for a write that overlaps with the other replicas (an assumption). A pause
+or a queue at the coordinator does not overlap, because it delays the forwarding too."""
 
 HOP_QUANTILE = 0.05
 """The quantile of an idle replica's read latency that stands for one hop: the fastest responses are mostly network."""
@@ -295,12 +295,17 @@ class _StandbyLatency(ClusterLatency):
 class _CoordinatedLatency(ClusterLatency):
     """The latency of writes whose first part, the coordinator, forwards them to the other parts.
 
-    If the coordinator takes X and enough others take Y, a write takes max(X, `FORWARDING_SHARE` × X + Y).
+    If the coordinator takes X and enough others take Y, a write takes X + max(Y − `_overlap`, 0).
     """
 
     @property
     def _serial_responses(self) -> float:
-        return 1 + FORWARDING_SHARE
+        return 2 - OVERLAP_SHARE
+
+    @cached_property
+    def _overlap(self) -> float:
+        """The seconds that the coordinator still works after it has forwarded a write."""
+        return OVERLAP_SHARE * float(self.parts[0].node._own_service.quantile(0.5))
 
     @cached_property
     def _stages(self) -> tuple[ClusterLatency, ClusterLatency]:
@@ -314,7 +319,7 @@ class _CoordinatedLatency(ClusterLatency):
             return super()._late(t, times)
         coordinator, others = self._stages
         seconds, factors = (np.ravel(values)[:, None] for values in np.broadcast_arrays(t, times))
-        longest_coordination = np.minimum(seconds, (seconds - _shortest_delay(others)) / FORWARDING_SHARE)
+        longest_coordination = seconds - max(_shortest_delay(others) - self._overlap, 0.0)
         splits = np.maximum(longest_coordination, 0.0) * _PRIMARY_FRACTIONS[::2]
 
         def late(stage: ClusterLatency, limits: Floats) -> Floats:
@@ -324,7 +329,7 @@ class _CoordinatedLatency(ClusterLatency):
             return 1 - stage._completed(cdf).reshape(-1, *limits.shape)
 
         coordinator_late = late(coordinator, splits)
-        others_late = late(others, seconds - FORWARDING_SHARE * (splits[:, 1:] + splits[:, :-1]) / 2)
+        others_late = late(others, seconds + self._overlap - (splits[:, 1:] + splits[:, :-1]) / 2)
         shard_late = coordinator_late[..., -1] - (np.diff(coordinator_late) * others_late).sum(axis=2)
         return 1 - coordinator.weight @ (1 - shard_late)
 
@@ -416,7 +421,8 @@ class Sample(NamedTuple):
 def sample(found: Profile) -> Sample:
     """Choose shards from the least to the most loaded, and those of the hottest keys."""
     order = np.argsort(found.loads.max(axis=1), kind="stable")
-    median_placements = np.resize(order[max(len(order) - MEDIAN_PLACEMENTS, 0) // 2 :], MEDIAN_PLACEMENTS)
+    first_rank = min(int(found._typical_rank * len(order) - MEDIAN_PLACEMENTS / 2), len(order) - MEDIAN_PLACEMENTS)
+    median_placements = np.resize(order[max(first_rank, 0) :], MEDIAN_PLACEMENTS)
     members = found.cluster.shards.members
     share = found.cluster.shards.share
     sampled_shards = np.arange(0, len(members), -(-len(members) // MAX_SHARDS))

@@ -86,6 +86,8 @@ def serve(cluster: Cluster, route: Route, up: Bools, shards: Ints | slice = slic
         waits.append(Wait(is_leader.astype(float), np.ones(len(up), np.int64), delays))
     for count, needed_region in route.needs[client]:
         candidates = eligible if needed_region < 0 else eligible & (region == needed_region)
+        if route.feeds_lost_members and not count:  # they are in sync again before they lead again
+            candidates = cluster.there[shards] & ~is_leader
         if cluster.voters and count == sum(cluster.voters) // 2 + 1:
             candidates = candidates & cluster.voting[shards]
         if cluster.promotable and not count:

@@ -21,7 +21,7 @@ tables in Python with `Plan.of`.
 ...     targets={"utilisation": "70%", "tolerate": "zone"},
 ... )
 >>> print(plan.evaluate().finding)
-All targets met. Headroom: 23% (limit: busiest node utilisation with one zone down).
+All targets met. Headroom: 17% (limit: busiest node utilisation with one zone down).
 """
 
 from typing import TYPE_CHECKING

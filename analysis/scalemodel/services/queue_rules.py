@@ -9,7 +9,7 @@ from typing import Any
 from .._special import root
 from ..cluster.striped import skips_leaders
 from ..errors import InputError
-from ..failures import FAILOVERS_PER_YEAR
+from ..failures import FAILOVERS_PER_YEAR, write_stalls_per_year
 from ..latency import Latency
 from ..stores.kafka import Kafka
 from ..stores.queues import DISK, PARTITION_LIMIT, Brokers, LeaderQueue, VendorQueue
@@ -175,7 +175,9 @@ class QueueRules:
                     * node**lost_nodes
                     * (1 - node) ** (surviving_replicas - lost_nodes)
                 )
-        stalls_per_year = self.failovers_per_year * (queue.replicas_that_stall_writes if write else 1)
+        stalls_per_year = write_stalls_per_year(
+            self.failovers_per_year, queue.replicas_that_stall_writes if write else 1
+        )
         return probability + (1 - probability) * min(stalls_per_year * self.takeover / years, 1.0)
 
     @property

@@ -97,6 +97,8 @@ class Store:
         Whether a write without a leader passes through one replica, which forwards it to the others. So does a read.
     keeps_read_order : bool
         Whether all coordinators prefer the same replicas of a key for a read.
+    hint_throttle : float, optional
+        The default limit on the replay of missed writes, in bytes per second.
     runs_kafka : bool
         Whether Apache Kafka's own code places the partitions and replicates them, with followers that fetch.
     segments : Segments, optional
@@ -142,6 +144,7 @@ class Store:
     follower_read_age: float = field(default=0.0, repr=False)
     has_write_coordinator: bool = field(default=False, repr=False)
     keeps_read_order: bool = field(default=False, repr=False)
+    hint_throttle: float | None = field(default=None, repr=False)
     runs_kafka: bool = field(default=False, repr=False)
     segments: Segments | None = field(default=None, repr=False)
     max_voters: int | None = field(default=None, repr=False)

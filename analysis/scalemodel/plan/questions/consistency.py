@@ -11,11 +11,12 @@ from ..._planner.fix import Fix
 from ..._planner.moves import CONSISTENCY, KeyChange
 from ...display import axes, format_share, format_time
 from ...errors import InputError
+from ...units import minutes
 from ..cluster_model.design.design import Design
+from ..cluster_model.design.failures import Lost
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ..cluster_model.state.consistency import consistencies, level_name, waits_of
-from ..cluster_model.state.failures import Lost
 from ..cluster_model.state.guarantees import (
     FRESH,
     FRESH_IN_REGION,
@@ -27,6 +28,7 @@ from ..cluster_model.state.guarantees import (
     survival_advantages,
     write_advantages,
 )
+from ..cluster_model.state.hints import replay_per_outage
 from ..cluster_model.state.state import Model, State
 from ..values.shape import Essential
 from ..values.text import sentence
@@ -349,7 +351,22 @@ class ConsistencyChoice(AnswerWithFix):
             1: f"Reads see the latest write from their own region, but {self.misses(best)}.",
             2: "Every read sees the latest write.",
         }
-        return self.other, freshness[FRESH] if best.fresh == FRESH else Essential(freshness[best.fresh])
+        if best.fresh == FRESH:
+            return self.other, freshness[FRESH], self._stale_after_return
+        return self.other, Essential(freshness[best.fresh]), self._stale_after_return
+
+    @property
+    def _stale_after_return(self) -> str:
+        """Say how long returning nodes serve stale data, if the plan tolerates a failure and a level allows that."""
+        plan = self.plan
+        tolerated = [lost for lost in ("region", "zone", "node") if lost in plan.targets.tolerated]
+        has_hints = plan.design.tables.writes.coordinated and plan.workload.read_fraction < 1
+        if not (tolerated and has_hints and any(choice.fresh < FRESH_IN_REGION for choice in self.choices)):
+            return ""
+        text = f"After a {tolerated[0]} returns, reads at ONE can be stale until the hints are replayed"
+        if replay := replay_per_outage(plan.design, plan.workload, tolerated[0]):
+            text += f": at least {format_time(replay * minutes)} per minute of the outage, at the default throttle"
+        return Essential(f"{text}.")
 
     @property
     def _verdict_advice(self) -> str:

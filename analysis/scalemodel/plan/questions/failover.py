@@ -17,6 +17,7 @@ from ...cluster.operations import work
 from ...cluster.tables import Shards
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ...errors import InputError
+from ...failures import write_stalls_per_year
 from ...latency import LogNormal
 from ...units import years
 from ..cluster_model.checks.situations import domains
@@ -158,7 +159,7 @@ class Failover(AnswerWithFix):
     @property
     def _stalled_seconds(self) -> float:
         """The seconds per year for which the writes of a key wait for a failover."""
-        return self.downtime * replicas_that_stall_writes(self.plan.design)
+        return self.takeover * write_stalls_per_year(self.restarts, replicas_that_stall_writes(self.plan.design))
 
     @property
     def used(self) -> float | None:

@@ -19,7 +19,7 @@ from ..cluster_model.checks.highest_rates import highest_rate
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose, down
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.clients import STALL, client_timeout
-from ..cluster_model.state.failures import Lost
+from ..cluster_model.design.failures import Lost
 from ..cluster_model.state.state import Model
 from ..evaluation.display.wording import headroom_text
 from ..evaluation.figures import percent_text

@@ -314,7 +314,7 @@ class MovingData(AnswerWithFix):
             return self._room_decision
         return (
             f"Raise the replication throttle well above {_bandwidth_text(self._min_bandwidth)}, which producers write "
-            f"to the copied partitions at peak. At {_bandwidth_text(self.bandwidth)}, a broker never catches up"
+            f"to the copied partitions at peak. At {_bandwidth_text(self.bandwidth)}, a broker then falls behind"
         )
 
     @property

@@ -20,7 +20,8 @@ from ...services.queue_rules import QueueRules
 from ...services.state import FULL
 from ...stores.quotas import QUANTITIES
 from ..cluster_model.state.costs import currency_of
-from ..cluster_model.wording.log_wording import REASSIGNMENT
+from ..cluster_model.state.resources import NETWORK_OUT
+from ..cluster_model.wording.log_wording import AFTER_RETURN, REASSIGNMENT
 from ..cluster_model.wording.machine_wording import machine_warnings
 from ..cluster_model.wording.notes import crowded_zone, vendor_limit_warnings
 from ..cluster_model.wording.transient_warnings import failback_warnings, rebuild_warnings
@@ -45,6 +46,9 @@ MAX_SPED_UP_COMPONENTS = 3
 
 MIN_CAUSE_SHARE = 0.1
 """Share of a latency above which a component is named as its cause."""
+
+SENT_BYTES = (NETWORK_OUT, "outbound bandwidth")
+"""The names of that resource in a store and in a queue."""
 
 MAX_HINTS = 3
 """Maximum number of hints for targets that no size meets."""
@@ -102,6 +106,8 @@ class SystemWording:
             state = self.model.state_of(target.subject, check.situation)
             is_pool = state.used(target.subject) == "pool"
             cause = pool_sentence(state, target.subject) if is_pool else self._crowded_zone_note(check)
+            if _is_after_return(check, state.system.parts[target.subject]):
+                cause = joined(AFTER_RETURN, cause)
             if _is_thread_limited(check) and (part := state.system.parts[target.subject])._has_default_threads:
                 unit = "partition" if part._has_thread_per_partition else "worker"
                 cause = (
@@ -295,6 +301,16 @@ def _in_dollars(part: Part) -> bool:
 
 def _is_thread_limited(check: Check) -> bool:
     return check.measured is not None and check.measured.resource == "threads"
+
+
+def _is_after_return(check: Check, part: Part) -> bool:
+    """Return whether a check of Kafka's brokers has the traffic after the return of the lost ones."""
+    if not check.situation.lost or check.measured is None or check.measured.resource not in SENT_BYTES:
+        return False
+    if isinstance(part.rules, StoreRules):
+        return part.rules.design.tables.writes.feeds_lost_members
+    queue = kafka_of(part)
+    return queue is not None and queue.system == "kafka"
 
 
 def _capacity_factor(model: SystemModel, check: Check) -> float | None:

@@ -16,7 +16,7 @@ from ....capacity.cluster_latency import late_excess
 from ....workload import DiurnalLoad, ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
-from ..state.failures import Lost
+from ..design.failures import Lost
 from ..state.state import Model, State
 from .targets import MEASURES, Targets
 

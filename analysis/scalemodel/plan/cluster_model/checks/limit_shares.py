@@ -2,8 +2,9 @@
 
 import math
 
+from ....cluster.load import busiest_of
 from ..design.connections import CONNECTIONS, POOL
-from ..state.failures import Lost
+from ..design.failures import Lost
 from ..state.resources import CPU, STATIC_QUOTAS, quota_uses
 from ..state.state import Model
 from .highest_rates import highest_rates
@@ -24,7 +25,7 @@ def use_by_resource(model: Model, limits: Targets, lost: Lost | None) -> dict[st
         return {CPU: 0.0}
     supply = model.design.speed * (limits.utilisation or 1.0)
     return {
-        name: max(profile.busiest_in(limits.confidence or 0.5) for profile in profiles) / supply
+        name: busiest_of(profiles, limits.confidence or 0.5) / supply
         for name, profiles in model.under(rate, lost)._by_resource.items()
     }
 

@@ -8,7 +8,7 @@ from ...._planner import situations as planner
 from ...._planner.situations import Demand, Level
 from ....workload import Workload
 from ..design.design import Design
-from ..state.failures import Lost
+from ..design.failures import Lost
 from ..state.state import Model, State
 from .targets import Targets
 

@@ -82,6 +82,8 @@ class GuessedImbalance(NamedTuple):
     ----------
     key : str
         The key of [observed], such as "cpu".
+    resource : str
+        The resource that is corrected. The network has one for each direction.
     demand : ResourceDemand, optional
         What each task uses of the resource; None for stored bytes.
     read_fraction : float
@@ -89,10 +91,11 @@ class GuessedImbalance(NamedTuple):
     scheme : tuple
         The placement scheme and its options. A change of these is a stated reason for another imbalance.
     factor : float
-        The use of the busiest node, as a multiple of its use with even nodes.
+        The measured use of the busiest node, as a multiple of its use with even nodes.
     """
 
     key: str
+    resource: str
     demand: ResourceDemand | None
     read_fraction: float
     scheme: tuple[object, ...]

@@ -15,6 +15,7 @@ import numpy as np
 from ...._array_cache import array_cache
 from ...._arrays import Floats, Ints
 from ....cluster import Cluster
+from ....cluster.placing import SINGLE_RACK_EXCESS
 from ....cluster.shares import fitted_shares, node_shares, resampled, with_even_leaders, with_fullest_share
 from ....errors import InputError
 from ....stores.listings import Listing, Member, TokenRange
@@ -38,9 +39,6 @@ ASSIGNING_OPTIONS = ("tokens", "ranges", "reweights")
 
 MIN_REGULAR_TOKENS = 4
 """With fewer allocated tokens, the imbalance depends on the number of nodes, so the allocator itself must run."""
-
-SINGLE_RACK_EXCESS = 0.7
-"""The allocator's excess with all replicas in one rack, as a share of that with one replica per rack."""
 
 MAX_BUILT_NODES = 240
 """The largest placement that is built. Beyond it, only a fixed number of slots makes a scheme much less even."""

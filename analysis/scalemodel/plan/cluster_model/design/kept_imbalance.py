@@ -1,7 +1,8 @@
 """A guessed imbalance never falls below that of the observed design.
 
 Calibration attributes a part of each measurement to the guessed share of the busiest node. The real nodes may be even
-instead, with dearer requests. A design with a more even guess would then lose that part of the measurement.
+instead, with dearer requests. A design with a more even guess would then lose that part of the measurement, and so
+would a failure that hardly adds to the guessed busiest node.
 """
 
 from collections.abc import Mapping
@@ -9,36 +10,39 @@ from dataclasses import replace
 
 from ...._array_cache import array_cache
 from ....cluster import fullest
+from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand, resource_profile
 from .calibration import GuessedImbalance
 from .design import DEFAULT_NODE, Design
-from .load_profiles import table_profiles
+from .failures import Lost
+from .load_profiles import FailureProfiles
 
 MIN_IMBALANCE = 1.001
 """A lower factor is due to rounding."""
 
 
 def guessed_imbalances(
-    design: Design, demands: Mapping[str, ResourceDemand | None], read_fraction: float
-) -> tuple[GuessedImbalance, ...]:
-    """Return the guessed imbalances of the observed design, given the demand behind each of its measurements."""
-    layout = _layout_of(design)
-    imbalances = (
-        GuessedImbalance(key, demand, read_fraction, _scheme_of(design), _guessed_factor(layout, demand, read_fraction))
-        for key, demand in demands.items()
-    )
-    return tuple(imbalance for imbalance in imbalances if imbalance.factor >= MIN_IMBALANCE)
+    design: Design, key: str, demands: Mapping[str, ResourceDemand | None], read_fraction: float
+) -> list[GuessedImbalance]:
+    """Return the guessed imbalance behind a key of [observed], for each of its resources. The first was measured."""
+    factor = _guessed_factor(_layout_of(design), next(iter(demands.values())), read_fraction, None)
+    if factor < MIN_IMBALANCE:
+        return []
+    scheme = _scheme_of(design)
+    return [GuessedImbalance(key, name, demand, read_fraction, scheme, factor) for name, demand in demands.items()]
 
 
-def kept_imbalance(design: Design, key: str | None) -> float:
-    """Return the factor that restores the observed design's imbalance, for the resource of a key of [observed]."""
+def kept_imbalance(design: Design, resource: str, lost: Lost | None = None) -> float:
+    """Return the factor on a resource's demand with which the busiest node is as busy as if the observed were even."""
     calibration = design.node.calibration
-    if calibration is None or key in calibration.replaced_inputs:
+    if calibration is None:
         return 1.0
     for observed in calibration._imbalances:
-        if observed.key == key and observed.scheme == _scheme_of(design):
-            factor = _guessed_factor(_layout_of(design), observed.demand, observed.read_fraction)
-            return max(observed.factor / factor, 1.0)
+        is_in_force = observed.key not in calibration.replaced_inputs and observed.scheme == _scheme_of(design)
+        if observed.resource == resource and is_in_force:
+            layout = _layout_of(design)
+            factors = (_guessed_factor(layout, observed.demand, observed.read_fraction, loss) for loss in {None, lost})
+            return max(observed.factor / min(factors), 1.0)
     return 1.0
 
 
@@ -53,16 +57,17 @@ def _layout_of(design: Design) -> Design:
 
 
 @array_cache(maxsize=256)
-def _guessed_factor(design: Design, demand: ResourceDemand | None, read_fraction: float) -> float:
+def _guessed_factor(design: Design, demand: ResourceDemand | None, read_fraction: float, lost: Lost | None) -> float:
+    """Return the use of the busiest node as a multiple of its use with even nodes, in the same failure."""
     if design.placing.hosted or design.placing.partition:
         return 1.0
     even = replace(design, placing=replace(design.placing, has_even_shares=True, has_balanced_leaders=True))
-    even_use = _busiest_use(even, demand, read_fraction)
-    return max(_busiest_use(design, demand, read_fraction) / even_use, 1.0) if even_use else 1.0
+    even_use = _busiest_use(even, demand, read_fraction, lost)
+    return max(_busiest_use(design, demand, read_fraction, lost) / even_use, 1.0) if even_use else 1.0
 
 
-def _busiest_use(design: Design, demand: ResourceDemand | None, read_fraction: float) -> float:
+def _busiest_use(design: Design, demand: ResourceDemand | None, read_fraction: float, lost: Lost | None) -> float:
     if demand is None:
         return fullest(design.tables)
-    profile = table_profiles(design, design.tables, None, read_fraction, None, None)[0]
-    return resource_profile(profile, demand).busiest.median
+    profiles = FailureProfiles(design, design.tables, lost, None, read_fraction).all
+    return busiest_of(resource_profile(profile, demand) for profile in profiles)

@@ -1,15 +1,20 @@
 """The requests that pass the cache, and their load on the nodes at one request per second."""
 
 import math
-from dataclasses import replace
-from functools import lru_cache
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
 
 from ...._array_cache import array_cache
 from ....cache import CheResult
 from ....cluster import Cluster, Keys, Profile, together
+from ....cluster.failures import OtherTables
 from ....cluster.load import SharedTable, shared_profiles
 from ....workload import Popularity, Workload
 from .design import Design
+from .failures import Loss, Lost, after_losses, after_milder_losses, losses
+
+MIN_CHANCE_SHARE = 0.02
+"""Below this share of the busiest node's load, a hot key or chance does not decide which zone's loss is the worst."""
 
 _keys = lru_cache(maxsize=64)(Keys.of)
 
@@ -79,3 +84,55 @@ def table_profiles(
         share_of_reads = read_fraction if table_read_fraction is None else table_read_fraction
         tables.append(SharedTable(share, *at_nodes(layout, popularity, share_of_reads, hits)))
     return together(shared_profiles(tables, worst_of, min_placements))
+
+
+@dataclass(frozen=True, eq=False)
+class FailureProfiles:
+    """The operations of a design's nodes after a failure, for each loss that may be the worst, and each table."""
+
+    design: Design
+    layout: Cluster
+    lost: Lost | None
+    popularity: Popularity | None
+    read_fraction: float
+    hits: CheResult | None = None
+    min_placements: int = 1
+
+    @cached_property
+    def worst(self) -> tuple[Profile, ...]:
+        """After the losses that are the worst for the mean placement of hot keys."""
+        return self._profiles(after_losses(self.layout, self._domain_losses, self._other_tables))
+
+    @cached_property
+    def all(self) -> tuple[Profile, ...]:
+        """The same, followed by the losses that may be the worst in some placement."""
+        first = self.worst[0]
+        chance_load = max(first.hottest, first.busiest.high - first.busiest.low)
+        if chance_load < MIN_CHANCE_SHARE * first.busiest.median or self.design.placing.partition:
+            return self.worst
+        return self.worst + self._profiles(after_milder_losses(self.layout, self._domain_losses, self._other_tables))
+
+    @property
+    def _domain_losses(self) -> tuple[Loss, ...]:
+        return losses(self.design, self.lost)[0]
+
+    @property
+    def _other_tables(self) -> OtherTables:
+        return tuple((share, table_design.tables) for share, table_design, _ in self.design.parts[1:])
+
+    def _profiles(self, clusters: tuple[Cluster, ...]) -> tuple[Profile, ...]:
+        profiles: list[Profile] = []
+        for cluster in clusters:
+            for region in self._regions_of_failed_node(cluster):
+                arguments = self.popularity, self.read_fraction, self.hits, region, self.min_placements
+                if self.design.others:
+                    profiles += table_profiles(self.design, cluster, *arguments)
+                else:
+                    profiles.append(unit_profile(cluster, *arguments))
+        return tuple(profiles)
+
+    def _regions_of_failed_node(self, cluster: Cluster) -> tuple[int | None, ...]:
+        """Return where one more node fails. The worst of all may be far from the clients that latency is judged by."""
+        if not losses(self.design, self.lost)[1]:
+            return (None,)
+        return (-1, cluster.first_region) if len(self.design.regions) > 1 else (-1,)

@@ -14,6 +14,7 @@ import numpy as np
 from ...._arrays import Floats, Ints
 from ....cache import CheResult
 from ....cluster import fullest
+from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand, total_demand
 from ....stores.resources import PAGE_CACHE_SHARE
 from ....workload import Popularity, Uniform, Workload
@@ -23,7 +24,6 @@ from ..design.load_profiles import overall_read_fraction
 from ..state.resources import (
     CACHE_SIZES_PER_DECADE,
     CPU,
-    OBSERVED_KEYS,
     cpu_demand,
     io_resources,
     page_cache_misses,
@@ -146,19 +146,8 @@ class MachineLoads:
         highest_use = np.zeros(len(self.page_caches))
         uses = {}
         for name, uncached_shares in self.shares.items():
-            shares = uncached_shares * task_factors * kept_imbalance(state.model.design, OBSERVED_KEYS.get(name))
-            tasks = np.flatnonzero(shares.any(axis=0))
-            task_shares = shares[:, tasks]
-            resource_use = np.zeros(len(self.page_caches))
-            largest_demand = ResourceDemand(*shares[shares.sum(axis=1).round(15).argmax()].tolist())
-            task_profiles = (state._profiles_of(UNIT_DEMANDS[task], worst_for=largest_demand) for task in tasks)
-            for profiles in zip(*task_profiles, strict=True):
-                use = task_shares @ [profile.mean for profile in profiles]
-                may_be_highest = task_shares @ [profile.most.max() for profile in profiles] > highest_use
-                if may_be_highest.any():
-                    task_loads = np.array([profile.loads for profile in profiles])
-                    use[may_be_highest] = _busiest(task_shares[may_be_highest], task_loads, confidence)
-                resource_use = np.maximum(resource_use, use)
+            shares = uncached_shares * task_factors * kept_imbalance(state.model.design, name, state.lost)
+            resource_use = _use_above(state, shares, highest_use, confidence)
             highest_use = np.maximum(highest_use, resource_use)
             uses[name] = state.rate * resource_use
         return uses
@@ -178,7 +167,7 @@ class MachineLoads:
         disk_shares = {name: shares for name, shares in self.shares.items() if shares[:, COLD_TASKS].any()}
         cached_uses = replace(self, shares=disk_shares).by_resource(state, confidence, disk_reads=False)
         cold_loads = [
-            state.rate * max(profile.busiest_in(confidence) for profile in state._profiles_of(UNIT_DEMANDS[task]))
+            state.rate * busiest_of(state._profiles_of(UNIT_DEMANDS[task]), confidence)
             for task in (COLD_TASKS if disk_shares else ())
         ]
         parts = {
@@ -214,6 +203,22 @@ def _page_cache_misses(popularity: Popularity | None, cached_shares: Floats, hit
     return np.interp(cached_shares, grid, [page_cache_misses(popularity, size, hits) for size in grid])
 
 
+def _use_above(state: State, shares: Floats, floor: Floats, confidence: float) -> Floats:
+    """Return the busiest node's use of a resource on each machine, or the mean node's if no node can exceed `floor`."""
+    tasks = np.flatnonzero(shares.any(axis=0))
+    if not len(tasks):
+        return np.zeros(len(shares))
+    task_shares = shares[:, tasks]
+    largest_demand = ResourceDemand(*shares[shares.sum(axis=1).round(15).argmax()].tolist())
+    losses_by_task = [state._profiles_of(UNIT_DEMANDS[task], worst_for=largest_demand) for task in tasks]
+    use: Floats = (task_shares @ [[loss.mean for loss in losses] for losses in losses_by_task]).max(axis=1)
+    may_exceed = task_shares @ [max(loss.most.max() for loss in losses) for losses in losses_by_task] > floor
+    if may_exceed.any():
+        task_loads = np.array([np.hstack([loss.loads for loss in losses]) for losses in losses_by_task])
+        use[may_exceed] = _busiest(task_shares[may_exceed], task_loads, confidence)
+    return use
+
+
 def _busiest(shares: Floats, task_loads: Floats, confidence: float) -> Floats:
     """Return a quantile over the placements of the busiest node's use of one resource, for each machine.
 
@@ -221,6 +226,7 @@ def _busiest(shares: Floats, task_loads: Floats, confidence: float) -> Floats:
     ----------
     shares : float64[machines, tasks]
     task_loads : float64[tasks, placements, nodes]
+        The nodes after each of several losses may stand side by side.
     confidence : float
     """
     task_count, placements, nodes = task_loads.shape

@@ -19,11 +19,11 @@ from ....workload import Workload
 from ...values.text import joined, listed
 from ..checks.targets import MEASURES, Targets
 from ..design.design import Cache, Design
+from ..design.failures import assumed_coordinator
 from ..design.machine_families import generation_of
 from ..design.node import LOCAL_DISK_TOLERANCE, NODE_KEYS
 from ..design.search_space import choose
 from ..state.costs import billed_on_demand, has_request_prices
-from ..state.failures import assumed_coordinator
 from ..state.index_shards import even_partitions, max_useful_nodes, min_reindexed_shards, more_shards
 from ..state.state import Model
 from .changes import (

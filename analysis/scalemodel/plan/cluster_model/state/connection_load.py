@@ -9,7 +9,7 @@ import numpy as np
 
 from ...._array_cache import array_cache
 from ....cluster import Loaded, Profile
-from ....cluster.load import band_of
+from ....cluster.load import band_of, busiest_of
 from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile
 from ....latency import Latency
 from ....stores.connection_limits import Pools
@@ -63,7 +63,7 @@ class ConnectionLoad:
     @property
     def node_rate(self) -> float:
         """Calls per second of the busiest node."""
-        return self.rate * max(self._calls(profile, 1.0, 1.0).busiest.median for profile in self.operations)
+        return self.rate * busiest_of(self._calls(profile, 1.0, 1.0) for profile in self.operations)
 
     @property
     def idle_seconds(self) -> tuple[float, float]:
@@ -153,7 +153,7 @@ class ConnectionLoad:
 
     def _busy(self, *, per_node: bool) -> float:
         profiles = (self._in_flight(profile, 1.0, per_node=per_node) for profile in self.operations)
-        return self.rate * max(profile.busiest.median for profile in profiles)
+        return self.rate * busiest_of(profiles)
 
     def _in_flight(self, profile: Profile, scale: float, *, per_node: bool) -> Profile:
         read_seconds, write_seconds = self._call_seconds(profile)

@@ -11,13 +11,14 @@ from ....latency import Latency
 from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance
 from ..design.connections import ObservedConnections
 from ..design.design import Design, Latencies
+from ..design.failures import Lost
 from ..design.guessed_size import size_role
 from ..design.kept_imbalance import guessed_imbalances
-from .failures import Lost
 from .resources import (
     CPU,
     DISK_BANDWIDTH,
     DISK_OPERATIONS,
+    DISK_SPACE,
     NETWORK_IN,
     NETWORK_OUT,
     OBSERVED_KEYS,
@@ -203,14 +204,18 @@ def imbalances_of(state: State, measured_keys: Collection[str]) -> tuple[Guessed
     """Return the guessed imbalances with which the corrected observed design has its measurements."""
     design = state.model.design
     workload = state.model.workload
-    demands: dict[str, ResourceDemand | None] = {"disk": None} if "disk" in measured_keys else {}
-    for name, demand in {CPU: cpu_demand(design, workload), **_demands(state)}.items():
-        key = OBSERVED_KEYS.get(name, "")
-        if demand is not None and key in measured_keys:  # the busier direction of the network was measured
-            demands[key] = max(demand, demands.get(key) or demand, key=state.busiest_use)
     misses = workload.read_fraction * (1 - state.hit_ratio)
     read_fraction = misses / (misses + 1 - workload.read_fraction) if misses else 0.0
-    return guessed_imbalances(design, demands, read_fraction)
+    all_demands = {CPU: cpu_demand(design, workload), **_demands(state)}
+    imbalances = []
+    for key in measured_keys:
+        demands = {name: demand for name, demand in all_demands.items() if demand and OBSERVED_KEYS.get(name) == key}
+        if key == "disk":
+            imbalances += guessed_imbalances(design, key, {DISK_SPACE: None}, read_fraction)
+        elif demands:  # the busier direction of the network was measured
+            busiest_first = sorted(demands.items(), key=lambda entry: state.busiest_use(entry[1]), reverse=True)
+            imbalances += guessed_imbalances(design, key, dict(busiest_first), read_fraction)
+    return tuple(imbalances)
 
 
 def _demands(state: State) -> dict[str, ResourceDemand | None]:

@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 from ...._array_cache import array_cache
 from ...._arrays import Ints
 from ....cluster import Cluster, Need, Route
-from ....failures import Failures
+from ....failures import Failures, write_stalls_per_year
 from ....stores import store_of
 from ....stores.placing import IN_SYNC
 from ....stores.systems import terms_of
@@ -23,7 +23,7 @@ from ....stores.tables import runs_kafka
 from ....topology import Topology
 from ....units import years
 from ..design.design import Design, even_tables
-from .failures import Lost, after_losses, losses
+from ..design.failures import Lost, after_losses, losses
 
 if TYPE_CHECKING:
     from ....availability import SystemUnavailability
@@ -107,7 +107,8 @@ def failover_unavailability(design: Design) -> tuple[float, float]:
     if not has_failovers(design) or not design.risks.failovers_per_year:
         return 0.0, 0.0
     leaderless_share = min(design.risks.failovers_per_year * (design.takeover or 0.0) / years, 1.0)
-    stalled_share = min(leaderless_share * replicas_that_stall_writes(design), 1.0)
+    stalls_per_year = write_stalls_per_year(design.risks.failovers_per_year, replicas_that_stall_writes(design))
+    stalled_share = min(stalls_per_year * (design.takeover or 0.0) / years, 1.0)
     return leaderless_share if design.placing.reads_need_leader else 0.0, stalled_share
 
 

@@ -55,7 +55,7 @@ COPY_CPU_SHARE = 0.1
 REQUEST_CPU_SHARE = 0.6
 """The share of a leaderless read's CPU time that is spent once, however many replicas are read.
 
-Both shares were chosen on `data/published_replication.csv`.
+A coordinator spends the same share of a write. Both constants were chosen on `data/published_replication.csv`.
 """
 
 CACHE_SIZES_PER_DECADE = 8
@@ -182,7 +182,28 @@ def cpu_demand(design: Design, workload: Workload) -> ResourceDemand | None:
     scale = calibration._task_scale if calibration is not None and calibration.of("cpu") else None
     if scale is not None and (tasks := cpu_by_task(design, workload)) is not None:
         return tasks.scaled(scale)
-    return _cpu_by_operation(design, workload)
+    operations = _cpu_by_operation(design, workload)
+    if not design.tables.writes.coordinated:
+        return operations
+    # A cost per operation holds for the healthy cluster, so it includes a replica's part of the coordination.
+    operations = operations or ResourceDemand(read=1.0, write=design.tables.writes.cost)
+    replicas = _replicas_per_write(design, workload)
+    single_write = replicas * operations.write / ((1 - REQUEST_CPU_SHARE) * replicas + REQUEST_CPU_SHARE)
+    return _with_write_coordinator(operations._replace(write=single_write))
+
+
+def _replicas_per_write(design: Design, workload: Workload) -> float:
+    """Return the replicas of the mean write to all tables."""
+    writes = [share * (1 - (workload.read_fraction if reads is None else reads)) for share, _, reads in design.parts]
+    replicas = [table.replicas for _, table, _ in design.parts]
+    return float(np.average(replicas, weights=writes)) if any(writes) else design.replicas
+
+
+def _with_write_coordinator(demand: ResourceDemand) -> ResourceDemand:
+    """Split the CPU time of a write with a single replica into the replica's part and the coordinator's."""
+    return demand._replace(
+        write=(1 - REQUEST_CPU_SHARE) * demand.write, acknowledgement=REQUEST_CPU_SHARE * demand.write
+    )
 
 
 def cpu_by_task(design: Design, workload: Workload) -> ResourceDemand | None:
@@ -196,6 +217,8 @@ def cpu_by_task(design: Design, workload: Workload) -> ResourceDemand | None:
     demand = _cpu_by_operation(design, workload) or ResourceDemand(read=1.0, write=design.tables.writes.cost)
     if placing.led:
         return demand._replace(copy=COPY_CPU_SHARE * demand.write)
+    if design.tables.writes.coordinated:
+        demand = _with_write_coordinator(demand)
     return demand._replace(read=(1 - REQUEST_CPU_SHARE) * demand.read, response=REQUEST_CPU_SHARE * demand.read)
 
 
@@ -268,11 +291,16 @@ def _cpu_credits(design: Design, workload: Workload) -> tuple[Resource, ...]:
     return (Resource(CPU_CREDITS, operations.scaled(1 / workload.load.peak_to_mean), supply, supply),)
 
 
-def _network(design: Design, workload: Workload) -> tuple[Resource, ...]:
+def usable_network(design: Design) -> float | None:
+    """Return the bytes per second at which a node's network is fully utilised; None if that is unknown."""
     limit = design.node.network_limit
     calibration = design.node.calibration
     efficiency = NETWORK_EFFICIENCY if calibration is None else calibration.network_efficiency
-    supply = None if limit is None else efficiency * limit
+    return None if limit is None else efficiency * limit
+
+
+def _network(design: Design, workload: Workload) -> tuple[Resource, ...]:
+    supply = usable_network(design)
     received = sent = None
     if (size := sent_bytes(design, workload)) is not None:
         received, sent = network_demands(size + design.placing.request_overhead)
@@ -420,8 +448,6 @@ def quota_limits(design: Design) -> dict[str, float]:
     for key, limit in class_limits(product, machine.name if machine else "").items():
         if key not in ("max_volume", "max_disk") or "max_data" not in limits:
             limits[key] = min(limit, limits.get(key, limit))
-    if design.placing.partitions and _is_log(design):
-        limits.setdefault("max_node_shards", max_partitions(design.node, product))
     return limits
 
 

@@ -12,6 +12,8 @@ import numpy as np
 from ...._mapping import without_none
 from ....cache import CheResult, ExpiringResult
 from ....cluster import Band, Cluster, ClusterLatency, Loaded, Profile, fullest
+from ....cluster.load import busiest_of
+from ....cluster.loaded import worst_cases
 from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile, stays_below_cpu
 from ....latency import Constant, Latency
 from ....stores.quotas import QuotaUse
@@ -19,13 +21,13 @@ from ....workload import ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL
 from ..design.design import Design
 from ..design.extra_calls import SINGLE_CALLS, CallLoad, SteadyCalls, settled_load
+from ..design.failures import Lost
 from ..design.kept_imbalance import kept_imbalance
-from ..design.load_profiles import overall_read_fraction, table_profiles, unit_profile
+from ..design.load_profiles import FailureProfiles, overall_read_fraction
 from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import ConnectionLoad, missing_connection_keys
 from .consistency import stale_share_of_tables
 from .costs import costs_of, volume_cost
-from .failures import Lost, after_losses, losses
 from .hot_keys import KnownKeys
 from .key_availability import unavailable, yearly_unavailability
 from .resources import (
@@ -33,7 +35,6 @@ from .resources import (
     DATABASE_SIZE,
     DISK_SPACE,
     MEMORY,
-    OBSERVED_KEYS,
     PARTITION_THROUGHPUT,
     SLOWEST_SUPPLY,
     STATIC_QUOTAS,
@@ -63,7 +64,7 @@ class Model:
     >>> design = Design(nodes=36, capacity=15_000, zones=3)
     >>> model = Model(design, Workload(150_000, 0.7, Zipf(400_000_000, 0.99)))
     >>> f"{model.under(150_000).utilisation.median:.0%}, and {model.under(150_000, 'zone').utilisation.median:.0%}"
-    '100%, and 127%'
+    '100%, and 130%'
     """
 
     design: Design
@@ -188,7 +189,7 @@ class Model:
 
     @cached_property
     def _fullest_share(self) -> float:
-        return fullest(self.design.tables) * kept_imbalance(self.design, "disk")
+        return fullest(self.design.tables) * kept_imbalance(self.design, DISK_SPACE)
 
     @property
     def fullest_disk(self) -> float | None:
@@ -311,29 +312,26 @@ class State:
         return tuple(use._replace(demand=self._with_kept_imbalance(use.name, use.demand)) for use in resources)
 
     def _with_kept_imbalance(self, resource: str, demand: ResourceDemand | None) -> ResourceDemand | None:
-        return demand and demand.scaled(kept_imbalance(self.model.design, OBSERVED_KEYS.get(resource)))
+        return demand and demand.scaled(kept_imbalance(self.model.design, resource, self.lost))
 
     @cached_property
-    def _operations(self) -> tuple[Profile, ...]:
-        """The operations of the nodes, after each loss that may be the worst."""
+    def _failure(self) -> FailureProfiles:
         design = self.model.design
         workload = self.model.workload
-        domain_losses, extra_node_fails = losses(design, self.lost)
-        profiles: list[Profile] = []
-        other_tables = tuple((share, table_design.tables) for share, table_design, _ in design.parts[1:])
-        for cluster in after_losses(self.layout or design.tables, domain_losses, other_tables):
-            # the worst node of all may be far from the clients by which latency is judged
-            regions = (
-                dict.fromkeys((-1, cluster.first_region)) if extra_node_fails and len(design.regions) > 1 else (-1,)
-            )
-            for worst_of in regions if extra_node_fails else (None,):
-                arguments = workload.popularity, workload.read_fraction, self.hits, worst_of, self._min_placements
-                profiles += (
-                    table_profiles(design, cluster, *arguments)
-                    if design.others
-                    else [unit_profile(cluster, *arguments)]
-                )
-        return tuple(profiles)
+        return FailureProfiles(
+            design,
+            self.layout or design.tables,
+            self.lost,
+            workload.popularity,
+            workload.read_fraction,
+            self.hits,
+            self._min_placements,
+        )
+
+    @property
+    def _operations(self) -> tuple[Profile, ...]:
+        """The operations of the nodes, after each loss that may be the worst."""
+        return self._failure.all
 
     @cached_property
     def connections(self) -> ConnectionLoad:
@@ -360,9 +358,7 @@ class State:
 
     def busiest_use(self, demand: ResourceDemand) -> float:
         """Return how much of a resource the busiest node uses per second, in the unit of the demand."""
-        return self.rate * max(
-            profile.busiest.median for profile in self._profiles_of(self._call_load.applied_to(demand))
-        )
+        return self.rate * busiest_of(self._profiles_of(self._call_load.applied_to(demand)))
 
     @cached_property
     def _cpu_demand(self) -> ResourceDemand | None:
@@ -404,7 +400,7 @@ class State:
         hedge = design.clients._hedge(self._call_load.granted) if design.clients else None
         if hedge and design.tables.reads.coordinated and design.consistency.reads == "EACH_QUORUM":
             hedge = hedge._replace(share=0.0)  # it adds load, but a coordinator never asks a spare at this level
-        cases = (
+        cases = [
             Loaded(
                 load,
                 self.rate,
@@ -416,8 +412,8 @@ class State:
                 _hedge=hedge,
             )
             for load, node_load in zip_longest(profiles, node_profiles)
-        )
-        return tuple(sorted(cases, key=lambda case: case.utilisation.median, reverse=True))
+        ]
+        return worst_cases(cases, kept=len(self._failure.worst))
 
     def _node_loads(self, profiles: Iterable[Profile], node_profiles: Iterable[Profile] = ()) -> tuple[Loaded, ...]:
         """Return `_under_load` after the splits that a provider makes beyond the modelled partitions."""
@@ -469,7 +465,7 @@ class State:
     @property
     def bottleneck(self) -> str:
         """The busiest of the resources that grow with the request rate."""
-        return max(self._contenders, key=lambda name: max(p.busiest.median for p in self._contenders[name]))
+        return max(self._contenders, key=lambda name: busiest_of(self._contenders[name]))
 
     @property
     def named_bottleneck(self) -> str:

@@ -18,6 +18,8 @@ from ..state.state import NEGLIGIBLE_SHARE, Model, State
 
 REASSIGNMENT = "Kafka moves no partitions by itself, so also reassign them, and check that the leaders are even."
 
+AFTER_RETURN = "That is when the lost brokers are back, but do not lead yet."
+
 MIN_EXPIRED_SHARE = 0.01
 """Share of the stored bytes from which the size of a segment is named as an assumption."""
 
@@ -74,7 +76,7 @@ def reassignment_text(current: Design, fixed: Design) -> str:
 
 def assumed_topics(key: str) -> Note:
     """Return the note on a plan that does not count its topics."""
-    advice = f"After a failure, small topics load one broker up to 1.5 times as much. Set {key} and the partitions."
+    advice = f"After a failure, several small topics load one broker more. Set {key} and the partitions."
     return assumed("one topic", key, "placed by a KRaft controller", advice)
 
 

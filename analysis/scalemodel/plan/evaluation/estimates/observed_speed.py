@@ -9,6 +9,7 @@ from ....cluster.resources import ResourceDemand
 from ...cluster_model.checks.measurements import MeasuredCluster
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.kept_imbalance import kept_imbalance
+from ...cluster_model.state.resources import CPU
 from ...cluster_model.state.uncertain_defaults import End, Variation
 from ...values.guesses import FAMILY_SPEED_RANGE
 
@@ -48,7 +49,7 @@ def peak_cpu(cluster: MeasuredCluster) -> float:
 def peak_operations(cluster: MeasuredCluster) -> float:
     """Return the operations per second of the busiest node, in the hardest situation to which targets apply."""
     operations = max(state.busiest_use(ResourceDemand(read=1.0, write=1.0)) for _, state in cluster.binding_states)
-    return operations * kept_imbalance(cluster.model.design, "cpu")
+    return operations * kept_imbalance(cluster.model.design, CPU)
 
 
 def slowdown(calibration: Calibration | None, operations: float) -> float:

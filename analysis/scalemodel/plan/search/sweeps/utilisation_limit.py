@@ -151,7 +151,7 @@ def max_utilisation(model: Model, within: float, lost: Lost | None = "zone") -> 
     ... )
     >>> full = max_utilisation(Model(plan.design, plan.workload), within=0.020)
     >>> full.title
-    'Keep mean utilisation below 50%. Above that, read p99 exceeds 20 ms with one zone down'
+    'Keep mean utilisation below 48%. Above that, read p99 exceeds 20 ms with one zone down'
     """
     if model.design.latency.read is None:
         raise InputError("the read latency is unknown: set latency.read")

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -17,13 +18,13 @@ from ....stores import store_of
 from ....stores.systems import provider_failover
 
 if TYPE_CHECKING:
-    from ..design.design import Design
+    from .design import Design
 
 Lost = str | tuple[str, ...]
 """A failure: the worst "node", "zone" or "region", the name of one, or a tuple of simultaneous failures."""
 
 MAX_CASES = 12
-"""The maximum number of combinations of failed nodes to evaluate."""
+"""The maximum number of combinations of failed nodes, or of milder losses, to evaluate."""
 
 
 @dataclass(frozen=True)
@@ -92,6 +93,16 @@ def after_losses(cluster: Cluster, lost: tuple[Loss, ...], others: OtherTables =
                 survivor for current in clusters for survivor in worst_with_tables(current, loss.of(current), others)
             )
     return clusters
+
+
+@array_cache(maxsize=256)
+def after_milder_losses(cluster: Cluster, lost: tuple[Loss, ...], others: OtherTables = ()) -> tuple[Cluster, ...]:
+    """Return the cluster without each zone or region that `after_losses` leaves out, if a single one fails."""
+    if len(lost) != 1 or lost[0].part == "node":
+        return ()
+    worst_masks = [survivor.down for survivor in after_losses(cluster, lost, others)]
+    masks = (mask for mask in lost[0].of(cluster) if not any(np.array_equal(mask, down) for down in worst_masks))
+    return tuple(map(cluster.without, islice(masks, MAX_CASES)))
 
 
 def _worst_nodes(cluster: Cluster) -> list[int]:
