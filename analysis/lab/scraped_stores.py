@@ -72,12 +72,13 @@ class LoadedStore:
 class Prometheus:
     """A Prometheus with its files in a folder of the servers. `settings` is its configuration."""
 
-    def __init__(self, servers: Servers, settings: Mapping[str, Any]) -> None:
+    def __init__(self, servers: Servers, settings: Mapping[str, Any], *options: str) -> None:
         (port,) = free_ports(1)
         self.url = f"http://127.0.0.1:{port}"
         (servers.folder / "prometheus.yml").write_text(json.dumps(settings), encoding="utf-8")  # JSON is YAML, too
         storage = (f"--storage.tsdb.path={storage_of(servers)}", "--storage.tsdb.retention.time=3y")
-        servers.start("prometheus", "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}", *storage)
+        address = f"--web.listen-address=127.0.0.1:{port}"
+        servers.start("prometheus", "--config.file=prometheus.yml", address, *storage, *options)
         wait_until(lambda: self.ask("query", query="1"), "Prometheus to be ready")
 
     def ask(self, endpoint: str, **parameters: str) -> Any:

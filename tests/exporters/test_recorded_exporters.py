@@ -9,6 +9,7 @@ import tomllib
 import pytest
 import yaml
 from click.testing import CliRunner
+from exporters.real_scrapes import record_real_scrapes
 from exporters.recorded_series import CLUSTERS, Recording, growing_redis
 from exporters.set_ups import ODD_TEXT, record_set_ups
 from lab.scraped_stores import Prometheus, storage_of
@@ -18,6 +19,7 @@ from scalemodel.cli import main
 from scalemodel.measured import PrometheusServer
 from scalemodel.plan import Metrics, Plan, export, observe, read_plan
 from scalemodel.plan.values.quantity import quantity
+from scalemodel.stores.resources import NETWORK_EFFICIENCY
 
 JOBS = [cluster.__name__ for cluster in CLUSTERS]
 SYSTEMS = {job: job for job in JOBS} | {"redis": "redis-sentinel", "mcac": "cassandra"}
@@ -37,6 +39,7 @@ def prometheus():
     recording.scrape_again()
     growing_redis(recording)
     record_set_ups(recording)
+    record_real_scrapes(recording)
     with Servers() as servers:
         (servers.folder / "series.txt").write_text(recording.text(), encoding="utf-8")
         command = [find("promtool"), "tsdb", "create-blocks-from", "--max-block-duration=10000h", "openmetrics"]
@@ -349,3 +352,62 @@ def test_the_selector_stays_text(prometheus, tmp_path):
     assert results[0] == pytest.approx([4000])
     (tmp_path / "rules.yml").write_text(run("export", tmp_path / "db.toml", "--to", "rules").stdout, encoding="utf-8")
     subprocess.run([find("promtool"), "check", "rules", tmp_path / "rules.yml"], check=True, capture_output=True)
+
+
+def test_init_reads_the_scrapes_of_real_brokers(prometheus, tmp_path):
+    plan = first_plan(prometheus, tmp_path, "kafka", 'job="real-kafka"')
+    assert plan["placement"] == {"replicas": 3, "partitions": 8, "topics": 2}
+    assert (plan["workload"]["groups"], plan["workload"]["rate"], plan["cluster"]["nodes"]) == (2, 600, 4)
+    assert plan["workload"]["object_bytes"] == pytest.approx(1000, rel=0.02)
+    assert float(plan["observed"]["network"].removesuffix(" kB/s")) == pytest.approx(909.6, rel=0.01)
+
+
+def test_observe_and_the_alerts_see_a_broker_whose_network_is_over_the_target(prometheus):
+    """With one group instead of two, the plan passes. The busiest broker uses 90% of what its link sustains."""
+    plan = Plan.of(
+        system="kafka",
+        selector='job="real-kafka"',
+        workload={"rate": 600, "object_bytes": "1 kB", "groups": 1},
+        cluster={"nodes": 4, "zones": 3, "network": 909.6e3 / 0.9 / NETWORK_EFFICIENCY, "vcpu": 8},
+        targets={"utilisation": "70%"},
+    )
+    assert plan.evaluate().holds
+    observed, figures = figures_of(prometheus, plan)
+    assert (observed.holds, figures["utilisation"].kept) == (False, True)
+    assert figures["network utilisation"].low == pytest.approx(0.9, rel=0.01)
+    assert re.search(r"CPU utilisation +70% .* ok\n *network utilisation +70% +9\d% +deviates", str(observed))
+    rules = yaml.safe_load(export(plan, "rules"))["groups"][0]["rules"]
+    firing = {rule["alert"] for rule in rules if "alert" in rule and prometheus.values(rule["expr"])}
+    assert firing == {"NetworkTooBusy", "RequestsMissing"}  # no rule has recorded the load
+    panel = json.loads(export(plan, "dashboard"))["panels"][-1]
+    query = panel["targets"][0]["expr"].replace("$__rate_interval", "5m")
+    assert prometheus.values(query) == pytest.approx([0.9], rel=0.01)
+
+
+def test_a_network_without_a_limit_is_not_called_ok(prometheus):
+    observed, figures = figures_of(prometheus, plan_of("kafka"), where='job="real-kafka"')
+    assert figures["network utilisation"].kept is None
+    assert "cluster.network" in observed.verdict
+
+
+def test_init_reads_the_scrapes_of_real_cassandra(prometheus, tmp_path):
+    plan = first_plan(prometheus, tmp_path, "cassandra", 'job="real-cassandra"')
+    assert plan["cluster"] == {"nodes": 6, "zones": 3}
+    assert plan["workload"]["rate"] == pytest.approx(600, rel=0.01)
+    assert float(plan["workload"]["read_fraction"].rstrip("%")) == pytest.approx(70, abs=0.5)
+    assert quantity(plan["observed"]["read_p99"], "seconds", "p99") >= 0.6549
+    assert set(plan["consistency"]) == {"reads", "writes"}
+    assert not re.search(r"^zones.*TODO", (tmp_path / "db.toml").read_text(encoding="utf-8"), re.MULTILINE)
+
+
+@pytest.mark.parametrize("job", ["cassandra", "mcac", "scylladb"])
+def test_init_reads_the_p99_of_a_histogram(prometheus, tmp_path, job):
+    """Of the requests, 90% take up to 5 ms and 99.5% up to 10 ms."""
+    plan = first_plan(prometheus, tmp_path, SYSTEMS[job], f'job="{job}"')
+    assert quantity(plan["observed"]["read_p99"], "seconds", "p99") == pytest.approx(0.005 * (1 + 9 / 9.5), rel=0.001)
+
+
+def test_the_alert_on_the_load_has_the_tolerance_of_observe():
+    rules = yaml.safe_load(export(plan_of("etcd"), "rules"))["groups"][0]["rules"]
+    (query,) = (rule["expr"] for rule in rules if rule.get("alert") == "MoreLoadThanPlanned")
+    assert float(query.split()[-1]) == pytest.approx(1.05 * 3000)

@@ -37,6 +37,6 @@ def test_a_named_histogram_replaces_the_exporter():
 def test_the_docs_say_which_exporters_were_tested():
     rows = (page.ROOT / "docs/reference/files.md").read_text(encoding="utf-8").split("## Exporters")[1].splitlines()
     for exporter in {exporter for store in STORES.values() for exporter in store.exporters}:
-        (row,) = [row for row in rows if f"`{exporter.name}`" in row]
-        assert ("only read" in row) != bool(exporter.tested)
+        is_only_read = {"only read" in row for row in rows if row.startswith("|") and f"`{exporter.name}`" in row}
+        assert is_only_read == {not exporter.tested}
     assert page.exporters_section() in page.PAGE.read_text(encoding="utf-8"), "run `python -m lab.page`"

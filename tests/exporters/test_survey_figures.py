@@ -118,7 +118,7 @@ def survey(server):
 
 
 def test_a_survey_has_the_peak_and_the_means_of_the_last_week(survey):
-    assert survey.peak == (NOW - 2 * DAY, 4000, 4, 0.4, None, 48e9, 90)
+    assert survey.peak == (NOW - 2 * DAY, 4000, 4, 0.4, None, 48e9, 90, None, None, None)
     assert (survey.mean_rate, survey.read_fraction, survey.replica_reads) == pytest.approx(
         (1000 + 3000 / 2016, 0.6, 0.4)
     )

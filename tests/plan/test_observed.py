@@ -80,7 +80,7 @@ def test_measurements_within_the_plan_pass():
         ({"reads": 0.5}, "read fraction", "read fraction is 50% (planned 70%)"),
         ({"slow": 0.03}, "read_p99", "above the target of 20 ms"),
         ({"failed": 0.002}, "availability", "0.2% of requests failed, and the target allows 0.1%"),
-        ({"busy": 0.8}, "utilisation", "The busiest node reached 80%, above its target of 70%"),
+        ({"busy": 0.8}, "utilisation", "The busiest node reached 80% CPU utilisation, above its target of 70%"),
     ],
 )
 def test_deviations_from_the_plan_are_reported(changed, name, words):

@@ -25,7 +25,10 @@ def _metric_options(command: Any) -> Any:
             "node_exporter).",
         ),
         click.option(
-            "--exporter", metavar="NAME", help="The store's exporter, if it has several, such as mcac for Cassandra."
+            "--exporter",
+            metavar="NAME",
+            help="The store's exporter, if it has several, such as mcac for Cassandra; or native, if --requests is a "
+            "native histogram.",
         ),
         click.option("--failed", metavar="LABEL", help='Failures in --requests (default: code=~"5..").'),
         click.option("--reads", metavar="LABEL", help='Reads in --requests (default: method=~"GET|HEAD").'),

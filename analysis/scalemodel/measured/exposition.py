@@ -24,14 +24,19 @@ from .summaries import from_buckets
 from .tables import is_success
 
 _BUCKET_LINE = re.compile(
-    r'([a-zA-Z_:][\w:]*)_bucket\s*\{(|.*?[, ])le="([-+.\w]+)"(.*)\}\s*([^\s{}]+)(?:\s+-?\d+)?\s*', re.A
+    r'([a-zA-Z_:][\w:.]*)_bucket\s*\{(|.*?[, ])le="([-+.\w]+)"(.*)\}\s*([^\s{}]+)(?:\s+-?\d+)?\s*', re.A
 )
 """Groups: histogram name, labels before the bucket's upper bound, the bound, labels after it, and the count."""
 
-_NON_BUCKET_LINE = re.compile(r"#.*|\s*|[a-zA-Z_:][\w:]*\s*(?:\{.*\})?\s*[^\s{}]+(?:\s+-?\d+)?\s*", re.A)
+_NON_BUCKET_LINE = re.compile(
+    r'#.*|\s*|(?:[a-zA-Z_:][\w:.]*\s*(?:\{.*\})?|\{\s*".*\})\s*[^\s{}]+(?:\s+-?\d+)?\s*', re.A
+)
 """A comment, or a sample that is not a bucket."""
 
-_STATUS_LABEL = re.compile(r'(?:^|[,_])(?:code|status)="(\d{3})"')
+_QUOTED_NAME = re.compile(r'^\{\s*"([a-zA-Z_:][\w:.]*)"\s*(?:,\s*|(?=\}))', re.M | re.A)
+"""The start of a sample whose name is inside the braces, as Prometheus 3 writes names with dots."""
+
+_STATUS_LABEL = re.compile(r'(?:^|[,_])(?:code|status)"?="(\d{3})"')
 
 Buckets = dict[str, list[tuple[float, float]]]
 """The upper bound and count of each bucket, keyed by the other labels."""
@@ -39,7 +44,7 @@ Buckets = dict[str, list[tuple[float, float]]]
 
 def read_text(file: File, metric: str | None = None) -> Iterator[Rows]:
     """Read the text format; `metric` is the histogram to read, if there are several."""
-    text = file.text()
+    text = _QUOTED_NAME.sub(r"\1{", file.text())
     name, series = choose_histogram(parse_histograms(text), metric)
     if any(len(dict(buckets)) < len(buckets) for buckets in series.values()):
         file.note("the file has several scrapes: only the last is read, because it includes the earlier ones")

@@ -267,6 +267,10 @@ def _warn_if_unit_implausible(measured: Measurement) -> None:
     add_note(measured, f"CHECK THE UNIT: {warning}; set the file's unit with --unit (ns, us, ms or s)")
 
 
+def _scrape_kind(file: File) -> str:
+    return "openmetrics" if file.text().rstrip().endswith("# EOF") else "prometheus"
+
+
 def detect(file: File) -> str:
     """Detect the format from the start of the file."""
     head = without_progress(file.head).lstrip("\ufeff \t\r\n")
@@ -278,6 +282,8 @@ def detect(file: File) -> str:
         raise InputError(
             "it contains traces: use `scalemodel fit` or plan.fit_system to derive a system plan from them"
         )
+    if re.match(r'(?:#.*\n\s*+)*+\{\s*"[^"\n]+"\s*[,}]', head):  # a quoted name, whereas a key of JSON has a colon
+        return _scrape_kind(file)
     if re.match(r"\{|\[\s*\{", head):
         for kind, key in JSON_KEYS.items():
             if re.search(key, head):
@@ -293,8 +299,7 @@ def detect(file: File) -> str:
         raise InputError("it begins with a comment, which JSON does not allow: remove that line")
     for kind, pattern in START_PATTERNS.items():
         if re.match(pattern, head):
-            has_eof_marker = kind == "prometheus" and file.text().rstrip().endswith("# EOF")
-            return "openmetrics" if has_eof_marker else kind
+            return _scrape_kind(file) if kind == "prometheus" else kind
     for kind, pattern in REPORT_PATTERNS.items():
         if re.search(pattern, head, re.M):
             return kind

@@ -79,13 +79,9 @@ class PrometheusServer:
             If the server is unreachable or times out.
         """
         points_by_labels: dict[str, list[tuple[float, float]]] = {}
-        for first, last in _pages(start, stop, step):
-            parameters = {"query": query, "start": f"{first:.3f}", "end": f"{last:.3f}", "step": f"{step:.3f}"}
-            response = self._get("query_range", parameters)
-            if warnings is not None:
-                warnings += [warning for warning in warnings_of(response) if warning not in warnings]
+        for page in self._results(query, start, stop, step, warnings):
             with malformed_as(self._not_prometheus_message):
-                for series in response["data"]["result"]:
+                for series in page:
                     points = [(float(time), float(value)) for time, value in series.get("values", [])]
                     points_by_labels.setdefault(json.dumps(series["metric"], sort_keys=True), []).extend(points)
         return [
@@ -93,6 +89,30 @@ class PrometheusServer:
             for labels, points in points_by_labels.items()
             if points
         ]
+
+    def _native_buckets(
+        self, query: str, start: float, stop: float, step: float, warnings: list[str]
+    ) -> dict[tuple[float, float], float]:
+        """Return the buckets of a query's native histograms by their bounds, summed over all steps."""
+        totals: dict[tuple[float, float], float] = {}
+        for page in self._results(query, start, stop, step, warnings):
+            with malformed_as(self._not_prometheus_message):
+                histograms = (histogram for series in page for _, histogram in series.get("histograms", ()))
+                for _, low, high, count in (bucket for point in histograms for bucket in point.get("buckets", ())):
+                    bounds = float(low), float(high)
+                    totals[bounds] = totals.get(bounds, 0.0) + float(count)
+        return totals
+
+    def _results(self, query: str, start: float, stop: float, step: float, warnings: list[str] | None) -> Iterator[Any]:
+        """Yield the series of each part of a time range, as Prometheus sends them."""
+        for first, last in _pages(start, stop, step):
+            parameters = {"query": query, "start": f"{first:.3f}", "end": f"{last:.3f}", "step": f"{step:.3f}"}
+            response = self._get("query_range", parameters)
+            if warnings is not None:
+                warnings += [warning for warning in warnings_of(response) if warning not in warnings]
+            with malformed_as(self._not_prometheus_message):
+                page = response["data"]["result"]
+            yield page
 
     def label_values(self, selector: str, start: float, stop: float, most: int = 10) -> dict[str, list[str]]:
         """Return the labels that the series of a selector have, and up to `most` values of each."""

@@ -11,7 +11,7 @@
 """
 
 from ..units import GB
-from .exporter import Exporter, LatencyHistogram
+from .exporter import Exporter, LatencyHistogram, ServerLatency, client_histogram
 from .machine_classes import MinMachine
 from .resources import BENCHANT_URL, LOG_STRUCTURED_RULES, cpu_rule
 from .rules import Rule
@@ -50,6 +50,8 @@ RING_RULES = (
     ),
 )
 
+_UNCOUNTED_REQUESTS = "Range scans and lightweight transactions are not counted."
+
 
 def _agent(name: str, source: str, prefix: str, count_suffix: str, data_suffix: str, region_label: str) -> Exporter:
     """Return the metrics of an agent within Cassandra. The two agents differ only in names, and in their case."""
@@ -71,12 +73,42 @@ def _agent(name: str, source: str, prefix: str, count_suffix: str, data_suffix: 
         ),
         data=(f"{prefix}_table_live_disk_space_used{data_suffix}",),
         connections=(f"{prefix}_client_connected_native_clients",),
-        caveat="Range scans and lightweight transactions are not counted.",
+        caveat=_UNCOUNTED_REQUESTS,
         cluster_labels=("cluster", "exported_cluster"),
         region_label=region_label,
+        zone_label="rack",
         is_in_server=True,
     )
 
+
+_REQUEST_LATENCY = "cassandra_clientrequest_latency_seconds"
+
+JMX_EXPORTER = Exporter(
+    name="jmx_exporter",
+    source="https://github.com/prometheus/jmx_exporter/blob/23808d0/examples/cassandra.yml",
+    node="cassandra_storage_load_count",  # the example's list of beans has this one, but lacks ClientRequest
+    histogram=client_histogram("cassandra", "select"),
+    reads=(f'{_REQUEST_LATENCY}_count{{clientrequest="Read"}}',),
+    writes=(f'{_REQUEST_LATENCY}_count{{clientrequest="Write"}}',),
+    node_reads=("cassandra_keyspace_readlatency_seconds_count",),
+    node_writes=("cassandra_keyspace_writelatency_seconds_count",),
+    errors=tuple(
+        f'cassandra_clientrequest_{failure}_count{{clientrequest=~"Read|Write"}}'
+        for failure in ("timeouts", "unavailables", "failures")
+    ),
+    cpu=("process_cpu_seconds_total",),
+    data=("cassandra_storage_load_count",),
+    connections=("cassandra_client_connectednativeclients",),
+    server_latencies=(
+        ServerLatency("read", "p99", 1.0, (f'{_REQUEST_LATENCY}{{clientrequest="Read",quantile="0.99"}}',)),
+        ServerLatency("write", "p99", 1.0, (f'{_REQUEST_LATENCY}{{clientrequest="Write",quantile="0.99"}}',)),
+    ),
+    caveat=_UNCOUNTED_REQUESTS,
+    tested="Cassandra 5.0 with jmx_exporter 1.0",
+    region_label="datacenter",
+    zone_label="rack",
+    is_in_server=True,
+)
 
 CASSANDRA_EXPORTERS = (
     _agent(
@@ -95,6 +127,7 @@ CASSANDRA_EXPORTERS = (
         data_suffix="_total",
         region_label="dc",
     ),
+    JMX_EXPORTER,
 )
 
 _COORDINATOR = "scylla_storage_proxy_coordinator"
@@ -117,6 +150,7 @@ SCYLLADB_EXPORTER = Exporter(
     own_labels=("shard",),
     cluster_labels=("cluster",),
     region_label="dc",
+    zone_label="rack",
     is_in_server=True,
 )
 
@@ -151,6 +185,7 @@ CASSANDRA = Store(
     exporters=CASSANDRA_EXPORTERS,
     has_write_coordinator=True,
     keeps_read_order=True,  # ScyllaDB shuffles equally near replicas: do_sort_by_proximity in locator/topology.cc
+    hint_throttle=2**20,  # hinted_handoff_throttle in cassandra.yaml
 )
 
 SCYLLADB = Store(

@@ -72,8 +72,10 @@ class Exporter(NamedTuple):
         A gauge of the utilisation of each core, for a store whose threads poll while they are idle.
     data, connections, max_connections : tuple of str
         Gauges of the bytes that a node stores, of its open connections, and of their limit.
-    written_bytes : tuple of str
-        Counters of the bytes that clients write.
+    written_bytes, read_bytes, copied_bytes : tuple of str
+        Counters of the bytes that clients write, that they read, and that a leader sends to its followers.
+    partitions : str
+        A selector with the labels ``topic`` and ``partition`` for each replica of the users' topics.
     server_latencies : tuple of ServerLatency
     other_histograms : tuple of LatencyHistogram
         Histograms that are used only if they are asked for by name.
@@ -101,6 +103,8 @@ class Exporter(NamedTuple):
         Whether it is part of the server's process.
     region_label : str
         The label with a node's datacenter, if each datacenter holds its own replicas.
+    zone_label : str
+        The label with a node's rack.
     """
 
     name: str
@@ -141,11 +145,20 @@ class Exporter(NamedTuple):
     cluster_labels: tuple[str, ...] = ()
     is_in_server: bool = False
     region_label: str = ""
+    zone_label: str = ""
+    read_bytes: Selectors = ()
+    copied_bytes: Selectors = ()
+    partitions: str = ""
 
     @property
     def load_counter(self) -> str:
         """The first selector that counts requests."""
         return (self.requests or self.reads or self.writes)[0]
+
+    @property
+    def sent_bytes(self) -> Selectors:
+        """Counters of all bytes that a node sends."""
+        return self.read_bytes + self.copied_bytes
 
     @property
     def counts_only_writes(self) -> bool:

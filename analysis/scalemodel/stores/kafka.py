@@ -3,7 +3,7 @@
 - Shards: the hash of a message's key selects one of the topic's partitions. The zones take turns to lead them.
 - Requests: producers and consumers connect to the partition's leader. With acks=all, a message is acknowledged when
   all in-sync replicas have it. It is rejected if fewer than min.insync.replicas are in sync.
-- Failover: the controllers run separately and promote another in-sync replica. One in-sync replica is enough. A failed
+- Failover: the controllers run separately and promote another in-sync replica. One in-sync replica is enough. A crashed
   follower stalls writes with acks=all for one failover time. The other brokers are busiest after a broker has
   returned, because they feed it again and still lead its partitions.
 - Limits: network, disks, and partitions per broker. Every replica writes each message. Consumer groups and followers
@@ -95,6 +95,9 @@ EXPORTER = Exporter(
     data=("kafka_log_log_size",),
     connections=("kafka_server_socket_server_metrics_connection_count",),
     written_bytes=_topic_counters("bytesin"),
+    read_bytes=_topic_counters("bytesout"),
+    copied_bytes=_broker_counters("replicationbytesout"),
+    partitions='kafka_log_log_size{topic!~"__.*"}',
     server_latencies=(
         ServerLatency(
             side="write",
@@ -106,6 +109,7 @@ EXPORTER = Exporter(
     caveat="Only produced messages are counted. Consumed messages follow from the plan's consumer groups.",
     cluster_labels=("strimzi_io_cluster",),
     is_in_server=True,
+    tested="Kafka 4.4 with jmx_exporter 1.0",
 )
 
 KAFKA = Store(

@@ -10,9 +10,9 @@ from ..cluster_model.checks.targets import MEASURES
 from ..cluster_model.state.rebuilding import rebuild_growth
 from ..forecasting.data_alert import data_alert
 from ..forecasting.outlook import plan_outlook
-from ..monitoring.metrics import Metrics
+from ..monitoring.metrics import LOAD_TOLERANCE, Metrics
 from ..monitoring.selectors import name_of
-from ..monitoring.store_metrics import StoreMetrics, metrics_of
+from ..monitoring.store_metrics import StoreMetrics, metrics_of, network_utilisation
 from ..plan import Plan
 from ..questions.headroom import headroom_of
 from ..values.text import joined
@@ -103,9 +103,9 @@ def header_comment(metrics: Metrics) -> str:
     """
     scope_text = "selected by --where" if metrics.where else "from every service in this Prometheus"
     text = (
-        f"These rules count the requests in {metrics.requests}_count {scope_text}, and compare them with the capacity "
-        "of the planned cluster. To count only that cluster's requests, export with --requests (the histogram) and "
-        "--where (its labels)."
+        f"These rules count the requests in {name_of(metrics.selector)} {scope_text}, and compare them with the "
+        "capacity of the planned cluster. To count only that cluster's requests, export with --requests (the "
+        "histogram) and --where (its labels)."
     )
     return comment(text if metrics.where else f"""{text} Example: --where 'job="orders"'""", metrics)
 
@@ -146,15 +146,25 @@ def _rules(plan: Plan, metrics: Metrics) -> Iterator[Rule]:
             yield from budget_rules(budget, metrics, labels)
     yield load_record(metrics, labels)
     yield _missing_requests_alert(metrics, labels)
-    highest_rate = highest_load(plan)
     headroom = headroom_of(plan)
     if (lowest_limit := headroom.lowest) is not None:
         yield load_alert("NoHeadroom", lowest_limit.rate, no_headroom(lowest_limit.rate, headroom.beyond), labels)
-    summary = f"This exceeds the highest planned load ({format_count(highest_rate)} requests/s). Update the plan."
-    yield load_alert("MoreLoadThanPlanned", highest_rate, summary, labels)
+    yield planned_load_alert(highest_load(plan), labels)
     yield from node_alerts(plan.targets.utilisation, metrics, labels)
+    yield from _network_alerts(plan, metrics, labels)
     if isinstance(metrics, StoreMetrics):
         yield from _data_alerts(plan, metrics, labels)
+
+
+def _network_alerts(plan: Plan, metrics: Metrics, labels: Labels) -> Iterator[Rule]:
+    """Yield the alerts for the bytes that a node sends, if its exporter counts them and the plan has their limit."""
+    limit = plan.targets.utilisation
+    query = network_utilisation(plan, metrics, "5m")
+    if limit is None or not query:
+        return
+    summary = f"The busiest node uses {{{{ $value | humanizePercentage }}}} of its link (limit: {format_share(limit)})."
+    yield alert("NetworkTooBusy", f"max({query}) > {limit:g}", summary, labels, "15m")
+    yield alert("NetworkMissing", f"absent({query})", "The NetworkTooBusy query returns no series.", labels, "1h")
 
 
 def _data_alerts(plan: Plan, metrics: StoreMetrics, labels: Labels) -> Iterator[Rule]:
@@ -254,6 +264,15 @@ def load_alert(name: str, rate: float, summary: str, labels: Labels, query: str 
     return alert(
         name, f"{query} > {rate:.6g}", f"The load is {{{{ $value | humanize }}}} requests/s. {summary}", labels, "15m"
     )
+
+
+def planned_load_alert(rate: float, labels: Labels, scope: str = "") -> Rule:
+    """Return the alert for a load that exceeds the highest planned one by more than `observe` allows."""
+    summary = (
+        f"This exceeds the highest planned load{scope} ({format_count(rate)} requests/s) by over "
+        f"{format_share(LOAD_TOLERANCE)}. Update the plan."
+    )
+    return load_alert("MoreLoadThanPlanned", rate * (1 + LOAD_TOLERANCE), summary, labels)
 
 
 def node_alerts(limit: float | None, metrics: Metrics, labels: Labels) -> Iterator[Rule]:

@@ -4,8 +4,9 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ..cluster_model.checks.targets import MEASURES
+from ..cluster_model.state.resources import NETWORK_OUT
 from ..monitoring.metrics import Metrics
-from ..monitoring.store_metrics import metrics_of
+from ..monitoring.store_metrics import metrics_of, network_utilisation
 from ..plan import Plan
 from .escaping import legend, without_variables
 
@@ -85,10 +86,14 @@ def _panels(plan: Plan, metrics: Metrics) -> list[Panel]:
     )
     utilisation_queries = {"busiest node": f"max({metrics.utilisation})", "node average": f"avg({metrics.utilisation})"}
     planned_values = {"planned busiest node at peak": peak_state.cpu.utilisation.median, "target": targets.utilisation}
-    return [
-        *panels,
-        Panel(title="Node utilisation", unit="percentunit", queries=utilisation_queries, planned=planned_values),
-    ]
+    panels.append(
+        Panel(title="Node utilisation", unit="percentunit", queries=utilisation_queries, planned=planned_values)
+    )
+    if network := network_utilisation(plan, metrics, _RATE_WINDOW):
+        queries = {"busiest node": f"max({network})", "node average": f"avg({network})"}
+        planned_values = planned_values | {"planned busiest node at peak": peak_state.resources.get(NETWORK_OUT)}
+        panels.append(Panel(title="Network out", unit="percentunit", queries=queries, planned=planned_values))
+    return panels
 
 
 def _panel_json(panel: Panel, position: int) -> dict[str, Any]:

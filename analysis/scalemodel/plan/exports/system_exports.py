@@ -11,11 +11,12 @@ from ... import _check
 from ..._planner.headroom import headroom
 from ..._planner.situations import Situation
 from ..._toml import quoted
-from ...display import format_count, format_time
+from ...display import format_time
 from ...services.components import Request
 from ...workload import ConstantLoad, DiurnalLoad, Workload
 from ..file.descriptions.system_description import SystemDescription
 from ..monitoring.metrics import Metrics
+from ..monitoring.selectors import label_text
 from ..questions.load_profile import load_profile_points
 from ..system_model.measurements import PERCENTILES
 from ..system_model.model import SystemModel
@@ -31,6 +32,7 @@ from .alert_rules import (
     load_record,
     no_headroom,
     node_alerts,
+    planned_load_alert,
     selector,
 )
 from .escaping import go_template
@@ -91,8 +93,7 @@ def system_rules(plan: SystemDescription, metrics: Metrics) -> dict[str, Any]:
             )
         )
         rate = _rate(model, request, busiest_situation)
-        summary = f"This exceeds the highest planned load of {go_template(request.name)} ({format_count(rate)}/s)."
-        rules.append(load_alert("MoreLoadThanPlanned", rate, f"{summary} Update the plan.", request_labels))
+        rules.append(planned_load_alert(rate, request_labels, f" of {go_template(request.name)}"))
     rules += _headroom_alert(model, labels)
     rules += node_alerts(plan.system.utilisation, metrics, labels)
     return {"groups": [{"name": plan.title, "rules": rules}]}
@@ -104,7 +105,7 @@ def _metrics_of(request: Request, metrics: Metrics) -> Metrics:
     matchers = (
         metrics.where,
         f'method=~"{method}|{method.lower()}"' if method else "",
-        f"{metrics.route}={quoted(route)}",
+        f"{label_text(metrics.route)}={quoted(route)}",
     )
     return replace(metrics, where=",".join(filter(None, matchers)))
 

@@ -9,13 +9,22 @@ from ...errors import InputError
 from ...stores.exporter import LatencyHistogram
 from ...stores.placing import Placing
 from ..values.selector import MATCHER, MATCHERS
-from .selectors import histogram_named, requests_within
+from .selectors import histogram_named, label_of, label_text, needs_quotes, requests_within, selected
 
 NO_EXPORTER = "none"
+NATIVE = "native"
+"""The values of `Metrics.exporter` for a classic histogram of requests, and for a native one."""
+
+LOAD_TOLERANCE = 0.05
+"""Share by which a load may exceed the plan, and by which the share of reads may differ."""
 
 METHODS = ("method", "http_method", "http_request_method", "request_method", "verb")
 STATUSES = ("code", "status", "status_code", "http_status_code", "http_response_status_code", "response_code")
 """Labels that libraries for HTTP servers give a request, the most common first."""
+
+DOTTED_METHOD = "http.request.method"
+DOTTED_STATUS = "http.response.status_code"
+"""The same labels where Prometheus 3 keeps the names of OpenTelemetry."""
 
 _STATUS_CODE = re.compile(r"[1-5](?:\d\d|xx|XX)")
 MACHINE_LABELS = ("cluster", "datacenter", "dc", "env", "environment", "region", "zone")
@@ -53,7 +62,8 @@ class Metrics:
     cores : int, optional
         The number of cores that the store can use, if it cannot use all. The default comes from the plan's store.
     exporter : str
-        One of the store's exporters, if it has several, or ``"none"`` for the histogram.
+        One of the store's exporters, if it has several, or ``"none"`` for the histogram. If that is a native
+        histogram, rules and dashboards need ``"native"``.
 
     Examples
     --------
@@ -74,11 +84,11 @@ class Metrics:
     exporter: str = field(default="", repr=False)
 
     def __post_init__(self) -> None:
-        if not re.fullmatch(r"[a-zA-Z_:][\w:]*", self.requests):
+        if not re.fullmatch(r"[a-zA-Z_:][\w:.]*", self.requests):
             raise InputError(
                 f"requests must be the name of a histogram, without labels (got {_check.quoted(self.requests)})"
             )
-        if not re.fullmatch(r"[a-zA-Z_]\w*", self.route, re.ASCII):
+        if not re.fullmatch(r"[a-zA-Z_][\w.]*", self.route, re.ASCII):
             raise InputError(f"route must be a label name, such as http_route (got {_check.quoted(self.route)})")
         for name in ("reads", "failed"):
             if not MATCHER.fullmatch(getattr(self, name)):
@@ -100,14 +110,14 @@ class Metrics:
         defaults = Metrics()
         reads_matcher = self.reads
         failed_matcher = self.failed
-        if reads_matcher == defaults.reads and (name := next((label for label in METHODS if values.get(label)), None)):
-            methods = sorted(value for value in values[name] if value.upper() in ("GET", "HEAD"))
-            if name != "method" or (methods and not set(methods) & {"GET", "HEAD"}):
-                reads_matcher = f'{name}=~"{"|".join(methods or ("GET", "HEAD"))}"'
-        if failed_matcher == defaults.failed and (
-            name := next((label for label in STATUSES if values.get(label)), None)
-        ):
-            failed_matcher = f'{name}=~"5.."'
+        method_label = next(filter(values.get, (*METHODS, DOTTED_METHOD)), None)
+        status_label = next(filter(values.get, (*STATUSES, DOTTED_STATUS)), None)
+        if reads_matcher == defaults.reads and method_label:
+            methods = sorted(value for value in values[method_label] if value.upper() in ("GET", "HEAD"))
+            if method_label != "method" or (methods and not set(methods) & {"GET", "HEAD"}):
+                reads_matcher = f'{label_text(method_label)}=~"{"|".join(methods or ("GET", "HEAD"))}"'
+        if failed_matcher == defaults.failed and status_label:
+            failed_matcher = f'{label_text(status_label)}=~"5.."'
         return replace(self, reads=reads_matcher, failed=failed_matcher)
 
     def finds_none(self, what: str, values: Mapping[str, Collection[str]]) -> bool:
@@ -118,21 +128,28 @@ class Metrics:
         >>> Metrics().finds_none("failed", {"code": ["200"]}), Metrics().finds_none("failed", {"status": ["200"]})
         (True, False)
         """
-        name, _, value = MATCHER.fullmatch(getattr(self, what)).groups()  # type: ignore[union-attr]  # was checked
-        if not (label_values := values.get(name)):
+        matcher = next(MATCHER.finditer(getattr(self, what)))
+        if not (label_values := values.get(label_of(matcher))):
             return False
         if what == "failed":
             return all(map(_STATUS_CODE.fullmatch, label_values))
-        return not any(re.fullmatch(value.strip('"'), method, re.IGNORECASE) for method in label_values)
+        return not any(re.fullmatch(matcher[3].strip('"'), method, re.IGNORECASE) for method in label_values)
 
     def labels(self) -> list[str]:
         """Return the labels that may identify reads and failures."""
-        matcher_labels = [MATCHER.fullmatch(text)[1] for text in (self.reads, self.failed)]  # type: ignore[index]  # was checked
-        return list(dict.fromkeys([*matcher_labels, *METHODS, *STATUSES]))
+        matcher_labels = map(label_of, MATCHER.finditer(f"{self.reads},{self.failed}"))
+        dotted_labels = (DOTTED_METHOD, DOTTED_STATUS) if needs_quotes(self.requests) else ()
+        return list(dict.fromkeys([*matcher_labels, *METHODS, *STATUSES, *dotted_labels]))
 
     def rate(self, window: str, side: str = "", failed: bool = False) -> str:
         """Return the query for the requests per second: all, of a side (``"read"`` or ``"write"``), or failed."""
-        return f"sum(rate({self.requests}_count{self._labels(side, self.failed if failed else '')}[{window}]))"
+        return self._total("count", window, self._matchers(side, self.failed if failed else ""))
+
+    def _total(self, part: str, window: str, matchers: str, aggregate: str = "sum") -> str:
+        """Return the query for the rate of the histogram's "count" or "sum"."""
+        if self.exporter == NATIVE:
+            return f"histogram_{part}({aggregate}(rate({selected(self.requests, matchers)}[{window}])))"
+        return f"{aggregate}(rate({selected(self.requests, matchers, suffix=f'_{part}')}[{window}]))"
 
     def attempts(self, window: str) -> str:
         """Return the query for the rate that the failures are a share of."""
@@ -142,7 +159,7 @@ class Metrics:
     def names_histogram(self) -> bool:
         """Whether the requests are to be those of a histogram, even if the store has an exporter."""
         names = (self.requests, self.reads, self.failed)
-        return self.exporter == NO_EXPORTER or names != (Metrics.requests, Metrics.reads, Metrics.failed)
+        return self.exporter in (NO_EXPORTER, NATIVE) or names != (Metrics.requests, Metrics.reads, Metrics.failed)
 
     @property
     def histogram(self) -> LatencyHistogram:
@@ -151,16 +168,16 @@ class Metrics:
 
     def histogram_series(self, side: str, suffix: str) -> str:
         """Return the selector of the buckets, the sum or the count of one side."""
-        return f"{self.requests}{suffix}{self._labels(side)}"
+        return selected(self.requests, self._matchers(side), suffix="" if self.exporter == NATIVE else suffix)
 
     @property
     def selector(self) -> str:
         """The series that count requests."""
-        return f"{self.requests}_count{self._labels('')}"
+        return self.histogram_series("", "_count")
 
     def by_label(self, window: str) -> str:
         """Return the query for the requests per second by the labels that may identify reads and failures."""
-        return f"sum by ({', '.join(self.labels())}) (rate({self.requests}_count{self._labels('')}[{window}]))"
+        return self._total("count", window, self.where, f"sum by ({', '.join(map(label_text, self.labels()))}) ")
 
     @property
     def utilisation(self) -> str:
@@ -193,14 +210,18 @@ class Metrics:
     @property
     def _machine_matchers(self) -> list[str]:
         """The labels of `where` that machines have, too."""
-        return [match[0].strip() for match in MATCHER.finditer(self.where) if match[1] in MACHINE_LABELS]
+        return [match[0].strip() for match in MATCHER.finditer(self.where) if label_of(match) in MACHINE_LABELS]
 
     def mean(self, window: str, side: str = "") -> str:
         """Return the query for the total request time per second."""
+        if self.exporter == NATIVE:
+            return self._in_seconds(self._total("sum", window, self._matchers(side)))
         return self._in_seconds(f"sum(rate({self.histogram_series(side, '_sum')}[{window}]))")
 
     def buckets(self, window: str, side: str = "") -> str:
         """Return the query for the requests per second that took at most ``le``, in the histogram's unit."""
+        if self.exporter == NATIVE:
+            return f"sum(rate({self.histogram_series(side, '')}[{window}]))"
         labels = ", ".join(("le", *self.histogram.bounds_differ_by))
         return f"sum by ({labels}) (rate({self.histogram_series(side, '_bucket')}[{window}]))"
 
@@ -215,6 +236,8 @@ class Metrics:
     def slow_share(self, seconds: float, window: str, side: str = "") -> str:
         """Return the query for the share of requests that took longer than `seconds`."""
         histogram = self.histogram
+        if self.exporter == NATIVE:
+            return f"1 - histogram_fraction(-Inf, {seconds / histogram.unit:g}, {self.buckets(window, side)})"
         fast_requests = f"sum(rate({self.within(seconds, side)}[{window}]))"
         if histogram.unit != 1:
             buckets = self.histogram_series(side, "_bucket")
@@ -223,7 +246,11 @@ class Metrics:
 
     def missing_bucket_text(self, seconds: float, side: str) -> str:
         """Say what is missing if the selector `within` has no series."""
-        return f"{self.requests} has no " + (f"bucket at {seconds:g} s" if self.histogram.unit == 1 else "buckets")
+        return f"{self.requests} has no " + (f"bucket at {seconds:g} s" if self._has_chosen_bounds else "buckets")
+
+    @property
+    def _has_chosen_bounds(self) -> bool:
+        return self.histogram.unit == 1 and self.exporter != NATIVE
 
     def within(self, seconds: float, side: str = "") -> str:
         """Return the selector of the bucket for requests that took at most `seconds`.
@@ -231,17 +258,16 @@ class Metrics:
         Prometheus 2 calls the bucket of a second ``1``, and Prometheus 3 ``1.0``. A histogram in another unit is an
         exporter's, whose bounds cannot be chosen, so all its buckets are selected.
         """
-        if self.histogram.unit != 1:
+        if not self._has_chosen_bounds:
             return self.histogram_series(side, "_bucket")
         bound = f"{seconds:g}".replace(".", "[.]")
         bound = bound if "." in bound else f"{bound}([.]0)?"
         bucket = f'le=~"{bound}"'
-        return f"{self.requests}_bucket{self._labels(side, bucket)}"
+        return selected(self.requests, self._matchers(side, bucket), suffix="_bucket")
 
-    def _labels(self, side: str, *extra_matchers: str) -> str:
+    def _matchers(self, side: str, *extra_matchers: str) -> str:
         matcher_by_side = {"": "", "read": self.reads, "write": opposite(self.reads)}
-        matchers = [part for part in (self.where, matcher_by_side[side], *extra_matchers) if part]
-        return f"{{{','.join(matchers)}}}" if matchers else ""
+        return ",".join(filter(None, (self.where, matcher_by_side[side], *extra_matchers)))
 
 
 def opposite(matcher: str) -> str:

@@ -108,6 +108,19 @@ class NodeQueries:
             return f'({self.reads(window)} or label_replace({self.writes(window)}, "side", "write", "", ""))'
         return self.total(exporter.requests or (*exporter.reads, *exporter.writes), window)
 
+    def p99(self, side: str, window: str) -> str:
+        """Return the p99 of "read" or "write" in seconds: of the exporter's histogram, or else of the slowest node."""
+        histogram = self.exporter.histogram
+        if not histogram.of_clients:
+            buckets = selected(histogram.read if side == "read" else histogram.write, self.where, suffix="_bucket")
+            return f"histogram_quantile(0.99, sum by (le) (rate({buckets}[{window}]))) * {histogram.unit:g}"
+        gauges = (gauge for gauge in self.exporter.server_latencies if (gauge.side, gauge.statistic) == (side, "p99"))
+        return next((f"max({self.total(gauge.time)}) * {gauge.unit:g}" for gauge in gauges), "")
+
+    def groups_of(self, selector: str, *labels: str) -> str:
+        """Return the value 1 for each combination of some labels that the series of a selector have."""
+        return f"group by ({', '.join(labels)}) ({selected(selector, self.where)})" if selector else ""
+
     def process_cores(self, window: str, *, one_core: bool = False) -> str:
         """Return the cores that the store's process uses; with `one_core`, those of its main thread if known."""
         exporter = self.exporter

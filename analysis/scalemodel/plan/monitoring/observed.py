@@ -19,20 +19,20 @@ from ...measured.prometheus_server import PrometheusServer
 from ...stores.exporter import Exporter
 from ...units import days, minutes
 from ..cluster_model.checks.targets import MEASURES
+from ..cluster_model.state.resources import NETWORK_OUT
 from ..cluster_model.state.state import Model, State
 from ..file.descriptions.plan_type import cluster_plan
 from ..plan import Plan
 from ..questions.table_layout import wrap_text
 from .clusters import refuse_several_clusters
 from .discovery import MIN_WINDOWS, coverage_of, find_nodes, no_exporter_text
-from .metrics import NO_EXPORTER, Metrics
+from .metrics import LOAD_TOLERANCE, NATIVE, NO_EXPORTER, Metrics
 from .node_queries import NodeQueries
 from .range_queries import ExporterQueries, RangeQueries
 from .selectors import name_of
-from .store_metrics import StoreMetrics, metrics_of, nodes_of
+from .store_metrics import StoreMetrics, metrics_of, network_utilisation, nodes_of, sent_bytes_query, with_selector
 
-LOAD_TOLERANCE = 0.05
-"""Share by which a load may exceed the plan, and by which the share of reads may differ."""
+NETWORK_ROW = "network utilisation"
 
 
 class PlannedAndMeasured(NamedTuple):
@@ -41,7 +41,7 @@ class PlannedAndMeasured(NamedTuple):
     Attributes
     ----------
     name : str
-        A target, or ``"mean load"``, ``"peak load"``, ``"read fraction"``.
+        A target, or ``"mean load"``, ``"peak load"``, ``"read fraction"``, ``"network utilisation"``.
     planned, low, high : float
         The planned value and the bounds of the measurement, in SI units.
     kept : bool, optional
@@ -77,6 +77,7 @@ class Observed(Shown):
     load: Floats = field(repr=False)
     compared: tuple[PlannedAndMeasured, ...] = field(repr=False)
     notes: tuple[str, ...] = field(default=(), repr=False)
+    _utilisation_name: str = field(default="utilisation", repr=False)
 
     @property
     def holds(self) -> bool:
@@ -123,11 +124,14 @@ class Observed(Shown):
         ax.set(xlabel="hours before now", ylabel="requests per second", ylim=(0, None), title=plot_text(self.title))
         return ax
 
+    def _table(self) -> "pd.DataFrame":
+        return pd.DataFrame(map(_row, self.compared)).replace({"metric": {"utilisation": self._utilisation_name}})
+
     def _repr_html_(self) -> str:
-        return html_table(pd.DataFrame(map(_row, self.compared)), self.title)
+        return html_table(self._table(), self.title)
 
     def __str__(self) -> str:
-        table = table_text(pd.DataFrame(map(_row, self.compared)).items())
+        table = table_text(self._table().items())
         return "\n".join([wrap_text(self.title), wrap_text(self.verdict), "", table, *map(wrap_text, self.notes)])
 
 
@@ -137,7 +141,7 @@ def _per_second(rate: float) -> str:
 
 def _row(figure: PlannedAndMeasured) -> dict[str, str]:
     """Return a comparison as a row of the displayed table."""
-    format_value: Callable[[float], str] = format_share if figure.name == "read fraction" else _per_second
+    format_value: Callable[[float], str] = _per_second if figure.name.endswith("load") else format_share
     if figure.name in MEASURES:
         format_value = MEASURES[figure.name].text
     if math.isnan(figure.low):
@@ -185,7 +189,12 @@ def observe(
     """
     cluster_plan(plan, "observe", "use the plan of one store, or export alert rules")
     step = _check.number(step, "step", 1.0, hint=" of seconds")
-    last = _check.number(last, "last", 2 * step, hint=" of seconds that covers two steps")
+    last = _check.positive(last, "last", " of seconds")
+    if last < 2 * step:
+        raise InputError(
+            f"--last must cover at least two steps of {format_time(step)} (got {format_time(last)}): "
+            "raise --last, or lower --step"
+        )
     server = PrometheusServer(prometheus) if isinstance(prometheus, str) else prometheus
     stop = time.time() if now is None else now
     metrics = metrics or Metrics()
@@ -206,22 +215,32 @@ def observe(
             f"{server.url} has no requests in {name_of(queries.metrics.selector).removesuffix('_count')}: set "
             "--requests to the cluster's latency histogram, and --where to its labels"
         )
-    compared = tuple(_Comparison(plan, queries, load).comparisons())
+    utilisation_name = "CPU utilisation" if metrics.by_cpu else "utilisation by --busy"
+    compared = tuple(_Comparison(plan, queries, load, utilisation_name).comparisons())
     notes.insert(0, queries.mean_latency_note())
     if queries.warnings:
         compared = tuple(figure if figure.kept is False else _as_inconclusive(figure) for figure in compared)
         notes.append(f"Prometheus returned partial data: {'; '.join(queries.warnings)}.")
-    return Observed(plan=plan, times=times, load=load, compared=compared, notes=tuple(filter(None, notes)))
+    return Observed(plan, times, load, compared, tuple(filter(None, notes)), utilisation_name)
 
 
 def _histogram_queries(
     plan: Plan, server: PrometheusServer, metrics: Metrics, start: float, stop: float, step: float
 ) -> tuple[RangeQueries, list[str]]:
     """Return the queries for a histogram of requests, and notes on its labels and its unit."""
-    metrics = replace(metrics, exporter=NO_EXPORTER)
+
+    def has_series(kind: str) -> bool:
+        selector = with_selector(plan, replace(metrics, exporter=kind)).selector
+        return bool(server.query_range(f"count({selector})", start + step, stop, step))
+
+    notes = []
+    if metrics.exporter != NATIVE:
+        is_native = not has_series(NO_EXPORTER) and has_series(NATIVE)
+        metrics = replace(metrics, exporter=NATIVE if is_native else NO_EXPORTER)
+        if is_native:
+            notes.append(f"{metrics.requests} is a native histogram. To export rules for it, add --exporter {NATIVE}.")
     metrics = metrics_of(plan, metrics, f"{round(step)}s")
     queries = RangeQueries(server, metrics, start + step, stop, step).with_detected_labels()
-    notes = []
     if queries.metrics != metrics:
         notes.append(f"Detected labels: {queries.metrics.reads} for reads, {queries.metrics.failed} for failures.")
     if metrics.histogram.unit != 1:
@@ -265,6 +284,7 @@ class _Comparison:
     plan: Plan
     queries: RangeQueries
     load: Floats
+    utilisation_name: str
 
     @cached_property
     def state(self) -> State:
@@ -305,7 +325,7 @@ class _Comparison:
             if percentile is not None:
                 yield self._latency(name, *percentile)
         yield from self._failures()
-        yield from self._utilisation()
+        yield from self._utilisations()
 
     def _reads(self) -> Iterator[PlannedAndMeasured]:
         planned_fraction = self.plan.workload.read_fraction
@@ -351,7 +371,8 @@ class _Comparison:
             "" if modelled_latency is None else f" (expected: {format_time(float(modelled_latency.quantile(share)))})"
         )
         if low < limit < high:
-            remedy = "It lies between two buckets" if self.exporter else "Add a histogram bucket at that value"
+            has_fixed_bounds = self.exporter or self.queries.metrics.exporter == NATIVE
+            remedy = "It lies between two buckets" if has_fixed_bounds else "Add a histogram bucket at that value"
             description = f"whether the {percentile} is within {format_time(limit)}. {remedy}"
             return PlannedAndMeasured(name=name, planned=limit, low=low, high=high, kept=None, words=description)
         bounds = f"over {format_time(low)}" if math.isinf(high) else f"{format_time(low)} to {format_time(high)}"
@@ -394,23 +415,33 @@ class _Comparison:
                 words=description,
             )
 
-    def _utilisation(self) -> Iterator[PlannedAndMeasured]:
-        target = self.plan.targets.utilisation
-        if target is not None:
-            utilisations = self.queries.single_series(f"max({self.queries.metrics.utilisation})")[1]
-            max_utilisation = float(utilisations.max()) if len(utilisations) else math.nan
-            expected_text = format_share(self.state.cpu.utilisation.median)
-            description = (
-                f"the busiest node reached {format_share(max_utilisation)}, above its target of {format_share(target)} "
-                f"(expected: {expected_text})"
-                if len(utilisations)
-                else f"node utilisation: {self.queries.no_utilisation_text()}"
-            )
-            yield PlannedAndMeasured(
-                name="utilisation",
-                planned=target,
-                low=max_utilisation,
-                high=max_utilisation,
-                kept=max_utilisation <= target if len(utilisations) else None,
-                words=description,
-            )
+    def _utilisations(self) -> Iterator[PlannedAndMeasured]:
+        """Compare the CPU with the target, and the network if the exporter counts its bytes."""
+        if self.plan.targets.utilisation is None:
+            return
+        queries = self.queries
+        metrics = queries.metrics
+        cpu = self._utilisation(self.utilisation_name, metrics.utilisation, self.state.cpu.utilisation.median)
+        if cpu.kept is None:
+            cpu = cpu._replace(words=f"node utilisation: {queries.no_utilisation_text()}")
+        yield cpu._replace(name="utilisation")
+        if sent_bytes_query(self.plan, metrics, queries.window):
+            query = network_utilisation(self.plan, metrics, queries.window)
+            network = self._utilisation(NETWORK_ROW, query, self.state.resources.get(NETWORK_OUT))
+            cause = "the exporter has no series of the bytes out" if query else "set cluster.machine or cluster.network"
+            yield network._replace(words=f"the {NETWORK_ROW}: {cause}") if network.kept is None else network
+
+    def _utilisation(self, name: str, query: str, expected: float | None) -> PlannedAndMeasured:
+        target = self.plan.targets.utilisation or 1.0
+        values = self.queries.single_series(f"max({query})")[1] if query else ()
+        if not len(values):
+            return PlannedAndMeasured(name=name, planned=target, low=math.nan, high=math.nan, kept=None, words="")
+        highest = float(np.max(values))
+        expected_clause = "" if expected is None else f" (expected: {format_share(expected)})"
+        description = (
+            f"the busiest node reached {format_share(highest)} {name}, above its target of {format_share(target)}"
+            f"{expected_clause}"
+        )
+        return PlannedAndMeasured(
+            name=name, planned=target, low=highest, high=highest, kept=highest <= target, words=description
+        )

@@ -1,5 +1,6 @@
 """The figures of a cluster over a time range, from its exporter or from a histogram of requests."""
 
+import math
 from dataclasses import dataclass, field, replace
 
 import numpy as np
@@ -11,7 +12,7 @@ from ...latency import Histogram, from_histogram
 from ...measured.prometheus_server import PrometheusServer, Series
 from ...measured.promql import envelope
 from ...stores.exporter import ServerLatency
-from .metrics import Metrics
+from .metrics import NATIVE, Metrics
 from .selectors import name_of
 from .store_metrics import StoreMetrics
 
@@ -113,7 +114,11 @@ class RangeQueries:
 
     def latency(self, side: str) -> Histogram | None:
         """Return the latencies of one side, in the buckets that there are."""
-        totals = _cumulative_counts(self.series(self.metrics.buckets(self.window, side)))
+        query = self.metrics.buckets(self.window, side)
+        if self.metrics.exporter == NATIVE:
+            totals = _cumulated(self.server._native_buckets(query, self.start, self.stop, self.step, self.warnings))
+        else:
+            totals = _cumulative_counts(self.series(query))
         edges = np.array(sorted(edge for edge in totals if edge > 0))
         if len(edges) < 2 or not max(totals.values()) > 0:
             return None
@@ -188,6 +193,12 @@ def _cumulative_counts(all_series: list[Series]) -> dict[float, float]:
             counts[bound] = counts.get(bound, 0.0) + float(np.nansum(series.values))
     bounds = {bound for counts in histograms.values() for bound in counts}
     return {bound: sum(_count_up_to(bound, counts) for counts in histograms.values()) for bound in bounds}
+
+
+def _cumulated(buckets: dict[tuple[float, float], float]) -> dict[float, float]:
+    """Return the requests up to each bound of a native histogram, which leaves out its empty buckets."""
+    bounds = {math.inf, *(bound for pair in buckets for bound in pair)}
+    return {bound: sum(count for (_, high), count in buckets.items() if high <= bound) for bound in bounds}
 
 
 def _count_up_to(limit: float, counts: dict[float, float]) -> float:

@@ -21,10 +21,31 @@ def selected(selector: str, *matchers: str, suffix: str = "") -> str:
     --------
     >>> selected('latency{side="read"}', 'job="db"', "", suffix="_sum")
     'latency_sum{side="read",job="db"}'
+    >>> selected("rpc.duration", 'job="db"', suffix="_sum")
+    '{"rpc.duration_sum",job="db"}'
     """
     name, _, own_matchers = selector.partition("{")
-    all_matchers = ",".join(filter(None, (own_matchers.removesuffix("}"), *matchers)))
-    return f"{name}{suffix}{{{all_matchers}}}" if all_matchers else f"{name}{suffix}"
+    name += suffix
+    matchers = (own_matchers.removesuffix("}"), *matchers)
+    if name and needs_quotes(name):
+        matchers = (f'"{name}"', *matchers)
+        name = ""
+    return f"{name}{{{','.join(filter(None, matchers))}}}" if any(matchers) else name
+
+
+def needs_quotes(name: str) -> bool:
+    """Return whether the name of a metric or a label is one that only Prometheus 3 allows."""
+    return not re.fullmatch(r"[\w:]+", name, re.ASCII)
+
+
+def label_text(name: str) -> str:
+    """Return the name of a label as PromQL spells it."""
+    return f'"{name}"' if needs_quotes(name) else name
+
+
+def label_of(matcher: re.Match[str]) -> str:
+    """Return the label of a `MATCHER`, without quotes."""
+    return matcher[1].strip('"')
 
 
 def scoped(condition: str, matchers: str) -> str:
@@ -34,7 +55,7 @@ def scoped(condition: str, matchers: str) -> str:
 
 def name_of(selector: str) -> str:
     """Return the name of the metric in a selector."""
-    return selector.partition("{")[0]
+    return selector.partition("{")[0] or selector.split('"')[1]
 
 
 def histogram_named(name: str) -> LatencyHistogram:
@@ -50,7 +71,7 @@ def histogram_named(name: str) -> LatencyHistogram:
             for histogram in (exporter.histogram, *exporter.other_histograms):
                 if name in (name_of(histogram.read), name_of(histogram.write)):
                     return histogram
-    return LatencyHistogram(name, name, _UNIT_BY_SUFFIX.get(name.rpartition("_")[2].lower(), 1.0))
+    return LatencyHistogram(name, name, _UNIT_BY_SUFFIX.get(re.split("[_.]", name)[-1].lower(), 1.0))
 
 
 def bounds_below(limit: float) -> str:
@@ -90,4 +111,4 @@ def requests_within(bucket_selector: str, limit: float, window: str, bounds_diff
 
 def has_label(matchers: str, label: str) -> bool:
     """Return whether comma-separated matchers mention a label."""
-    return any(match[1] == label for match in MATCHER.finditer(matchers))
+    return any(label_of(match) == label for match in MATCHER.finditer(matchers))

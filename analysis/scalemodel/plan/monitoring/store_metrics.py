@@ -6,11 +6,12 @@ from ... import _check
 from ...errors import InputError
 from ...stores import Store, store_of
 from ...stores.exporter import LatencyHistogram
+from ..cluster_model.state.resources import usable_network
 from ..cluster_model.state.state import Model
 from ..plan import Plan
 from ..values.selector import read_selector
 from ..values.text import joined
-from .metrics import NO_EXPORTER, Metrics
+from .metrics import NATIVE, NO_EXPORTER, Metrics
 from .node_queries import NodeQueries, queries_for
 from .selectors import name_of, requests_within, selected
 
@@ -135,9 +136,9 @@ def nodes_of(plan: Plan, metrics: Metrics) -> list[NodeQueries]:
     """
     metrics = with_selector(plan, metrics)
     nodes_by_name = {nodes.exporter.name: nodes for nodes in queries_for(plan.design.placing.system, metrics.where)}
-    if metrics.exporter in ("", NO_EXPORTER):
+    if metrics.exporter in ("", NO_EXPORTER, NATIVE):
         return list(nodes_by_name.values())
-    _check.one_of(metrics.exporter, f"the exporter of {_store(plan).title}", [*nodes_by_name, NO_EXPORTER])
+    _check.one_of(metrics.exporter, f"the exporter of {_store(plan).title}", [*nodes_by_name, NO_EXPORTER, NATIVE])
     return [nodes_by_name[metrics.exporter]]
 
 
@@ -173,3 +174,16 @@ def metrics_of(plan: Plan, metrics: Metrics | None, window: str = "5m") -> Metri
         requests_per_count=1 / (counted_share or 1),
         miss_ratio=miss_ratio,
     )
+
+
+def sent_bytes_query(plan: Plan, metrics: Metrics, window: str) -> str:
+    """Return the query for the bytes per second that each node sends; empty if the exporter does not count them."""
+    candidates = [metrics.nodes] if isinstance(metrics, StoreMetrics) else nodes_of(plan, metrics)
+    return candidates[0].total(candidates[0].exporter.sent_bytes, window) if candidates else ""
+
+
+def network_utilisation(plan: Plan, metrics: Metrics, window: str) -> str:
+    """Return the query for the share of its network that each node sends; empty if that is unknown."""
+    query = sent_bytes_query(plan, metrics, window)
+    limit = usable_network(plan.design)
+    return f"{query} / {limit:.6g}" if query and limit else ""

@@ -1,5 +1,6 @@
 """The figures of a running cluster that a first plan needs, read from Prometheus."""
 
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -9,7 +10,7 @@ from ..._arrays import Floats
 from ..._progress import Stage
 from ...errors import InputError
 from ...measured.prometheus_server import PrometheusServer
-from ...stores.exporter import Exporter
+from ...stores.exporter import Exporter, Selectors
 from ...units import days, hours, minutes
 from ..file.starters.starters import StoreKind
 from .clusters import refuse_several_clusters, refuse_several_regions
@@ -42,7 +43,7 @@ class TimeSeries(NamedTuple):
 
 
 class Peak(NamedTuple):
-    """The moment of the highest recent load. Measurements are of the busiest node, and None if unknown."""
+    """The moment of the highest recent load. Measurements but the p99 are of the busiest node, and None if unknown."""
 
     time: float
     rate: float
@@ -51,6 +52,18 @@ class Peak(NamedTuple):
     iops: float | None
     data: float | None
     connections: float | None
+    sent_bytes: float | None = None
+    read_p99: float | None = None
+    write_p99: float | None = None
+
+
+class Log(NamedTuple):
+    """The topics of a log, and how often each produced byte is read and stored. Unknown figures are None."""
+
+    topics: float | None = None
+    partitions: float | None = None
+    reads_per_byte: float | None = None
+    copies_per_byte: float | None = None
 
 
 class Survey(NamedTuple):
@@ -66,6 +79,8 @@ class Survey(NamedTuple):
         The reads that replicas serve, as a share of all requests.
     evicts : bool
         Whether the nodes evict any key when they reach `max_data`.
+    zones : tuple of (str, int)
+        The racks with their nodes, if the exporter has that label for all nodes.
     """
 
     exporter: Exporter
@@ -85,6 +100,8 @@ class Survey(NamedTuple):
     replica_reads: float
     max_data: float | None
     evicts: bool
+    zones: tuple[tuple[str, int], ...]
+    log: Log
 
 
 @dataclass(frozen=True)
@@ -198,6 +215,22 @@ def survey_of(server: PrometheusServer, nodes: NodeQueries, kind: StoreKind, now
         iops=reader.value("max", nodes.disk_operations(window), peak_time),
         data=reader.value("max", data_query, peak_time),
         connections=reader.value("max", connections, peak_time),
+        sent_bytes=reader.value("max", nodes.total(exporter.sent_bytes, window), peak_time),
+    )
+    if kind.store.has_write_coordinator:  # a coordinator's latency includes the other replicas and all queues
+        read_p99, write_p99 = (reader.value("max", nodes.p99(side, window), peak_time) for side in ("read", "write"))
+        peak = peak._replace(read_p99=read_p99, write_p99=write_p99)
+    object_bytes = per_request(nodes.total(exporter.written_bytes, window))
+
+    def per_written_byte(counters: Selectors) -> float | None:
+        size = per_request(nodes.total(counters, window))
+        return None if size is None or not object_bytes else size / object_bytes
+
+    log = Log(
+        topics=reader.value("count", nodes.groups_of(exporter.partitions, "topic"), now),
+        partitions=reader.value("count", nodes.groups_of(exporter.partitions, "topic", "partition"), now),
+        reads_per_byte=per_written_byte(exporter.read_bytes),
+        copies_per_byte=per_written_byte(exporter.copied_bytes),
     )
     return Survey(
         exporter=exporter,
@@ -207,7 +240,7 @@ def survey_of(server: PrometheusServer, nodes: NodeQueries, kind: StoreKind, now
         peak=peak,
         mean_rate=float(recent_rates.mean()),
         read_fraction=per_request(nodes.or_zero(nodes.reads(window))) if exporter.reads else None,
-        object_bytes=per_request(nodes.total(exporter.written_bytes, window)),
+        object_bytes=object_bytes,
         nodes=round(node_count),
         most_nodes=round(node_counts.max(initial=node_count)),
         primaries=round(primary_count) if primary_count else None,
@@ -218,7 +251,18 @@ def survey_of(server: PrometheusServer, nodes: NodeQueries, kind: StoreKind, now
         replica_reads=(per_request(replica_reads) if replica_count or kind.has_full_copies else None) or 0.0,
         max_data=reader.value("min", f"{nodes.total((exporter.max_data,))} > 0", now) if exporter.max_data else None,
         evicts=bool(reader.value("count", nodes.meeting(exporter.evicts), now)),
+        zones=_zones(server, nodes, now),
+        log=log,
     )
+
+
+def _zones(server: PrometheusServer, nodes: NodeQueries, now: float) -> tuple[tuple[str, int], ...]:
+    label = nodes.exporter.zone_label
+    if not label:
+        return ()
+    query = nodes.groups_of(nodes.exporter.node, nodes.exporter.node_label, label)
+    racks = Counter(series.labels.get(label, "") for series in server.query_range(query, now, now, 1.0))
+    return () if "" in racks else tuple(sorted(racks.items()))
 
 
 def _is_steady(connections: TimeSeries, load: TimeSeries) -> bool:

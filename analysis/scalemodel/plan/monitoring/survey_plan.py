@@ -1,6 +1,7 @@
 """The plan and the histories that `scalemodel init --prometheus` writes."""
 
 import datetime
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
@@ -26,6 +27,9 @@ EXAMPLE_READ_FRACTION = 0.8
 
 MIN_POOL_SECONDS_PER_CALL = 0.005
 """Fewer connections than this allows for are probably shared by concurrent calls, so they are no pool."""
+
+ROUNDING_SLACK = 0.1
+"""The share of a consumer group or a replica that may be due to the protocol. Larger parts are rounded up."""
 
 MAX_CPU = 0.99
 """Above this, a node is saturated, so its CPU may understate the load."""
@@ -55,6 +59,10 @@ def _rounded(number: float) -> int | float:
     """Return a measurement with four digits at most."""
     rounded = float(f"{number:.4g}")
     return int(rounded) if rounded.is_integer() else rounded
+
+
+def _whole(ratio: float) -> int:
+    return math.ceil(ratio - ROUNDING_SLACK)
 
 
 def _bytes_text(size: float) -> str:
@@ -161,6 +169,7 @@ class _PlanWriter:
             "workload": self._workload(),
             "cluster": self._cluster(),
             "placement": self._placement(),
+            "consistency": self._consistency(),
             "clients": self._clients(),
             "targets": self._targets(),
         }
@@ -198,6 +207,8 @@ class _PlanWriter:
             return None
         if survey.primaries and survey.nodes % survey.primaries == 0:
             return survey.nodes // survey.primaries
+        if survey.log.copies_per_byte is not None:
+            return min(1 + _whole(survey.log.copies_per_byte), survey.nodes)
         return None
 
     @property
@@ -205,7 +216,7 @@ class _PlanWriter:
         if self.kind.has_full_copies or self.kind.placement["replicas"] == 1:
             return None
         if self._measured_replicas is not None:
-            return Line("replicas", self._measured_replicas, "a primary and its replicas")
+            return Line("replicas", self._measured_replicas, "copies of the data")
         return _marked("replicas", min(self.kind.placement["replicas"], self.survey.nodes), "copies of the data")
 
     def _machine_line(self) -> Line:
@@ -239,6 +250,11 @@ class _PlanWriter:
             yield _marked("cpu", f"{MAX_CPU:.0%}", "saturated; observe a lower load")
         else:
             yield Line("cpu", f"{100 * peak.cpu:.3g}%", node_text)
+        if peak.sent_bytes:
+            yield Line("network", f"{_bytes_text(peak.sent_bytes)}/s", "sent by the busiest node")
+        for key, seconds in (("read_p99", peak.read_p99), ("write_p99", peak.write_p99)):
+            if seconds:
+                yield Line(key, f"{_rounded(1000 * seconds)} ms", "at the coordinators; clients wait longer")
         if kind.is_log:
             return
         if peak.iops and kind.has_disks and not kind.is_small:
@@ -270,7 +286,10 @@ class _PlanWriter:
             if survey.object_bytes:
                 yield Line("object_bytes", max(round(survey.object_bytes), 1), "mean size of a message")
             yield _marked("retention", "7 days", "of the largest topics")
-            yield _marked("groups", 1, "consumer groups that read every message")
+            if groups := _whole(survey.log.reads_per_byte or 0.0):
+                yield Line("groups", groups, "bytes out per byte in, rounded up")
+            else:
+                yield _marked("groups", 1, "consumer groups that read every message")
         elif survey.read_fraction is None:
             yield _marked("read_fraction", f"{self._read_fraction:.0%}", "the exporter does not count reads")
         else:
@@ -282,7 +301,7 @@ class _PlanWriter:
             yield _marked("nodes", survey.nodes, f"{survey.most_nodes} reported recently; is one down?")
         else:
             yield Line("nodes", survey.nodes)
-        yield _marked("zones", 1, "availability zones")
+        yield self._zones_line
         yield self._machine_line()
         if self.kind.has_disks:
             yield _omitted("disk", self.kind.example.disk, "volume of one node")
@@ -293,9 +312,25 @@ class _PlanWriter:
         if survey.max_connections and self.kind.connection_limit is not None:
             yield Line("max_connections", round(survey.max_connections), "limit of one node")
 
+    @property
+    def _zones_line(self) -> Line:
+        sizes = dict(self.survey.zones)
+        if sum(sizes.values()) != self.survey.nodes:
+            return _marked("zones", len(sizes) or 1, "availability zones")
+        return Line("zones", len(sizes) if len(set(sizes.values())) == 1 else sizes, "racks")
+
+    def _consistency(self) -> Iterator[Line]:
+        if self.kind.store.has_write_coordinator:
+            for side in ("reads", "writes"):
+                yield _marked(side, "LOCAL_QUORUM", "the level that the clients use")
+
     def _placement(self) -> Iterator[Line]:
         if self._replicas_line:
             yield self._replicas_line
+        log = self.survey.log
+        if log.partitions and log.topics:
+            yield Line("partitions", round(log.partitions), "of all topics, without Kafka's own")
+            yield Line("topics", round(log.topics), "assumed to be equally busy")
         if self.survey.max_data and not self.survey.evicts and self.kind.store.has_reserve:
             yield Line("max_fill", "100%", "maxmemory already excludes the reserve")
         copies = self.survey.nodes if self.kind.has_full_copies else self._measured_replicas or 1

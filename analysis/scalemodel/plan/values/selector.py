@@ -5,7 +5,9 @@ from typing import NamedTuple
 
 from ...errors import InputError
 
-MATCHER = re.compile(r'\s*([a-zA-Z_]\w*)\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*")\s*')
+MATCHER = re.compile(r'\s*([a-zA-Z_]\w*|"[\w./:-]+")\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*")\s*')
+"""Groups: the label, the operator and the value. Prometheus 3 allows a label such as "service.name" in quotes."""
+
 MATCHERS = re.compile(rf"{MATCHER.pattern}(,{MATCHER.pattern})*")
 
 
