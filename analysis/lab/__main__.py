@@ -48,6 +48,7 @@ EXPERIMENTS = (
     "cassandra_levels",
     "cassandra_ring",
     "cassandra_held_out",
+    "cassandra_failures",
     "kafka_acks",
     "kafka_partitions",
     "kafka_held_out",

@@ -127,11 +127,36 @@ class CassandraClient:
             return False
         return all("DN " not in self.cluster.nodetool(node, "status") for node in self.cluster.processes)
 
-    def local_reads(self, table: str) -> Floats:
-        """Return how many reads of a table each node has served from its own storage."""
-        query = "SELECT count FROM system_views.local_read_latency WHERE keyspace_name = %s AND table_name = %s"
-        hosts = sorted(self._driver.metadata.all_hosts(), key=lambda host: host.address)
-        return np.array([self.session.execute(query, table.split("."), host=host).one()[0] for host in hosts], float)
+    def connected_nodes(self) -> list[int]:
+        """Return the nodes to which the session has a connection."""
+        pools = self.session.get_pool_state().items()
+        return sorted(_node_of(host) for host, pool in pools if host.is_up and pool["open_count"])
+
+    def replicas(self, table: str, key: str) -> frozenset[int]:
+        """Return the nodes that hold a key."""
+        return frozenset(map(_node_of, self._driver.metadata.get_replicas(table.partition(".")[0], key.encode())))
+
+    def prepare_on_all_nodes(self) -> None:
+        """Run each statement on each node, because the driver prepares it there only when a node asks for that."""
+        for (operation, _), statement in self._statements.items():
+            for host in self._driver.metadata.all_hosts():
+                self.session.execute(statement, ("first",) if operation == "read" else ("first", b""), host=host)
+
+    def statement_id(self, operation: str, table: str) -> bytes:
+        """Return the id by which the nodes know a prepared read or write."""
+        return bytes(self._statements[operation, table].query_id)
+
+    def counts(self, role: str, operation: str, table: str) -> Floats:
+        """Return the reads or writes of a table that each connected node has done as "local" or as "coordinator"."""
+        view = f"system_views.{role}_{operation}_latency"
+        query = f"SELECT count FROM {view} WHERE keyspace_name = %s AND table_name = %s"
+        hosts = {_node_of(host): host for host in self._driver.metadata.all_hosts()}
+        rows = (self.session.execute(query, table.split("."), host=hosts[node]) for node in self.connected_nodes())
+        return np.array([row.one()[0] for row in rows], float)
+
+
+def _node_of(host: Any) -> int:
+    return int(host.address.rpartition(".")[2])
 
 
 def _profile(speculation: Any) -> Any:

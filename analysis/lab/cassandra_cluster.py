@@ -1,6 +1,7 @@
 """A real Cassandra cluster in three racks, whose network, storage and processes can be slowed down.
 
-Node n listens on 127.0.0.n. Clients and other nodes reach it through a proxy on 127.0.1.n.
+Node n listens on 127.0.0.n. Clients and other nodes reach it through a proxy on 127.0.1.n. A `direct`
+cluster has neither the proxy nor the rules for slow storage, because both cost CPU time.
 """
 
 import contextlib
@@ -28,6 +29,8 @@ SERVER = f"org.apache.cassandra:cassandra-all:{VERSION}"
 BYTEMAN = "org.jboss.byteman:byteman:4.0.20"
 
 MAX_NODES = 7
+
+BACKGROUND_THREADS = ("C1 Comp", "Sweeper", "VM Thread", "Compaction", "MemtableFlush", "PerDisk", "RMI", "JMX")
 
 OPENED_PACKAGES = {
     "java.base": """java.io java.lang java.lang.module java.lang.ref java.lang.reflect java.math java.net java.nio
@@ -73,8 +76,9 @@ ENDRULE
 class CassandraCluster:
     """The nodes of one cluster, numbered from 1."""
 
-    def __init__(self, servers: Servers, nodes: int) -> None:
+    def __init__(self, servers: Servers, nodes: int, *, direct: bool = False) -> None:
         self.servers = servers
+        self._is_direct = direct
         self.folder = Path(tempfile.mkdtemp(dir=servers.folder))
         self.jars = java.jars(SERVER)
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
@@ -84,14 +88,14 @@ class CassandraCluster:
             for node in range(1, MAX_NODES + 1)
             for port in (self.peer_port, self.client_port)
         ]
-        self.network = java.Network(servers, [*pairs, f"{ready_port}:{self.peer_port}"], ready_port)
+        if not direct:
+            self.network = java.Network(servers, [*pairs, f"{ready_port}:{self.peer_port}"], ready_port)
         for _ in range(nodes):
             self.add_node()
 
-    @staticmethod
-    def address(node: int) -> str:
+    def address(self, node: int) -> str:
         """Return the address by which others know a node."""
-        return f"127.0.1.{node}"
+        return f"127.0.0.{node}" if self._is_direct else f"127.0.1.{node}"
 
     def add_node(self) -> int:
         """Start a node in the next rack, and wait until it has joined. Tokens are allocated one node at a time."""
@@ -99,7 +103,6 @@ class CassandraCluster:
         java.progress(f"starting node {node}")
         folder = self._configure(node)
         (memory_meter,) = self.jars.glob("jamm-*.jar")
-        (byteman,) = java.jars(BYTEMAN).glob("byteman-*.jar")
         process = self.servers.start(
             "java",
             *self._java_options(node),
@@ -107,7 +110,7 @@ class CassandraCluster:
             "-Xmx768m",
             "-Xmn48m",  # short collections, which do not add pauses of their own
             f"-javaagent:{memory_meter}",
-            f"-javaagent:{byteman}=script:{folder / 'storage.btm'}",
+            *self._agents(node),
             "-Dcassandra-foreground=yes",
             f"-Dcassandra.storagedir={folder / 'data'}",
             f"-Dcassandra.jmx.local.port={self._management_ports[node - 1]}",
@@ -161,10 +164,39 @@ class CassandraCluster:
                 time.sleep(PAUSE_SECONDS)
             finished.wait(running_seconds - before)
 
+    def disconnect(self, node: int) -> None:
+        """Take a node down for clients and other nodes. Unlike a restart, that keeps its compiled code."""
+        self.nodetool(node, "disablebinary")
+        self.nodetool(node, "disablegossip")
+
+    def reconnect(self, node: int) -> None:
+        """Bring back a node that was disconnected."""
+        self.nodetool(node, "enablegossip")
+        self.nodetool(node, "enablebinary")
+
+    def has_hints(self) -> bool:
+        """Return whether some node still holds writes for another."""
+        return any(self.folder.glob("*/data/hints/*.hints"))
+
+    def cpu_seconds(self, node: int) -> dict[str, float]:
+        """Return the CPU time of each thread of a node, without compilers, flushes, compaction and collections."""
+        seconds = {}
+        for thread in Path(f"/proc/{self.processes[node].pid}/task").iterdir():
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has just ended
+                if not (thread / "comm").read_text("utf-8").startswith(BACKGROUND_THREADS):
+                    seconds[thread.name] = int((thread / "schedstat").read_text("utf-8").split()[0]) / 1e9
+        return seconds
+
     def kill(self) -> None:
         """End all nodes without draining them."""
         for process in self.processes.values():
             self.servers.end(process, signal.SIGKILL)
+
+    def _agents(self, node: int) -> list[str]:
+        if self._is_direct:
+            return []
+        (byteman,) = java.jars(BYTEMAN).glob("byteman-*.jar")
+        return [f"-javaagent:{byteman}=script:{self.folder / str(node) / 'storage.btm'}"]
 
     def _java_options(self, node: int) -> list[str]:
         opens = [
@@ -196,6 +228,8 @@ class CassandraCluster:
             "stream_throughput_outbound": f"{STREAM_BYTES_PER_SECOND}B/s",
             "entire_sstable_stream_throughput_outbound": f"{STREAM_BYTES_PER_SECOND}B/s",
         }
+        if self._is_direct:  # a burst on a small machine can take longer than the default timeouts
+            settings |= dict.fromkeys(("read_request_timeout", "write_request_timeout"), "10s")
         files = {
             "cassandra.yaml": yaml.safe_dump(settings),
             "cassandra-rackdc.properties": f"dc=dc1\nrack={'abc'[(node - 1) % 3]}\n",

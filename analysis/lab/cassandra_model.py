@@ -6,8 +6,10 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from scalemodel.cluster import Keys, fullest, profile
+from scalemodel.cluster.resources import ResourceDemand
 from scalemodel.latency import Constant, from_percentiles
 from scalemodel.plan import Model, Plan
+from scalemodel.plan.cluster_model.state.hints import replay_per_outage
 from scalemodel.replication import Cassandra
 from scalemodel.topology import RoundTrips, Topology
 from scalemodel.units import ms
@@ -77,6 +79,61 @@ SPECULATIONS = (
 
 STALE_LEVELS = (("ONE", "ONE"), ("QUORUM", "ONE"), ("ONE", "QUORUM"), ("QUORUM", "QUORUM"))
 """The level of a write, and that of the read after it."""
+
+
+class Load(NamedTuple):
+    """A mix of requests for equally popular keys."""
+
+    name: str
+    read_fraction: float
+    level: str = "QUORUM"
+    replicas: int = 3
+
+
+MIXED_LOAD = Load("70% reads", 0.7)
+PAIRED_LOADS = (MIXED_LOAD, Load("only writes", 0.0), Load("only reads at ONE", 1.0, "ONE"))
+COUNTED_LOADS = (*PAIRED_LOADS, Load("only reads", 1.0), Load("70% reads, five replicas", 0.7, replicas=5))
+"""Five replicas played no part in choosing the model."""
+
+FAILURE_STATES = {"node down": "node", "rack down": "zone", "rack back": None}
+"""Each state, with the failure that a plan has for it. A rack is back when its hints have been replayed."""
+
+TASKS = {
+    "replica operations": ResourceDemand(read=1.0, write=1.0),
+    "coordinated requests": ResourceDemand(response=1.0, acknowledgement=1.0),
+}
+FAILURE_RATIO = "{}, {}: {}"
+"""The busiest node as a multiple of the healthy cluster's, by load, state, and a task or "CPU"."""
+
+HINT_REPLAY = "replay of the hints for a rack: duration"
+MISSED_WRITES = 10_000
+MISSED_WRITE_BYTES = 8000
+
+
+def failure_predictions() -> dict[str, tuple[float, str]]:
+    """Return the value and the unit of each figure of a failure."""
+    ratios = {}
+    for load in COUNTED_LOADS:
+        workload = {"rate": 1000, "read_fraction": load.read_fraction}
+        plan = _plan(RING_NODES, load.replicas, load.level, workload=workload)
+        healthy = Model(plan.design, plan.workload).under(1000)
+        for state, lost in FAILURE_STATES.items():
+            for task, demand in TASKS.items():
+                ratio = healthy.model.under(1000, lost).busiest_use(demand) / healthy.busiest_use(demand)
+                ratios[FAILURE_RATIO.format(load.name, state, task)] = ratio
+        if load in PAIRED_LOADS:
+            ratio = healthy.model.under(1000, "zone").utilisation.median / healthy.utilisation.median
+            ratios[FAILURE_RATIO.format(load.name, "rack down", "CPU")] = ratio
+    return {quantity: (ratio, "") for quantity, ratio in ratios.items()} | {HINT_REPLAY: (_replay_seconds(), "s")}
+
+
+def _replay_seconds() -> float:
+    """Return how long the hints take for writes that a rack has missed within one second."""
+    workload = {"rate": MISSED_WRITES, "read_fraction": 0, "object_bytes": MISSED_WRITE_BYTES}
+    plan = _plan(RING_NODES, 3, "QUORUM", workload=workload)
+    seconds = replay_per_outage(plan.design, plan.workload, "zone")
+    assert seconds is not None
+    return seconds
 
 
 def level_latencies(reading: Reading, replicas: int, level: str, **tables: Any) -> dict[str, dict[str, float]]:

@@ -59,9 +59,9 @@ def _hot_key(client: CassandraClient) -> dict[str, float]:
     java.progress("a hot key")
     read = Request("read", "QUORUM", TABLE)
     client.latencies([read], RATE, SECONDS_PER_LOAD)  # the coordinators learn their replicas' latencies
-    before = client.local_reads(TABLE)
+    before = client.counts("local", "read", TABLE)
     count = len(client.latencies([read], RATE, SECONDS_PER_LOAD, key="hot")[read])
-    return {model.HOT_KEY: 100 * float((client.local_reads(TABLE) - before).max()) / count}
+    return {model.HOT_KEY: 100 * float((client.counts("local", "read", TABLE) - before).max()) / count}
 
 
 def _frozen_node(client: CassandraClient) -> dict[str, float]:

@@ -5,6 +5,7 @@ from pathlib import Path
 import pandas as pd
 
 from scalemodel.measured.predicted import read_predicted
+from scalemodel.units import ms
 
 from . import cassandra_model, kafka_model
 from .latency_page import markdown_table
@@ -19,8 +20,9 @@ time.
 
 {levels}
 
-Five replicas were first run after the model was fixed. **Writes are the largest misses**, so observe them at the level
-that you use. With slow storage, a write at ONE hides the replicas' tail. With fast storage and network, the
+The predictions are today's, from the recorded readings. No constant was fitted to five replicas.
+**Writes are the largest misses**, so observe them at the level that you use.
+With slow storage, a write at ONE hides the replicas' tail. With fast storage and network, the
 median is too high.
 
 This is the read p99 in ms under pauses, with a speculative read after 20 ms:
@@ -29,7 +31,16 @@ This is the read p99 in ms under pauses, with a speculative read after 20 ms:
 
 The ring has six nodes in three racks, and is new in each run. Stale reads are counted 10 ms after a slow write.
 
-{ring}"""
+{ring}
+
+In a failure, the busiest of these six nodes does the following multiple of its healthy work. All cells are from one
+ring. The lost node is the one that shares the most keys with another. CPU times are the medians of three runs under
+bursts of 600 requests, and are compared within one window. Requests that trickle in can hide the rise.
+
+{failures}
+
+Five replicas were first run after the model was fixed. Their healthy nodes served quorum reads unevenly, so a failure
+added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s."""
 
 KAFKA = """\
 ## Kafka
@@ -63,9 +74,11 @@ def sections(results: Path) -> list[str]:
     return [
         CASSANDRA.format(
             release=_release(cassandra),
-            levels=_levels_table(cassandra),
+            levels=_levels_table(_predicted_again(cassandra, results)),
             speculation=_speculation_table(cassandra),
             ring=_figures_table(pd.concat([ring, stale_reads])),
+            failures=_work_table(cassandra),
+            replay=_cell(cassandra, cassandra_model.HINT_REPLAY),
         ),
         KAFKA.format(
             release=_release(kafka),
@@ -78,6 +91,44 @@ def sections(results: Path) -> list[str]:
 
 def _release(figures: pd.DataFrame) -> str:
     return "version " + str(figures["made"].iloc[0]).rpartition(" ")[2]
+
+
+def _predicted_again(figures: pd.DataFrame, results: Path) -> pd.DataFrame:
+    """Return Cassandra's figures with the latencies that today's model predicts from the recorded readings."""
+    files = (results / "readings").glob("cassandra_*.csv")
+    readings = pd.concat(pd.read_csv(file, index_col="quantity") for file in files)["measured"] * ms
+    figures = figures.copy()
+    for condition in cassandra_model.CONDITIONS + cassandra_model.HELD_OUT_CONDITIONS:
+        at_one = readings.filter(regex=f"^{condition.name}: .* ONE ")
+        reading = {
+            kind: {quantity.split()[-1]: seconds for quantity, seconds in at_one.filter(like=f" {kind} ").items()}
+            for kind in cassandra_model.OPERATIONS
+        }
+        for level in cassandra_model.LEVELS[1:] if all(reading.values()) else ():
+            for kind, percentiles in cassandra_model.level_latencies(reading, condition.replicas, level).items():
+                for label, seconds in percentiles.items():
+                    figures.loc[f"{condition.name}: {kind} {level} {label}", "predicted"] = seconds / ms
+    return figures
+
+
+def _work_table(figures: pd.DataFrame) -> str:
+    columns = [(state, task) for state in ("node down", "rack down") for task in cassandra_model.TASKS]
+    return markdown_table(
+        [
+            {"load": load.name}
+            | {
+                f"{state}: {task}": _ratio_cell(figures, cassandra_model.FAILURE_RATIO.format(load.name, state, task))
+                for state, task in (*columns, ("rack down", "CPU"))
+            }
+            for load in cassandra_model.COUNTED_LOADS
+        ]
+    )
+
+
+def _ratio_cell(figures: pd.DataFrame, quantity: str) -> str:
+    if quantity not in figures.index:
+        return "not run"
+    return f"{figures['measured'][quantity]:.2f} ({figures['predicted'][quantity]:.2f})"
 
 
 def _levels_table(figures: pd.DataFrame) -> str:
@@ -115,15 +166,13 @@ def _acks_table(figures: pd.DataFrame) -> str:
 
 
 def _bytes_table(figures: pd.DataFrame) -> str:
-    def cell(quantity: str) -> str:
-        if quantity not in figures.index:
-            return "not run"
-        return f"{figures['measured'][quantity]:.2f} ({figures['predicted'][quantity]:.2f})"
-
     return markdown_table(
         [
             {"36 partitions in": topics.name}
-            | {state: cell(kafka_model.BYTES_OUT.format(topics.name, state)) for state in kafka_model.FAILURE_STATES}
+            | {
+                state: _ratio_cell(figures, kafka_model.BYTES_OUT.format(topics.name, state))
+                for state in kafka_model.FAILURE_STATES
+            }
             for topics in kafka_model.TOPICS
         ]
     )

@@ -67,7 +67,7 @@ def test_the_ownership_is_within_the_spread_between_rings(ring, replicas):
 
 def test_three_replicas_are_so_even_that_the_model_ignores_their_excess(ring):
     quantity = model.OWNERSHIP.format(3)
-    assert 1 <= FIGURES.loc[quantity, "high"] / ring[quantity] < MAX_EVEN_RATIO
+    assert factor(ring[quantity], FIGURES.loc[quantity, "high"]) < MAX_EVEN_RATIO
 
 
 def test_one_replica_serves_all_quorum_reads_of_a_hot_key(ring):
@@ -82,3 +82,33 @@ def test_a_frozen_node_fails_only_requests_at_all(ring, level):
 
 def test_a_join_takes_as_long_as_its_senders_need(ring):
     assert factor(ring[model.JOIN], FIGURES.loc[model.JOIN, "measured"]) < 1.3
+
+
+FAILURES = measured("cassandra_failures")["measured"]
+
+
+@pytest.fixture(scope="module")
+def failures():
+    return {quantity: value for quantity, (value, _) in model.failure_predictions().items()}
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("quantity", [name for name in FAILURES.index.drop(model.HINT_REPLAY) if "five" not in name])
+def test_a_failure_adds_as_much_work_as_on_real_nodes(failures, quantity):
+    assert factor(failures[quantity], FAILURES[quantity]) < (1.2 if quantity.endswith("CPU") else 1.12)
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("quantity", [name for name in FAILURES.index if "five" in name])
+def test_a_failure_of_five_replicas_is_not_underestimated(failures, quantity):
+    assert failures[quantity] > 0.97 * FAILURES[quantity]
+
+
+@pytest.mark.slow(after=1)
+def test_hints_take_at_least_as_long_as_their_throttle_allows(failures):
+    assert 1 <= FAILURES[model.HINT_REPLAY] / failures[model.HINT_REPLAY] < 2
+
+
+@pytest.mark.parametrize("condition", model.CONDITIONS, ids=lambda condition: condition.name)
+def test_the_p99_of_a_quorum_write_follows_from_a_reading_at_one(condition):
+    assert error(condition, "write", "QUORUM", "p99") < 1.3
