@@ -12,6 +12,7 @@ import numpy as np
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from reference.simulated_failures import (
+    CRASHES_PER_YEAR,
     DOMAIN_OUTAGES_PER_YEAR,
     YEAR,
     Replica,
@@ -113,7 +114,7 @@ def agreement(seed: int) -> Agreement:
     _, key, client = max(candidates)
     [(simulated, error)] = simulate_downtime(key, [client], rule, risks, YEARS, seed + 1_000_000)
     further_replicas_in_zones = len(key) - len(set(key)) if risks.followers_stall else 0
-    repeated_stalls = further_replicas_in_zones * DOMAIN_OUTAGES_PER_YEAR * takeover / YEAR
+    repeated_stalls = further_replicas_in_zones * DOMAIN_OUTAGES_PER_YEAR * CRASHES_PER_YEAR / stops * takeover / YEAR
     model = 1 - plan.evaluate().availability
     return Agreement(tables, model=model, simulated=simulated, error=error, repeated_stalls=repeated_stalls)
 

@@ -117,7 +117,8 @@ def test_a_write_of_five_members_waits_for_the_leader_and_two_of_four():
         # 9,000 reads ask 2 of 3 copies; two of the four nodes hold a copy of every key
         (plan("cassandra", 9_000, 1, nodes=4), None, 0.6),
         (plan("cassandra", 9_000, 1, nodes=4), "node", 0.9),
-        (plan("cassandra", 9_000, 0, nodes=30, zones={"a": 12, "b": 12, "c": 6}), None, 0.15),
+        # the allocator leaves the fullest node 1/33 above the mean of its rack
+        (plan("cassandra", 9_000, 0, nodes=30, zones={"a": 12, "b": 12, "c": 6}), None, 0.15 * 34 / 33),
         # every member logs 2,700 writes, and answers a third of 300 reads
         (plan("etcd", 3_000, 0.1, nodes=3, capacity=2_000), None, 1.4),
         # three primaries; two copies of each key, of which only one is read
@@ -197,14 +198,15 @@ def test_partitions_of_dynamodb_have_their_vendors_limits():
 
 
 @pytest.mark.parametrize("zones", [1, 3, 5, {"a": 8, "b": 5, "c": 5}])
-def test_a_ring_is_even_and_spreads_copies_over_zones(zones):
-    placed = Placed(read(plan("cassandra", nodes=18, zones=zones)), seed=1)
+@pytest.mark.parametrize(("system", "excess"), [("custom", 0.01), ("cassandra", 0.04)])
+def test_a_ring_is_even_and_spreads_copies_over_zones(zones, system, excess):
+    placed = Placed(read(plan(system, nodes=18, zones=zones)), seed=1)
     nodes, held = placed.cluster.nodes, np.zeros(18)
     for shard in placed.routes.shards:
         assert len({nodes[i].zone for i in shard.members}) == min(3, len({node.zone for node in nodes}))
         held[list(shard.members)] += shard.width
     even = [3 / 18] * 18 if isinstance(zones, int) else [1 / 8] * 8 + [1 / 5] * 10
-    assert held == pytest.approx(even, rel=0.01)
+    assert held == pytest.approx(even, rel=excess)
 
 
 @pytest.mark.slow(after=1)

@@ -5,12 +5,11 @@ from dataclasses import replace
 import numpy as np
 import pytest
 from plans import orders
-from reference.queues import placed_in_zones
 
 from scalemodel.capacity import Operation, Station, simulate_cluster
 from scalemodel.plan import Model, Plan
 
-PLACEMENTS = 3
+PLACEMENTS = 9
 HOT = 1000
 MANY = 10_000
 """Places that stand for those of all keys but the hottest."""
@@ -29,9 +28,9 @@ def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, 
     answer = simulate_cluster(
         rate,
         Station(service, servers),
-        placed_in_zones(design.zone_sizes, design.replicas, HOT + MANY, random),
+        design.placement.replicas(random.integers(2**62, size=HOT + MANY), design.replicas, "zone"),
         {"read": reads, "write": Operation(1 - workload.read_fraction, wait_for=needed[1])},
-        1.5e6 / rate,
+        5e5 / rate,
         shares=shares,
         speeds=np.full(design.nodes, design.capacity * service.mean() / servers),
         cache=None if cached is None else design.latency.hit,
@@ -53,8 +52,7 @@ def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, 
     ],
 )
 def test_a_design_is_as_busy_and_as_slow_as_its_simulation(rate, changes):
-    even_tokens = {"placement__replication_factor": changes.get("placement__replicas", 3)}
-    plan = orders(workload__rate=rate, latency__contention=0, **changes, **even_tokens)
+    plan = orders(workload__rate=rate, latency__contention=0, **changes)
     placing = replace(plan.design.placing, has_write_coordinator=False)  # only test_simulated_plans.py simulates one
     state = Model(replace(plan.design, placing=placing), plan.workload).under(rate)
     runs = np.array([simulated(plan, rate, seed) for seed in range(PLACEMENTS)])

@@ -5,7 +5,9 @@ from dataclasses import replace
 import pytest
 from plans import even
 
+from scalemodel.placement import CassandraRing
 from scalemodel.plan import Model, Plan
+from scalemodel.topology import Topology
 
 
 def under(plan, rate, lost=None):
@@ -29,8 +31,9 @@ def test_the_worst_zone_fails_by_default():
     """Without a large zone, the small one responds to every read; without the small one, the large ones do."""
     plan = sized({"a": 12, "b": 12, "c": 6})
     worst, small = (under(plan, 100_000, lost).utilisation.median for lost in ("zone", "c"))
-    assert worst == pytest.approx(100_000 / 6 / 15_000, rel=0.02)
-    assert small == pytest.approx(100_000 / 12 / 15_000, rel=0.02)
+    operations = 100_000 * (0.7 + 0.3 * (0.4 + 0.6 / 2) / (0.4 + 0.6 / 3))  # two zones coordinate all writes
+    assert worst == pytest.approx(operations / 6 / 15_000, rel=0.02)
+    assert small == pytest.approx(operations / 12 / 15_000, rel=0.02)
     with pytest.raises(ValueError, match=r"must be one of node, zone, region, a, b, c \(got 'd'\)"):
         _ = under(plan, 1, "d").cases
 
@@ -54,26 +57,39 @@ def test_an_uneven_cluster_grows_in_its_smallest_zone():
     assert plan.with_values(change).evaluate().holds
 
 
+def shares_of_two_replicas(nodes):
+    """Return each node's share of the keys, on tokens that Cassandra has allocated for its default of three."""
+    ring = CassandraRing(Topology.grid(nodes, zones=3), 16, None, "replicas", 3, "zone")
+    shares = ring.ownership(2, "zone")
+    return 2 * shares / shares.sum()
+
+
+@pytest.mark.slow
 def test_regions_may_differ_in_nodes_replicas_and_requests():
     """Three copies where 80% of the requests come from, two elsewhere; each region serves its own at a quorum."""
     trips = [{"between": ["us", "eu"], "seconds": "80 ms"}]
     cluster = {"regions": {"us": 18, "eu": 8}, "capacity": 15_000, "round_trips": trips}
-    placement = {"replicas": {"us": 3, "eu": 2}, "replication_factor": 2}
-    plan = even(cluster=cluster, placement=placement, workload__regions={"us": "80 %", "eu": "20 %"})
+    plan = even(
+        cluster=cluster, placement={"replicas": {"us": 3, "eu": 2}}, workload__regions={"us": "80 %", "eu": "20 %"}
+    )
     assert plan.design.held == {"us": 3, "eu": 2}
-    here = 100_000 * (0.7 * 0.8 * 2 + 0.3 * 3) / 18
-    there = 100_000 * (0.7 * 0.2 * 2 + 0.3 * 2) / 8
-    assert under(plan, 100_000).utilisation.median == pytest.approx(max(here, there) / 15_000, rel=0.03)
+    write = 5 / (0.4 * 5 + 0.6)  # five operations in total, and the client's region coordinates
+    here = (0.7 * 0.8 * 2 + 0.3 * write * (0.4 * 3 + 0.6 * 0.8)) / 18
+    there = (0.7 * 0.2 * 2 + 0.3 * write * (0.4 * 2 + 0.6 * 0.2)) * shares_of_two_replicas(8).max() / 2
+    assert under(plan, 100_000).utilisation.median == pytest.approx(100_000 * max(here, there) / 15_000, rel=0.03)
 
 
+@pytest.mark.slow
 def test_tables_share_the_nodes():
     """Of 10 requests, 6 are at a quorum of three; 4 read one of two copies, or write both."""
     sessions = {"share": "40 %", "replicas": 2, "consistency": {"reads": "ONE", "writes": "ONE"}}
-    plan = even(tables={"sessions": sessions}, placement={"replicas": 3, "scheme": "rendezvous"})
-    operations = 0.6 * (0.7 * 2 + 0.3 * 3) + 0.4 * (0.7 + 0.3 * 2)
+    plan = even(tables={"sessions": sessions})
+    main_operations = 0.6 * (0.7 * 2 + 0.3 * 3)
+    session_operations = 0.4 * (0.7 + 0.3 * 2)
     state = under(plan, 100_000)
-    assert state.loaded.profile.total == pytest.approx(operations)
-    assert state.utilisation.median == pytest.approx(100_000 * operations / 36 / 15_000, rel=0.01)
+    assert state.loaded.profile.total == pytest.approx(main_operations + session_operations)
+    busiest = main_operations / 36 + session_operations * shares_of_two_replicas(36).max() / 2
+    assert state.utilisation.median == pytest.approx(100_000 * busiest / 15_000, rel=0.02)
     assert under(plan, 1000, "zone").without_quorum == 0
     both = {"share": "40 %", "replicas": 2}  # at a quorum of two, which is both
     assert under(even(tables={"sessions": both}), 1000, "zone").without_quorum > 0.5

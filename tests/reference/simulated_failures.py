@@ -15,6 +15,9 @@ BATCHES = 20
 DOMAIN_OUTAGES_PER_YEAR = 4
 """How often a zone or a region fails. The share of the time that it is down then sets the length of an outage."""
 
+CRASHES_PER_YEAR = 3
+"""The stops of a node that are no orderly shutdowns."""
+
 
 class Replica(NamedTuple):
     region: str
@@ -30,7 +33,7 @@ class Risks(NamedTuple):
     stops_per_year: float
     takeover: float
     followers_stall: bool = False
-    """Whether the loss of any replica stops writes for a failover, as in Kafka."""
+    """Whether the crash of any replica stops writes for a failover, as in Kafka."""
 
 
 Rule = Callable[[np.ndarray, np.ndarray], np.ndarray]
@@ -106,10 +109,12 @@ def simulate_downtime(
     The clients of a region that is down use the first region that is up.
     """
     seconds = years * YEAR
-    starts, up, up_by_region = _history(np.random.default_rng(seed), replicas, risks, seconds)
+    rng = np.random.default_rng(seed)
+    starts, up, up_by_region = _history(rng, replicas, risks, seconds)
     losses = _leader_losses(starts, up) if risks.takeover else np.empty(0)
     if risks.followers_stall:
-        losses = starts[1:][(up[:-1] & ~up[1:]).any(axis=1)]
+        stops = starts[1:][(up[:-1] & ~up[1:]).any(axis=1)]
+        losses = np.union1d(losses, stops[rng.random(len(stops)) < CRASHES_PER_YEAR / risks.stops_per_year])
     elections = losses + risks.takeover
     edges = np.linspace(0, seconds, BATCHES + 1)
     times = np.unique(np.concatenate([starts, elections[elections < seconds], edges]))

@@ -16,6 +16,9 @@ from .simulated_stores_work import READ, WRITE, Lost, Placed
 
 FIGURES = ("read_p50", "read_p99", "write_p50", "write_p99")
 
+OVERLAP_SHARE = 0.2
+"""The share of a coordinator's median time that is left when it forwards a write."""
+
 
 @dataclass(frozen=True)
 class Simulated:
@@ -90,7 +93,8 @@ def _run(placed: Placed, gone: frozenset[int], work: np.ndarray, seed: int, requ
     cluster, shards = placed.cluster, placed.routes.shards
     state = State(cluster, shards, gone)
     clients = placed.routes.clients(state)
-    rows, trips, answered, sequential, forwarding, fetched = [0], [], [], [], [], []
+    rows, trips, answered, sequential, overlaps, fetched = [0], [], [], [], [], []
+    overlap = OVERLAP_SHARE * float(cluster.write_law.quantile(0.5))
     groups, ask, need = [0], [], []
     nodes: list[int] = []
     member_trips: list[float] = []
@@ -99,7 +103,7 @@ def _run(placed: Placed, gone: frozenset[int], work: np.ndarray, seed: int, requ
         answered.append(route is not None)
         sequential.append(route is not None and route.is_sequential)
         fetched.append(route is not None and route.is_fetched)
-        forwarding.append(route.forwards_after if route else 0.0)
+        overlaps.append(overlap if route and route.is_coordinated else 0.0)
         trips.append(route.trip if route else 0.0)
         for group in route.groups if route else ():
             nodes += group.members
@@ -110,7 +114,7 @@ def _run(placed: Placed, gone: frozenset[int], work: np.ndarray, seed: int, requ
         rows.append(len(ask))
     laws = np.array([law.quantile((np.arange(2**16) + 0.5) / 2**16) for law in (cluster.read_law, cluster.write_law)])
     mean = np.divide(work @ laws.mean(axis=1), work.sum(axis=1), out=np.ones(len(work)), where=work.sum(axis=1) > 0)
-    busy = mean * (0 if placed.store.vendor else cluster.capacity)  # servers that work at full load
+    busy = mean * (0 if placed.store.vendor else cluster.capacity) / placed.cpu_factor(gone)  # servers at full load
     servers = np.where(busy > 0, np.maximum(1, np.rint(busy)), 0).astype(np.int64)
     return serve(
         np.random.default_rng([seed, 1]),
@@ -123,7 +127,7 @@ def _run(placed: Placed, gone: frozenset[int], work: np.ndarray, seed: int, requ
         np.array(trips),
         np.array(answered),
         np.array(sequential),
-        np.array(forwarding),
+        np.array(overlaps),
         np.array(fetched),
         np.array(groups),
         np.array(ask),

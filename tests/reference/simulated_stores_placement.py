@@ -5,6 +5,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from scalemodel.placement import CassandraRing
+from scalemodel.topology import Topology
+
 from .simulated_stores_limits import partition_units
 from .simulated_stores_plan import Cluster
 
@@ -84,7 +87,7 @@ CHOSEN_FOR = 3
 
 
 def ring(cluster: Cluster, rng: np.random.Generator, tokens: int = 16, diverse: bool = False) -> Shards:
-    """Cassandra's ring: tokens chosen for an even load, copies in as many zones of each region as there are."""
+    """A ring with tokens chosen for an even load, copies in as many zones of each region as there are."""
     cuts, held = [], []
     for region, copies in cluster.copies.items():
         mine = [i for i, node in enumerate(cluster.nodes) if node.region == region]
@@ -102,11 +105,42 @@ def ring(cluster: Cluster, rng: np.random.Generator, tokens: int = 16, diverse: 
         )
         cuts.append(np.cumsum(widths))
         held.append(replicas)
+    return _overlaid(cuts, held)
+
+
+def _overlaid(cuts: list[np.ndarray], held: list[np.ndarray]) -> Shards:
+    """Combine the rings of all regions, given the ends of their ranges and the replicas of each range."""
     ends = np.unique(np.round(np.concatenate(cuts), 12))
     middles = ends - np.diff(ends, prepend=0) / 2
     rows = [replicas[np.searchsorted(cut[:-1], middles)] for cut, replicas in zip(cuts, held, strict=True)]
     members = np.concatenate(rows, axis=1)
     return [Shard(width, tuple(map(int, row))) for width, row in zip(np.diff(ends, prepend=0), members, strict=True)]
+
+
+def allocated_ring(cluster: Cluster, rng: np.random.Generator, tokens: int = 16, allocates: bool = True) -> Shards:
+    """The tokens of Cassandra's own allocator, which are random in two racks. The plan's tables do not use it."""
+    cuts, held = [], []
+    for region, copies in cluster.copies.items():
+        mine = np.array([i for i, node in enumerate(cluster.nodes) if node.region == region])
+        zones = [cluster.nodes[i].zone for i in mine]
+        zone_count = len(set(zones))
+        positions = rng.random((len(mine), tokens))
+        if allocates and (zone_count != 2 or copies <= 2):
+            topology = Topology(list(map(str, mine)), None, {"zone": zones})
+            factor = copies if zone_count == 2 else CHOSEN_FOR
+            spread = "zone" if zone_count > 1 else None
+            allocator = CassandraRing(topology, tokens, None, "replicas", factor, spread, seed=int(rng.integers(1000)))
+            positions = np.array(list(allocator.tokens), float) / 2**64 + 0.5
+        order = np.argsort(positions, axis=None, kind="stable")
+        replicas = _walk(cluster, mine[order // tokens], min(copies, len(mine)), zone_count, diverse=False)
+        cuts.append(np.append(positions.ravel()[order], 1.0))
+        held.append(np.sort(np.vstack([replicas, replicas[:1]]), axis=1))
+    return _overlaid(cuts, held)
+
+
+def random_ring(cluster: Cluster, rng: np.random.Generator) -> Shards:
+    """ScyllaDB: 256 random tokens per node."""
+    return allocated_ring(cluster, rng, tokens=256, allocates=False)
 
 
 def spread_ring(cluster: Cluster, rng: np.random.Generator) -> Shards:

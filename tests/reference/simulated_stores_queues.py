@@ -17,7 +17,7 @@ def serve(
     row_trip,
     row_answered,
     row_sequential,  # the times of the groups add up; a delay does not change the queue that a later group meets
-    row_forwarding,  # if above 0, the share of its time after which a coordinator asks the rest of its group
+    row_overlap,  # if above 0, a coordinator asks the rest of its group this long before it has finished
     row_fetched,  # the members of the later groups fetch from the first, each with one fetch in flight
     group_members,
     group_ask,
@@ -62,7 +62,7 @@ def serve(
             ask, need = group_ask[group], group_need[group]
             for i in range(size):
                 order[i] = first + i
-            is_coordinated, forwarded = row_forwarding[row] > 0 and need > 0, 0.0
+            is_coordinated, forwarded = row_overlap[row] > 0 and need > 0, 0.0
             if is_coordinated:
                 nearest = np.argmin(member_trip[first : first + size] + 1e-9 * rng.random(size))
                 order[0], order[nearest] = order[nearest], order[0]
@@ -81,7 +81,7 @@ def serve(
                         _replace_first(free[node], servers[node], end)
                         time = end - now
                 if is_coordinated and i == 0:
-                    answer, forwarded, took[0] = time + member_trip[member], row_forwarding[row] * time, 0.0
+                    answer, forwarded, took[0] = time + member_trip[member], time - row_overlap[row], 0.0
                     continue
                 time += forwarded + member_trip[member]
                 if row_fetched[row] and group > row_groups[row]:

@@ -35,8 +35,8 @@ class Route:
     groups: tuple[Group, ...]
     trip: float = 0.0
     is_sequential: bool = False
-    forwards_after: float = 0.0
-    """If above 0, the share of its own time after which one of the nearest members sends the request to the others."""
+    is_coordinated: bool = False
+    """Whether one of the nearest members sends the request to the others, shortly before it has finished itself."""
     is_fetched: bool = False
 
     @property
@@ -139,7 +139,7 @@ def quorum_write(state: State, shard: Shard, client: str) -> Answered:
 def coordinated_write(state: State, shard: Shard, client: str) -> Answered:
     """A token-aware driver sends the write to one replica, whose own response is always awaited."""
     route = quorum_write(state, shard, client)
-    return route and replace(route, forwards_after=0.8)
+    return route and replace(route, is_coordinated=True)
 
 
 # ---------------------------------------------------------------- a leader or primary
@@ -188,9 +188,17 @@ by_all_in_sync = leader_write(lambda members, live: live - 1)
 
 
 def by_two_in_sync(state: State, shard: Shard, client: str) -> Answered:
-    """Kafka row 3: the same, and refused if fewer than two are, the common minimum. The followers fetch."""
-    route = leader_write(lambda members, live: max(live, min(members, 2)) - 1)(state, shard, client)
-    return route and replace(route, is_sequential=True, is_fetched=True)
+    """Kafka row 3: the same, and refused if fewer than two are, the common minimum. The followers fetch.
+
+    Lost brokers are back and in sync, but do not lead yet.
+    """
+    if len(state.live(shard)) < min(len(shard.members), 2):
+        return None
+    leader = state.leader(shard)
+    home = state.region(leader)
+    followers = [node for node in shard.members if node != leader]
+    groups = state.group(home, [leader], 1), state.group(home, followers, len(followers))
+    return Route(groups, state.cluster.trip(client, home), is_sequential=True, is_fetched=True)
 
 
 def if_majority_lives(rule: Rule) -> Rule:
@@ -297,8 +305,8 @@ class Store:
 
 STORES = {
     "custom": Store(places.spread_ring, quorum_read, quorum_write),
-    "cassandra": Store(places.ring, quorum_read, coordinated_write),
-    "scylladb": Store(places.ring, quorum_read, coordinated_write),
+    "cassandra": Store(places.allocated_ring, quorum_read, coordinated_write),
+    "scylladb": Store(places.random_ring, quorum_read, coordinated_write),
     "redis": Store(places.groups, leader_read, alone, redis_stops),
     "valkey": Store(places.groups, leader_read, alone, redis_stops),
     "redis-sentinel": Store(places.everywhere, leader_read, alone, sentinels_stop),

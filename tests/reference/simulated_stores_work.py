@@ -11,10 +11,13 @@ from scipy.sparse import csr_array
 
 from .simulated_stores_placement import Shards, merged, requests_of
 from .simulated_stores_plan import Cluster
-from .simulated_stores_rules import STORES, VENDOR, Answered, State, Store
+from .simulated_stores_rules import STORES, VENDOR, Answered, Route, State, Store
 
 Lost = str | Iterable[str | int] | None
 READ, WRITE = 0, 1
+COORDINATOR_SHARE = 0.6
+"""The share of a write with one replica that its coordinator spends. In a healthy cluster, a write costs one operation
+per replica in total."""
 RINGS = 3
 """So many rings are drawn for a plan; seeds beyond put popular keys elsewhere on them."""
 
@@ -67,7 +70,7 @@ class Routes:
         return self._routes[key]
 
     def costs(self, lost: frozenset[int]) -> list[csr_array]:
-        """Matrices whose sum gives reads of each node, writes of each node and requests missed, from those by shard."""
+        """Matrices whose sum gives, from the requests by shard: each node's reads, writes and extra CPU; and misses."""
         if lost not in self._costs:
             state, intact = State(self.cluster, self.shards, lost), State(self.cluster, self.shards)
             if not lost or len(state.up) < len(self.cluster.regions) or len(self.shards) < 100:
@@ -88,14 +91,26 @@ class Routes:
         ]
         for i, (client, kind, requests) in product(shards, parts):
             route = self.route(state, kind, i, client)
-            cost = [(2 * self.rows, requests)] if route is None else []
+            cost = [(3 * self.rows, requests)] if route is None else []
             for group in route.groups if route else ():
                 each = requests * group.ask / len(group.members) if group.members else 0.0
                 cost += [(kind * self.rows + node, each) for node in group.members if node != VENDOR]
+            if route and route.is_coordinated:
+                cost += [(2 * self.rows + node, requests * extra) for node, extra in self._coordination(route, i)]
             rows += [row for row, _ in cost]
             values += [value for _, value in cost]
             columns += [i] * len(cost)
-        return csr_array((values, (rows, columns)), shape=(2 * self.rows + 1, len(self.shards)))
+        return csr_array((values, (rows, columns)), shape=(3 * self.rows + 1, len(self.shards)))
+
+    def _coordination(self, route: Route, i: int) -> Iterable[tuple[int, float]]:
+        """The CPU of each replica of a write beyond one operation. The nearest replicas take turns to coordinate."""
+        replicas = len(self.shards[i].members)
+        single_write = replicas / ((1 - COORDINATOR_SHARE) * replicas + COORDINATOR_SHARE)
+        trips = {node: trip for group in route.groups for node, trip in zip(group.members, group.trips, strict=True)}
+        nearest = [node for node, trip in trips.items() if trip == min(trips.values())]
+        for node in trips:
+            coordinated_share = (node in nearest) / len(nearest)
+            yield node, single_write * (1 - COORDINATOR_SHARE + COORDINATOR_SHARE * coordinated_share) - 1
 
 
 class Placed:
@@ -114,11 +129,20 @@ class Placed:
         state = State(self.cluster, self.routes.shards, lost)
         if not state.up or self.store.stops(state):
             return np.zeros((self.routes.rows, 2)), 1.0
-        sums = np.sum([cost @ self.share for cost in self.routes.costs(lost)], axis=0)
-        return sums[:-1].reshape(2, -1).T, float(sums[-1])
+        sums = self._sums(lost)
+        return sums[:-1].reshape(3, -1)[:2].T, float(sums[-1])
+
+    def cpu_factor(self, lost: frozenset[int]) -> np.ndarray:
+        """Return the CPU time of each node's mean operation, which coordination makes more or less than 1."""
+        reads, writes, extra = self._sums(lost)[:-1].reshape(3, -1)
+        return 1 + extra / np.maximum(reads + writes, 1e-9)
+
+    def _sums(self, lost: frozenset[int]) -> np.ndarray:
+        return np.sum([cost @ self.share for cost in self.routes.costs(lost)], axis=0)
 
     def utilisation(self, work: np.ndarray, gone: frozenset[int]) -> np.ndarray:
-        return self.store.utilisation(self.cluster, *(work.T * self.cluster.rate), VENDOR in gone)
+        factor = self.cpu_factor(gone) if work.any() else 1.0
+        return factor * self.store.utilisation(self.cluster, *(work.T * self.cluster.rate), VENDOR in gone)
 
     def worst(self, lost: Lost) -> list[frozenset[int]]:
         """Return the nodes lost: those named by number, or the worst node, zone or region, or the worst of each kind.
