@@ -46,6 +46,7 @@ POOLER_MOVE = CONNECTION_SETTINGS.classed("migrate")
 REGIONS = Move("regions", "redesign")
 HOT_KEY_CACHE = Move("hot-key cache", "redesign")
 CACHE = Move("cache", "redesign")
+HEDGE = Move("speculative reads", "redesign")  # its gain rests on a guessed correlation
 REPLICA_READS = Move("replica reads", "redesign")
 REPLICAS = Move("replicas", "redesign")
 CONSISTENCY = Move("consistency", "redesign")

@@ -7,6 +7,7 @@ from .moves import (
     ARCHITECTURE,
     CONNECTION_SETTINGS,
     DISRUPTIONS,
+    HEDGE,
     HOT_KEY_CACHE,
     MACHINE_FAMILY,
     NODES,
@@ -33,7 +34,7 @@ Both thresholds are assumptions.
 RECOMMENDED = "recommended"
 CHEAPEST = "cheapest"
 WEAKER = "cheaper, with weaker guarantees"
-"""Roles of a change. The others are the best of a class, by the name of the class, and the names of four moves."""
+"""Roles of a change. The others are the best of a class, by the name of the class, and the names of five moves."""
 
 
 class Rated(Protocol):
@@ -133,10 +134,10 @@ def _roles_by_class(candidates: Sequence[F]) -> dict[str, F]:
         plain = best_of(plain_candidates)
         roles = {role: best for role, best in roles.items() if _is_worth_listing(best, recommended, plain)}
         roles[NODES.name] = plain
-    if cached_candidates := [candidate for candidate in candidates if _makes(candidate, HOT_KEY_CACHE)]:
-        cached = best_of(cached_candidates)
-        if cached.nodes < roles.get(NODES.name, recommended).nodes:
-            roles[HOT_KEY_CACHE.name] = cached
+    for move in (HEDGE, HOT_KEY_CACHE):  # they need no hardware, so they are listed whenever they spare nodes
+        makers = [candidate for candidate in candidates if _makes(candidate, move)]
+        if makers and (best := best_of(makers)).nodes < roles.get(NODES.name, recommended).nodes:
+            roles[move.name] = best
     pooled_candidates = [candidate for candidate in candidates if POOLER_MOVE in candidate.moves]
     if pooled_candidates and CONNECTION_SETTINGS in recommended.moves:
         roles[POOLER_MOVE.name] = best_of(pooled_candidates)

@@ -20,6 +20,9 @@ from .base import Delegating, Latency
 from .data import LatencyLike, latencies, latency_of
 from .order import fastest
 
+EXTRA_LOAD_BUDGET = 0.05
+"""The share of load that hedges may add, as in Dean and Barroso, "The Tail at Scale", CACM 56 (2013)."""
+
 
 class Delay(ABC):
     """When to send the second request, in terms of the latency that is hedged."""
@@ -367,6 +370,18 @@ def _checked_delay(after: Any) -> Delay | float:
 
 def _delay_seconds(after: Delay | float, part: Latency) -> float:
     return after.of(part) if isinstance(after, Delay) else after
+
+
+def load_if_all_hedged(read_fraction: float, replicas: int, waits_for: int, *, is_forwarded: bool) -> float:
+    """Return the share of load that a hedge of every read adds. A second coordinator repeats the whole read.
+
+    Examples
+    --------
+    >>> load_if_all_hedged(1.0, 3, 2, is_forwarded=False), load_if_all_hedged(1.0, 3, 2, is_forwarded=True)
+    (0.5, 1.5)
+    """
+    operations_per_request = read_fraction * waits_for + (1 - read_fraction) * replicas
+    return read_fraction * (waits_for + 1 if is_forwarded else 1) / operations_per_request
 
 
 def share_delayed_twice(responses: int, replicas: int) -> float:

@@ -13,13 +13,13 @@ from .._lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency import Latency, Mixture, correlated, kth_of, slowest
-from ..latency.hedging import share_delayed_twice
+from ..latency.hedging import load_if_all_hedged, share_delayed_twice
 
 DELAY_PERCENTILES = (1.0, 0.99, 0.95, 0.9, 0.75, 0.0)
 """The candidate delays as percentiles of the read latency, from never (1) to immediately (0)."""
 
 COORDINATED_DELAY_PERCENTILES = (1.0, 0.99, 0.97, 0.95, 0.9, 0.75, 0.0)
-"""Those for reads through a coordinator, which cost more. The p97 fits the default budget even without writes."""
+"""Those for reads through a coordinator, which cost more."""
 
 CHART_UTILISATIONS = (0.05, 0.3, 0.5, 0.6, 0.65, 0.7, 0.73, 0.76, 0.79, 0.82, 0.85, 0.88, 0.9, 0.92, 0.94, 0.96)
 """The utilisations shown in the chart."""
@@ -86,16 +86,20 @@ class SpeculativeReads(Shown):
 
     @cached_property
     def extra_load(self) -> Mapping[float, float]:
-        """The extra load of each choice in `DELAY_PERCENTILES`, as a fraction."""
-        operations_per_request = self.read_fraction * self.waits_for + (1 - self.read_fraction) * self.replicas
-        replicas_added = 1 if self._hop is None else self.waits_for + 1  # a second coordinator repeats the whole read
-        load_if_all_late = self.read_fraction * replicas_added / operations_per_request
-        percentiles = DELAY_PERCENTILES if self._hop is None else COORDINATED_DELAY_PERCENTILES
-        return {after: (1 - after) * load_if_all_late for after in percentiles}
+        """The extra load of each choice, as a fraction: `DELAY_PERCENTILES`, and the one that spends the budget."""
+        percentiles = set(DELAY_PERCENTILES if self._hop is None else COORDINATED_DELAY_PERCENTILES)
+        if self._full_load > self.budget:
+            percentiles.add(math.ceil(1000 * (1 - self.budget / self._full_load) - 1e-9) / 1000)
+        return {after: (1 - after) * self._full_load for after in sorted(percentiles, reverse=True)}
+
+    @property
+    def _full_load(self) -> float:
+        is_forwarded = self._hop is not None
+        return load_if_all_hedged(self.read_fraction, self.replicas, self.waits_for, is_forwarded=is_forwarded)
 
     def at(self, after: float, busy: float) -> tuple[float, Latency | None]:
-        """Return the delay of a choice in seconds and the read latency; None if the choice overloads the nodes."""
-        load = busy * (1 + self.extra_load[after])
+        """Return the delay in seconds and the read latency for any percentile; None if that overloads the nodes."""
+        load = busy * (1 + (1 - _check.share(after, "after")) * self._full_load)
         if load >= 1:
             return math.nan if after else 0.0, None
         first_replica, *other_replicas = correlated([self.node(load)] * (self.waits_for + 1), self.correlation)

@@ -12,7 +12,7 @@ from typing import Any, Self
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.fix import alternative_remedies
 from ..._planner.interface import CapacityModel, Change, Knob, LostGuarantee, Remedy, SizeMove
-from ..._planner.moves import CONNECTION_SETTINGS, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
+from ..._planner.moves import CONNECTION_SETTINGS, HEDGE, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
 from ...capacity import fewest_enough
 from ...errors import InputError
@@ -23,9 +23,12 @@ from .checks.targets import Targets
 from .design.connections import CONNECTIONS, POOL
 from .design.design import Design, evenly
 from .design.machine_choice import adds_undersized_nodes
+from .moves.caches import cheaper_caches
 from .moves.changes import lost_guarantees, size_moves, size_with_guarantees
 from .moves.connection_remedies import connection_remedies, new_poolers
+from .moves.hedges import can_hedge, hedges, read_latency_targets
 from .moves.larger_nodes import larger_node_moves, larger_nodes
+from .moves.levels import weaker_reads
 from .moves.moves import remedies, savings, write_safeguards, zones_for_standbys
 from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
 from .moves.relayouts import relayouts
@@ -105,12 +108,14 @@ class ClusterModel(MeasuredCluster):
         connection_moves = [CONNECTION_SETTINGS] if connections.limits_calls or connections.is_described else []
         design_moves = [remedy.move for remedy in chain(remedies(*inputs), savings(*inputs))]
         quota_moves = [QUOTA] if has_raisable_quotas(self.design) else []
+        hedge_moves = [HEDGE] if read_latency_targets(self) and can_hedge(self.design) else []
         return [
             NODES,
             *hardware_moves(self.design),
             *larger_node_moves(self.design),
             *connection_moves,
             *design_moves,
+            *hedge_moves,
             *quota_moves,
         ]
 
@@ -236,7 +241,10 @@ class ClusterModel(MeasuredCluster):
         """Propose changes on today's machine, for a cluster that no number of nodes fixes."""
         if missed.target.metric.name in (POOL, CONNECTIONS):
             return map(self.remedy_of, connection_remedies(self))
-        design_remedies = [*longer_timeout(self), *remedies(self.design, self.workload, self.stated_targets)]
+        design_remedies = [
+            *longer_timeout(self),
+            *remedies(self.design, self.workload, self.stated_targets, hedges(self)),
+        ]
         for check in missed_by_distance(self):
             if not any(self._shortens(check, edit) for edit in design_remedies):
                 return iter(())
@@ -270,7 +278,10 @@ class ClusterModel(MeasuredCluster):
         return upgrades(self, choice, max_cost)
 
     def savings(self, resized: Self) -> Iterator[Remedy[Self]]:
-        """Propose a small cache, client settings, fewer shards, another billing mode, a pooler, or uneven zones."""
+        """Propose a hedge, a cache, weaker reads, other settings, fewer shards, a pooler, or uneven zones."""
+        if self._is_sized_for_read_latency(resized):
+            yield from map(self.remedy_of, chain(hedges(self), weaker_reads(self.design)))
+        yield from map(self.remedy_of, cheaper_caches(resized.model))
         for edit in savings(self.design, self.workload, self.stated_targets):
             if "clients.breaker" not in edit.change or self._may_be_sized_for_recovery(resized):
                 yield self.remedy_of(edit)
@@ -283,6 +294,15 @@ class ClusterModel(MeasuredCluster):
             sizes = range(min_nodes, math.ceil((1 - MIN_NODES_SAVED) * design.nodes))
             if nodes := next((size for size in sizes if holds(self.with_nodes(size), without_cost(self))), None):
                 yield Remedy("zones of different sizes", {}, methodcaller("with_nodes", nodes), move=UNEVEN_ZONES)
+
+    def _is_sized_for_read_latency(self, resized: Self) -> bool:
+        """Return whether a grown cluster needs its last nodes for the latency of reads alone."""
+        read_targets = read_latency_targets(self)
+        fewer_nodes = resized.design.nodes - resized.design.step
+        if fewer_nodes < self.design.nodes or holds(self, read_targets):
+            return False
+        other_targets = [target for target in without_cost(self) if target not in read_targets]
+        return holds(resized.with_nodes(fewer_nodes), other_targets)
 
     def _may_be_sized_for_recovery(self, resized: Self) -> bool:
         """Return False if a cluster that already recovers from an outage has to grow. A breaker cannot spare that."""

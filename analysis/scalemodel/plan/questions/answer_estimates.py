@@ -110,8 +110,13 @@ def _plan_at(plan: Any, end: End[Any]) -> Any:
     if end.vary is None:
         return plan.with_values(end.keys)
     if isinstance(plan, ClusterDescription):
-        return _VariedCluster.of_plan(plan, end.vary)
+        return varied_cluster(plan, end.vary)
     return replace(plan, system=end.vary(plan._model).system)
+
+
+def varied_cluster(plan: ClusterDescription, vary: Callable[[ClusterModel], ClusterModel]) -> ClusterDescription:
+    """Return a plan with a change of its model that no key can state."""
+    return _VariedCluster.of_plan(plan, vary)
 
 
 @dataclass(frozen=True, eq=False, repr=False)

@@ -10,13 +10,13 @@ from ..._planner.fix import Fix, Search
 from ..._planner.moves import CACHE, KeyChange
 from ..._planner.rule import MIN_SHARE_SAVED
 from ...display import format_bytes
-from ...units import MB
 from ...workload import Workload
 from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache
 from ..cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF
+from ..cluster_model.moves.caches import is_in_decimal_units
+from ..cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, RESIZED_CACHE
 from ..cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
 from ..cluster_model.moves.volumes import with_included_speeds
 from ..cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits
@@ -110,8 +110,7 @@ class CacheSearch(AnswerWithFix):
     @property
     def _is_in_decimal_units(self) -> bool:
         """Whether the plan states its cache in GB or MB. Otherwise sizes are in GiB, as memory is sold."""
-        cache = self.plan.design.cache
-        return cache is not None and cache.by == "bytes" and cache.size % MB == 0
+        return is_in_decimal_units(self.plan.design.cache)
 
     def _size_text(self, objects: float) -> str:
         return format_bytes(objects * self.object_bytes, decimal=self._is_in_decimal_units)
@@ -231,7 +230,7 @@ class CacheSearch(AnswerWithFix):
         label = f"a cache of {self._size_text(objects)}"
         if current_cache is None:
             return KeyChange(CACHE, label, change, CACHE_TRADEOFF)
-        return KeyChange(CACHE.classed("resize"), label, change)
+        return KeyChange(RESIZED_CACHE.move, label, change)
 
     def _sized(self, estimate: CacheOption) -> SizedCache:
         """Return a cache size with the fewest nodes that meet the targets, and the cost of both at today's load."""

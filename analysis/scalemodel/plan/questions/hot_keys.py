@@ -21,7 +21,7 @@ from ...workload import Uniform
 from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.moves import hot_key_cache
+from ..cluster_model.moves.caches import hot_key_cache
 from ..cluster_model.moves.sizes import hottest_key
 from ..cluster_model.state.guarantees import STALE_READS
 from ..cluster_model.state.state import Model, State

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -11,29 +11,45 @@ import numpy as np
 from ... import _check
 from ..._lazy import Axes, pd
 from ..._planner.checks import holds
+from ..._planner.moves import HEDGE, KeyChange
 from ..._planner.situations import Situation
 from ...capacity import LoadCurve
+from ...cluster.hedged_reads import CORRELATION
 from ...cluster.loaded import MANAGED_SERVERS
 from ...cluster.responses import coordinator_hop
 from ...display import Shown, axes, format_count, format_share, format_time
 from ...errors import InputError
 from ...latency import Histogram, Latency, fan_out
 from ...latency.table import piecewise_linear_table
-from ...resilience import Policy, SpeculativeReads
+from ...resilience import SpeculativeReads
 from ...resilience.speculative_reads import LATENCY_TOLERANCE
 from ..cluster_model.checks.highest_rates import highest_rates
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.clients import Clients
+from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
+from ..cluster_model.moves.hedges import (
+    MIN_HEDGE_DELAY,
+    assumed_gain,
+    can_hedge,
+    clients_of,
+    hedge_delay,
+    hedges,
+    is_forwarded,
+    needs_retry_budget,
+    never_asks_spare,
+    with_hedge,
+)
 from ..cluster_model.state.split_partitions import split_further
 from ..cluster_model.state.state import Model, State
 from ..cluster_model.state.uncertain_defaults import with_speed
 from ..file.tables.observed import NOT_SET
 from ..values.shape import Detail, paragraph
 from ..values.text import joined, listed
-from .answer_estimates import Gist
+from .answer_estimates import Gist, varied_cluster
 from .figure import Figure
 from .result import AnswerWithFix, TitledTable, question
+from .subject_search import cached_by_identity, nodes_alone, shared_evaluation, suggested_fix
 
 if TYPE_CHECKING:
     from ..file.descriptions.cluster_description import ClusterDescription
@@ -51,12 +67,6 @@ MAX_P99_SHARE_OVER_BUDGET = 2 / 3
 
 MAX_CURVE_UTILISATION = 0.998
 """Just below the utilisation from which a `LoadCurve` answers no request."""
-
-MIN_HEDGE_DELAY = 1e-6
-"""Seconds of the `clients.hedge` that stands for a speculative read along with each read."""
-
-MAX_LOAD_AFTER_OUTAGE = 0.9
-"""The utilisation with every call repeated above which hedges need a retry budget, so that a backlog drains."""
 
 LATENCY_BUCKETS = 400
 NEGLIGIBLE_SHARE = 1e-6
@@ -83,6 +93,7 @@ class TailLatency(AnswerWithFix):
     correlation: float
     budget: float
 
+    _subject_moves = (HEDGE,)
     _taught = (*AnswerWithFix._taught, "read_p99", "page_p50", "speculative")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak.")
     ask_one_more_after = Figure[float | None]("Seconds until a speculative read, if that helps.")
@@ -99,16 +110,7 @@ class TailLatency(AnswerWithFix):
         responses_needed = max(design.needed("reads").values())
         replicas = next(iter(design.held.values()))
         service_latency = design.latency.read
-        placing = design.placing
-        if (
-            service_latency is None
-            or placing.partition
-            or placing.reads_from != "any"
-            or placing.fresh
-            or self._has_no_retry
-            or not 0 < responses_needed < replicas
-            or not 0 < utilisation < 1
-        ):
+        if service_latency is None or not can_hedge(design) or not 0 < utilisation < 1:
             return None
 
         contention = design.latency.contention
@@ -138,43 +140,67 @@ class TailLatency(AnswerWithFix):
 
     @property
     def _is_forwarded(self) -> bool:
-        """Whether a coordinator forwards each read to further replicas."""
-        design = self.plan.design
-        return design.tables.reads.coordinated and sum(design.needed("reads").values()) > 1
+        return is_forwarded(self.plan.design)
 
     @property
     def _has_no_retry(self) -> bool:
-        return self._is_forwarded and self.plan.design.consistency.reads == "EACH_QUORUM"
+        return never_asks_spare(self.plan.design)
+
+    @cached_property
+    def _subject(self) -> "ClusterDescription":
+        return plan_with_correlation(self.plan, self.correlation)
+
+    @cached_property
+    def evaluation(self) -> Any:
+        """The evaluation of the plan, with the correlation of the question."""
+        return shared_evaluation(self._subject)
+
+    @cached_property
+    def peak(self) -> State:
+        """The cluster at its peak, with all nodes up."""
+        return Model(self._subject.design, self.plan.workload).under(self.plan.workload.load.peak())
 
     @property
     def _clients(self) -> Clients:
-        return self.plan.design.clients or Clients(Policy(), _counts_timeouts=False)
+        return clients_of(self.plan.design)
 
-    def _peak_with(self, clients: Clients, hedge: float | None) -> State:
-        """Return the state at peak as the verdict has it for some clients with another hedge."""
-        model = self.peak.model
-        clients = replace(clients, policy=replace(clients.policy, hedge=hedge), _correlation=self.correlation)
-        return Model(replace(model.design, clients=clients), model.workload).under(self.peak.rate)
+    def _peak_with(self, hedge: float | None, adds_budget: bool = False) -> State:
+        """Return the state at peak with another hedge."""
+        design = with_correlation(with_hedge(self.plan.design, hedge, adds_budget=adds_budget), self.correlation)
+        return Model(design, self.plan.workload).under(self.peak.rate)
 
     @cached_property
     def _unhedged(self) -> State:
-        return self._peak_with(self._clients, None) if self._clients._hedge() else self.peak
+        return self._peak_with(None) if self._clients._hedge() else self.peak
 
-    @property
-    def _best_delay(self) -> float:
-        assert self.speculative is not None
-        return max(self.speculative.choice(self.speculative.best)[0], MIN_HEDGE_DELAY)
+    @cached_property
+    def _own_fix(self) -> Any:
+        evaluation = self.evaluation
+        if not any(check.target.metric.name.startswith("read_p") for check in evaluation.missed):
+            return None
+        for hedge in hedges(evaluation._at_horizon, self.budget):
+            suggestion = KeyChange(hedge.move, hedge.label, hedge.change, assumed_gain(self.correlation))
+            fix = suggested_fix(self._subject, evaluation, suggestion, evaluation.search.options)
+            nodes = nodes_alone(evaluation)
+            return fix if fix is not None and (nodes is None or fix.nodes < nodes.nodes) else None
+        return None
+
+    @cached_property
+    def _best_delay(self) -> Any:
+        if self._own_fix is not None:
+            return self._own_fix.model.design.clients.policy.hedge
+        return hedge_delay(self._unhedged, self.budget) if self.speculative else None
 
     @property
     def _needs_budget(self) -> bool:
-        policy = replace(self._clients.policy, hedge=self._best_delay)
-        load_after_outage = policy.calls_per_request * self._unhedged.utilisation.median
-        return policy.budget is None and load_after_outage > MAX_LOAD_AFTER_OUTAGE
+        if self._own_fix is not None:
+            return "clients.budget" in self._own_fix.change
+        return needs_retry_budget(self._clients, self._unhedged.utilisation.median)
 
     @cached_property
     def _hedged(self) -> State:
         """The state at peak with the advised hedge."""
-        return self._peak_with(self._clients.with_budget if self._needs_budget else self._clients, self._best_delay)
+        return self._peak_with(self._best_delay, self._needs_budget)
 
     @cached_property
     def _hedged_cluster(self) -> ClusterModel:
@@ -194,7 +220,7 @@ class TailLatency(AnswerWithFix):
     @property
     def faster(self) -> bool:
         """Whether speculative reads lower the read p99 within the budget."""
-        if self.speculative is None or self.speculative.best == 1:
+        if self.speculative is None or self._best_delay is None:
             return False
         return self._p99(self._hedged, "read") < (1 - LATENCY_TOLERANCE) * self._p99(self._unhedged, "read")
 
@@ -264,7 +290,9 @@ class TailLatency(AnswerWithFix):
         if self._recommends_speculation and self.speculative:
             hedged_p99 = format_time(self._p99(self._hedged, "read"))
             senders = "(driver and table)" if self._is_forwarded else "(from the client)"
-            advice = f"{self.speculative.title} {senders} to lower the read p99 at peak to {hedged_p99}"
+            delay = self._best_delay
+            timing = f"after {format_time(delay)}" if delay > MIN_HEDGE_DELAY else "with every read"
+            advice = f"Send a speculative read {timing} {senders} to lower the read p99 at peak to {hedged_p99}"
             return f"{text}. {advice}{self._hedge_caveat}"
         return text
 
@@ -366,7 +394,7 @@ class TailLatency(AnswerWithFix):
         )
         has_shape = not isinstance(self.plan.value("latency.read"), str | int | float | None)
         shape_text = "" if has_shape else "The gain rests on an assumed shape of the tail (latency.read)."
-        steps = self._hedge_settings_text, Detail(self._hedge_keys_text)
+        steps = self._hedge_settings_text, "" if self._own_fix else Detail(self._hedge_keys_text)
         return paragraph(Detail(effect), *steps, self._larger_budget_text, shape_text)
 
     @property
@@ -377,7 +405,7 @@ class TailLatency(AnswerWithFix):
         after = next((after for after, load in choices.extra_load.items() if load > self.budget + 1e-12), None)
         if not after or choices.seconds(after) > MAX_P99_SHARE_OVER_BUDGET * choices.seconds(choices.best):
             return ""
-        p99 = self._p99(self._peak_with(self._clients, choices.choice(after)[0]), "read")
+        p99 = self._p99(self._peak_with(choices.choice(after)[0]), "read")
         budget = format_share(math.ceil(100 * choices.extra_load[after]) / 100)
         return f"With {budget} more load (budget), the p99 at peak would be {format_time(p99)}."
 
@@ -429,7 +457,7 @@ class TailLatency(AnswerWithFix):
             "busiest_utilisation": self.peak.utilisation.median,
             "ask_one_more_after": None
             if speculative_reads is None
-            else speculative_reads.choice(speculative_reads.best)[0],
+            else (self._best_delay if self._best_delay > MIN_HEDGE_DELAY else 0.0),
             "read_p99_with_one_more": None if speculative_reads is None else self._p99(self._hedged, "read"),
             "worst_read_p99": self._worst_p99("read"),
             "worst_write_p99": self._worst_p99("write"),
@@ -490,6 +518,21 @@ class TailLatency(AnswerWithFix):
     @staticmethod
     def _seconds(latency: Latency | None, share: float) -> float:
         return math.nan if latency is None else float(latency.quantile(share))
+
+
+def with_correlation(design: Design, correlation: float) -> Design:
+    """Return a design whose hedge, if it has one, assumes a correlation between the latencies of replicas."""
+    return replace(design, clients=design.clients and replace(design.clients, _correlation=correlation))
+
+
+def _cluster_with_correlation(correlation: float, cluster: ClusterModel) -> ClusterModel:
+    return cluster.having(with_correlation(cluster.design, correlation))
+
+
+@cached_by_identity
+def plan_with_correlation(plan: "ClusterDescription", correlation: float) -> "ClusterDescription":
+    """Return a plan under a correlation, which no key can state."""
+    return plan if correlation == CORRELATION else varied_cluster(plan, partial(_cluster_with_correlation, correlation))
 
 
 @question("tail-latency")

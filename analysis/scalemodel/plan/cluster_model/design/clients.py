@@ -93,6 +93,13 @@ class Clients:
         return _recovery_time(self, *rounded_arguments(servable, rate, service), float(f"{stall:.2g}"))
 
 
+def single_attempt_clients() -> Clients:
+    """Return the clients of an empty table [clients]."""
+    from ....resilience import Policy
+
+    return Clients(Policy(timeout=DEFAULT_TIMEOUT), _counts_timeouts=False)
+
+
 def rounded_arguments(servable: float, rate: float, service: float) -> tuple[float, float, float]:
     """Round the arguments of `Clients.after_stall`, so that nearly equal inputs share one cached simulation."""
     return float(f"{servable:.3g}"), float(f"{rate:.3g}"), float(f"{service:.2g}")

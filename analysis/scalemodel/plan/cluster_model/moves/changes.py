@@ -1,6 +1,6 @@
 """The class and the trade-off of each change of a design, whether a remedy or a search makes it."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -72,10 +72,35 @@ def _unchanged(model: Any) -> Any:
 OTHER_ZONES = ClassedMove(moves.ZONES, "nodes move to other zones, and traffic between zones can add latency and cost")
 MORE_REPLICAS = ClassedMove(moves.REPLICAS, "every write goes to more replicas")
 FEWER_REPLICAS = ClassedMove(moves.REPLICAS, "the data has fewer replicas")
+RESIZED_CACHE = ClassedMove(moves.CACHE.classed("resize"), "the hit ratio of another size is an estimate")
 REPARTITIONING = ClassedMove(moves.PARTITIONS, "the data must be repartitioned")
 MORE_LOG_PARTITIONS = ClassedMove(
     moves.PARTITIONS.classed("resize"), "keys move to other partitions, which breaks their order once"
 )
+
+
+def design_remedy(
+    move: Move,
+    summary: str,
+    change: Mapping[str, Any],
+    apply: Callable[[Design], Design],
+    tradeoff: str = "",
+    *,
+    detail: str = "",
+) -> Remedy[Design]:
+    """Return a remedy whose label is its summary, followed by some detail such as the keys to set."""
+    label = f"{summary} ({detail})" if detail else summary
+    return Remedy(label=label, change=change, apply=apply, tradeoff=tradeoff, move=move, summary=summary)
+
+
+def with_fields(design: Design, **fields: Any) -> Design:
+    """Return a design with other values. Unlike a lambda, a partial call of this can be pickled."""
+    return replace(design, **fields)
+
+
+def with_placing(design: Design, **fields: Any) -> Design:
+    """Return a design with other settings of its placement."""
+    return replace(design, placing=replace(design.placing, **fields))
 
 
 def design_changes(current: Design, proposed: Design) -> dict[str, Remedy[Any]]:
@@ -146,7 +171,8 @@ def _cache_move(current: Design, cache: Cache | None) -> ClassedMove:
         return ClassedMove(moves.CACHE, NO_CACHE_TRADEOFF)
     if current.cache is None:
         return ClassedMove(moves.CACHE, CACHE_TRADEOFF)
-    return ClassedMove(moves.CACHE, "the hit ratio of another size is an estimate")
+    behaves_alike = replace(cache, size=current.cache.size, by=current.cache.by, price=current.cache.price)
+    return RESIZED_CACHE if behaves_alike == current.cache else ClassedMove(moves.CACHE, RESIZED_CACHE.tradeoff)
 
 
 # ---- machines
@@ -245,7 +271,7 @@ def consistency_move(current: Design, proposed: Design) -> ClassedMove:
         return ClassedMove(moves.CONSISTENCY if has_same_readers else moves.REPLICA_READS, read_tradeoff)
     if len(proposed.regions) > 1 and proposed.consistency in CROSS_REGION_TRADEOFFS:
         return ClassedMove(moves.CONSISTENCY, CROSS_REGION_TRADEOFFS[proposed.consistency])
-    if write_copies(proposed) > 1:
+    if write_copies(proposed) > 1 or proposed.consistency.writes == current.consistency.writes:
         return ClassedMove(moves.CONSISTENCY, read_tradeoff)
     if always_fresh(proposed):
         return ClassedMove(moves.WEAK_CONSISTENCY, LOST_WRITES)

@@ -14,7 +14,7 @@ from ..checks.measurements import MeasuredCluster
 from ..design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, ConnectionUse
 from ..design.design import Design
 from ..state.connection_load import product_of
-from .moves import design_remedy
+from .changes import design_remedy
 
 MAX_POOL_SHARE = 0.8
 """The busy share for which a pool is sized, unless the utilisation target is lower. An assumption."""

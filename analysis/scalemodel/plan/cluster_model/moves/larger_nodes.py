@@ -10,8 +10,8 @@ from ...._planner.moves import MACHINE_SIZE, VOLUME, Move
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.state import Model
-from .changes import keeps_data_on_nodes
-from .moves import design_remedy, volume_remedy, with_node
+from .changes import design_remedy, keeps_data_on_nodes
+from .moves import volume_remedy, with_node
 from .volumes import VOLUME_MARGINS, needed_size
 
 VCPU_COUNTS = (2, 4, 8, 16, 32, 48, 64, 96, 128)

@@ -1,7 +1,7 @@
 """The moves of a cluster besides its nodes, each with its class and its trade-off. The planner checks them."""
 
 import math
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
@@ -10,15 +10,14 @@ from typing import Any
 
 from ...._planner import moves
 from ...._planner.interface import Remedy
-from ...._planner.moves import Move, rank_of
+from ...._planner.moves import rank_of
 from ...._progress import steps
 from ....errors import InputError
-from ....stores.placing import Consistency
 from ....units import GB, MB, TB
 from ....workload import Workload
 from ...values.text import joined, listed
 from ..checks.targets import MEASURES, Targets
-from ..design.design import Cache, Design
+from ..design.design import Design
 from ..design.failures import assumed_coordinator
 from ..design.machine_families import generation_of
 from ..design.node import LOCAL_DISK_TOLERANCE, NODE_KEYS
@@ -26,19 +25,19 @@ from ..design.search_space import choose
 from ..state.costs import billed_on_demand, has_request_prices
 from ..state.index_shards import even_partitions, max_useful_nodes, min_reindexed_shards, more_shards
 from ..state.state import Model
+from .caches import hot_key_caches, large_caches, smallest_hot_key_cache
 from .changes import (
-    CACHE_TRADEOFF,
-    HOT_KEY_CACHE_TRADEOFF,
     MORE_REPLICAS,
     OTHER_ZONES,
-    STALE_READS,
-    consistency_move,
+    design_remedy,
     has_read_replicas,
     is_single_node,
     machine_move,
     min_in_sync_move,
     partitions_move,
     replicas_move,
+    with_fields,
+    with_placing,
 )
 from .layouts import (
     can_gain_from_zones,
@@ -50,16 +49,9 @@ from .layouts import (
     zones_needed,
     zones_that_keep_writes,
 )
+from .levels import other_levels
 from .relayouts import relayouts
 from .sizes import min_valid_size
-
-HOT_KEY_CACHE_SIZES = (10, 100, 1000)
-
-MIN_HOT_KEY_LOAD = 1e-4
-"""Share of an average node's requests below which the hottest key is not worth a cache."""
-
-LARGE_CACHE_SHARE = 0.01
-"""Share of all objects in the cache that is tried where nothing else is enough."""
 
 MAX_EXTRA_READ_REPLICAS = 2
 """The replicas per shard that are tried instead of more shards."""
@@ -71,23 +63,10 @@ PARTITION_FACTORS = (2, 4, 16, 64)
 """Multiples of a stated number of partitions that are tried."""
 
 
-def design_remedy(
-    move: Move,
-    summary: str,
-    change: Mapping[str, Any],
-    apply: Callable[[Design], Design],
-    tradeoff: str = "",
-    *,
-    detail: str = "",
-) -> Remedy[Design]:
-    """Return a remedy whose label is its summary, followed by some detail such as the keys to set."""
-    label = f"{summary} ({detail})" if detail else summary
-    return Remedy(label=label, change=change, apply=apply, tradeoff=tradeoff, move=move, summary=summary)
-
-
-def remedies(design: Design, workload: Workload, targets: Targets) -> list[Remedy[Design]]:
+def remedies(
+    design: Design, workload: Workload, targets: Targets, hedges: Iterable[Remedy[Design]] = ()
+) -> list[Remedy[Design]]:
     """Return the changes to try on today's hardware where no number of nodes is enough, the least disruptive first."""
-    can_cache = _can_cache(design, workload)
     candidates = [
         *relayouts(design),
         *_client_settings(design),
@@ -98,20 +77,19 @@ def remedies(design: Design, workload: Workload, targets: Targets) -> list[Remed
         *_spreading(design),
         *_zones(design, targets),
         *_leader_regions(design, targets),
-        *map(hot_key_cache, HOT_KEY_CACHE_SIZES if can_cache else ()),
+        *hedges,
+        *hot_key_caches(design, workload),
         *_settings(design),
         *_replicas_and_zones(design, workload, targets),
-        *(_leader_reads(design) if design.placing.led else _levels(design)),
+        *other_levels(design),
+        *large_caches(design, workload),
     ]
-    if can_cache and workload.popularity is not None and not design.placing.in_memory:
-        candidates.append(_large_cache(max(round(LARGE_CACHE_SHARE * workload.popularity.n), 1)))
     return sorted(candidates, key=lambda remedy: (rank_of(remedy.move.disruption), remedy.move.can_lose_writes))
 
 
 def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield the changes that may spare nodes or cost."""
-    if _can_cache(design, workload) and _has_hot_keys(design, workload):
-        yield hot_key_cache(HOT_KEY_CACHE_SIZES[0])
+    yield from smallest_hot_key_cache(design, workload)
     if targets.recovery is not None:
         yield from _client_settings(design)
     shard_count = design.placing.searched_shards or 0
@@ -226,46 +204,6 @@ def other_billing(design: Design) -> Iterator[Remedy[Design]]:
     yield design_remedy(moves.BILLING, summary, change, apply, detail=f'cluster.pricing = "{pricing}"')
 
 
-def _with_fields(design: Design, **fields: Any) -> Design:
-    return replace(design, **fields)
-
-
-def _with_placing(design: Design, **fields: Any) -> Design:
-    return replace(design, placing=replace(design.placing, **fields))
-
-
-def _can_cache(design: Design, workload: Workload) -> bool:
-    return design.cache is None and workload.popularity is not None and design.placing.cacheable
-
-
-def _has_hot_keys(design: Design, workload: Workload) -> bool:
-    hottest_share = 0.0 if workload.popularity is None else float(workload.popularity.pmf(0))
-    return bool(design.hot_keys) or hottest_share * design.nodes >= MIN_HOT_KEY_LOAD
-
-
-def hot_key_cache(key_count: int) -> Remedy[Design]:
-    """Return the change to a small cache that keeps the most popular keys."""
-    return design_remedy(
-        moves.HOT_KEY_CACHE,
-        f"a cache for the {key_count:,} hottest keys",
-        {"cache.objects": key_count, "cache.policy": "lfu"},
-        partial(_with_fields, cache=Cache(key_count, policy="lfu")),
-        HOT_KEY_CACHE_TRADEOFF,
-        detail=f'cache.objects = {key_count}, cache.policy = "lfu"',
-    )
-
-
-def _large_cache(objects: int) -> Remedy[Design]:
-    return design_remedy(
-        moves.CACHE,
-        f"a cache of {objects:,} objects",
-        {"cache.objects": objects},
-        partial(_with_fields, cache=Cache(objects, writes="cache-aside")),  # the default of a plan file
-        CACHE_TRADEOFF,
-        detail=f"cache.objects = {objects}",
-    )
-
-
 def first_replicas(design: Design) -> Iterator[Remedy[Design]]:
     """Yield the replicas that a single node lacks, in other zones. Where the nodes vote, they need three zones."""
     placing = design.placing
@@ -342,7 +280,7 @@ def _applied_in_zones(remedy: Remedy[Design], zones: int, design: Design) -> Des
 
 
 def _with_standby(design: Design, nodes: int, zones: int) -> Design:
-    return choose(_with_placing(design, standbys=1, promotable=2), nodes=nodes, zones=zones)
+    return choose(with_placing(design, standbys=1, promotable=2), nodes=nodes, zones=zones)
 
 
 def _first_standby(design: Design) -> Iterator[Remedy[Design]]:
@@ -362,7 +300,7 @@ def _spreading(design: Design) -> Iterator[Remedy[Design]]:
         moves.ZONES,
         "zone-aware placement",
         {"placement.spread": "zone"},
-        partial(_with_placing, apart=True),
+        partial(with_placing, apart=True),
         "replicas are copied to other nodes",
         detail='placement.spread = "zone"',
     )
@@ -408,7 +346,7 @@ def _shard_count(design: Design, count: int) -> Remedy[Design]:
     summary = f"{count:,} partitions"
     if placing.searched_shards:
         summary = f"a reindex into {count:,} {'shard' if count == 1 else 'shards'}"
-    apply = partial(_with_placing, options={**placing.options, "partitions": count})
+    apply = partial(with_placing, options={**placing.options, "partitions": count})
     change = {"placement.partitions": count}
     return design_remedy(move, summary, change, apply, tradeoff, detail=f"placement.partitions = {count}")
 
@@ -426,7 +364,7 @@ def _coordinator(design: Design, targets: Targets) -> Iterator[Remedy[Design]]:
         moves.ZONES,
         f"a coordinator with one member in each of {site_count} {level}",
         {"placement.coordinator": spread_coordinator._asdict()},
-        partial(_with_placing, coordinator=spread_coordinator),
+        partial(with_placing, coordinator=spread_coordinator),
         "the coordinator's members must be moved",
         detail="placement.coordinator",
     )
@@ -439,7 +377,7 @@ def _client_settings(design: Design) -> Iterator[Remedy[Design]]:
             moves.CLIENT_SETTINGS,
             "a retry budget",
             {"clients.budget": "tokens"},
-            partial(_with_fields, clients=clients.with_budget),
+            partial(with_fields, clients=clients.with_budget),
             detail='clients.budget = "tokens"',
         )
     if clients is not None and clients.policy.breaker is None:
@@ -447,7 +385,7 @@ def _client_settings(design: Design) -> Iterator[Remedy[Design]]:
             moves.CLIENT_SETTINGS,
             "a circuit breaker",
             {"clients.breaker": "resilience4j"},
-            partial(_with_fields, clients=clients.with_breaker),
+            partial(with_fields, clients=clients.with_breaker),
             detail='clients.breaker = "resilience4j"',
         )
 
@@ -459,7 +397,7 @@ def _settings(design: Design) -> Iterator[Remedy[Design]]:
             move,
             "a minimum of 2 in-sync replicas",
             {"placement.min_in_sync": 2},
-            partial(_with_placing, min_in_sync=2),
+            partial(with_placing, min_in_sync=2),
             tradeoff,
             detail="placement.min_in_sync = 2",
         )
@@ -468,7 +406,7 @@ def _settings(design: Design) -> Iterator[Remedy[Design]]:
             moves.SETTINGS,
             "a cluster that keeps serving while a shard is down",
             {"placement.full_coverage": False},
-            partial(_with_placing, full_coverage=False),
+            partial(with_placing, full_coverage=False),
             "the application must cope with some keys being unavailable",
             detail="placement.full_coverage = false",
         )
@@ -520,39 +458,3 @@ def _shard_overfills_disk(design: Design, workload: Workload, targets: Targets) 
         return False
     spread_design = replace(design, nodes=max(design.nodes, math.ceil(shard_count * design.replicas)))
     return (Model(spread_design, workload).fullest_disk or 0.0) > (targets.disk or design.placing.fill_limit)
-
-
-def _leader_reads(design: Design) -> Iterator[Remedy[Design]]:
-    placing = design.placing
-    if placing.reads_from == "first" and (design.replicas > 1 or placing.everywhere) and not placing.fresh:
-        yield design_remedy(
-            moves.REPLICA_READS,
-            "reads from all replicas",
-            {"placement.reads_from": "any"},
-            partial(_with_placing, reads_from="any", primary=True),
-            STALE_READS,
-            detail='placement.reads_from = "any"',
-        )
-    if placing.fresh:
-        yield design_remedy(
-            moves.CONSISTENCY,
-            "non-linearizable reads",
-            {"placement.fresh": False},
-            partial(_with_placing, fresh=False, primary=True),
-            STALE_READS,
-            detail="placement.fresh = false",
-        )
-
-
-def _levels(design: Design) -> Iterator[Remedy[Design]]:
-    pairs = [("LOCAL_QUORUM", "LOCAL_QUORUM"), ("QUORUM", "QUORUM")]
-    if len(design.regions) > 1:
-        pairs.append(("LOCAL_QUORUM", "EACH_QUORUM"))
-    for reads, writes in (*pairs, ("ONE", "ONE")):
-        level = Consistency.of((reads, writes))
-        if level == design.consistency:
-            continue
-        summary = f"consistency level {reads}" if reads == writes else f"reads at {reads} and writes at {writes}"
-        move, tradeoff = consistency_move(design, replace(design, consistency=level))
-        change = {"consistency": {"reads": reads, "writes": writes}}
-        yield design_remedy(move, summary, change, partial(_with_fields, consistency=level), tradeoff)

@@ -13,7 +13,7 @@ from ....stores.quotas import QUANTITIES
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.resources import RATE_QUOTAS
-from .moves import design_remedy
+from .changes import design_remedy
 
 QUOTA_MARGIN = 1.25
 """Multiple of the need that a raised quota allows."""

@@ -11,7 +11,7 @@ from ..checks.highest_rates import excess_timeouts
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.state import Model
-from .moves import design_remedy
+from .changes import design_remedy
 
 TIMEOUTS = (0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
 """The timeouts that are proposed, in seconds."""

@@ -214,12 +214,13 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
 
 
 def _traffic_price(design: Design, read_fraction: float, miss_ratio: float) -> float:
-    """Return the price of the traffic for each byte of a request to one table."""
+    """Return the price of the traffic for each byte of a request to one table. A region's zones share its cache."""
     node_read_fraction = read_fraction * miss_ratio
     reads, writes = crossed(design.tables)
     write_fraction = 1 - read_fraction
     free_copies = writes.replicated if service_terms(design).free_replication else 0.0
     cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
+    cross_zone_transfers += (read_fraction - node_read_fraction) * (1 - 1 / design.zones)
     cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions
     prices = design.traffic_prices
     return cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)

@@ -26,7 +26,7 @@ from ...cluster_model.state.index_shards import with_advised_shards, with_shards
 from ...cluster_model.state.state import Model
 from ...cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster
 from ...cluster_model.wording.machine_wording import excluded_machine_notes
-from ...cluster_model.wording.notes import split_note, vendor_notes
+from ...cluster_model.wording.notes import assumed_correlation, split_note, vendor_notes
 from ...values.names import as_typed, canonical_key
 from ...values.note import Note, NoteTexts, as_notes, assumed
 from ...values.quantity import Quantiles
@@ -295,6 +295,8 @@ class ClusterDescription(BaseDescription):
         notes.append(Note(self.medians, "assumed", "medians of the uncertain inputs"))
         if design.clients is not None and self.value("clients.attempts") is None:
             notes.append(assumed("a single attempt", "clients.attempts", "most drivers retry"))
+        if design.clients is not None and (hedge := design.clients._hedge()):
+            notes.append(assumed_correlation(hedge.correlation))
         notes += as_notes(excluded_machine_notes(design, self.value("explore.machine") or ()))
         notes += [
             assumed_round_trips(trips.value, trips.key) for trips in self.assumed if trips.key == "cluster.round_trips"

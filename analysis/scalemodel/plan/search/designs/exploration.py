@@ -20,7 +20,7 @@ from ...cluster_model.checks.targets import MEASURES, Targets, breach
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
 from ...cluster_model.model import ClusterModel, at_fewest
-from ...cluster_model.moves.moves import HOT_KEY_CACHE_SIZES, hot_key_cache
+from ...cluster_model.moves.caches import HOT_KEY_CACHE_SIZES, hot_key_cache
 from ...cluster_model.wording.wording import infeasible_reason
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_scope_note, cost_with_scope, heading, named_frame
