@@ -12,6 +12,7 @@ import time
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Mapping
 from itertools import permutations
+from typing import Any
 
 import numpy as np
 
@@ -109,7 +110,7 @@ def _busiest_counts(client: CassandraClient, state: str) -> dict[tuple[model.Loa
     def counts(load: model.Load, role: str) -> np.ndarray:
         return np.sum([client.counts(role, operation, table_of(load, operation)) for operation in model.OPERATIONS], 0)
 
-    busiest = {}
+    busiest: dict[Any, Any] = {}
     for load in model.COUNTED_LOADS:
         before = {task: counts(load, role) for task, role in ROLES.items()}
         send(client, bursts_of(client, load, random.choices(KEYS, k=COUNTED_REQUESTS)))

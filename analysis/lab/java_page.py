@@ -101,7 +101,7 @@ def _predicted_again(figures: pd.DataFrame, results: Path) -> pd.DataFrame:
     for condition in cassandra_model.CONDITIONS + cassandra_model.HELD_OUT_CONDITIONS:
         at_one = readings.filter(regex=f"^{condition.name}: .* ONE ")
         reading = {
-            kind: {quantity.split()[-1]: seconds for quantity, seconds in at_one.filter(like=f" {kind} ").items()}
+            kind: {str(quantity).split()[-1]: seconds for quantity, seconds in at_one.filter(like=f" {kind} ").items()}
             for kind in cassandra_model.OPERATIONS
         }
         for level in cassandra_model.LEVELS[1:] if all(reading.values()) else ():
