@@ -23,7 +23,7 @@ from ._lazy import pa, pd
 from ._progress import Stage, steps
 from ._reprs import full_reprs
 from ._sweeps.manifest import SCALAR_TYPES, describe
-from ._sweeps.store import Store
+from ._sweeps.store import BlockStore
 from .errors import InputError, InputTypeError
 
 __all__ = ["MAX_SEEDS", "MOST_SEEDS", "TASKS", "Combine", "Grid", "PointFailed", "Row", "rows_of", "seeds_of", "sweep"]
@@ -147,7 +147,7 @@ def sweep(
     block_store = None
     if store is not None:
         spec = {"grid": labels, "seeds": seeds, "points": len(runs), "block": block_size}
-        block_store = Store(Path(store), describe(function, axes, spec), any_block_size=block is None)
+        block_store = BlockStore(Path(store), describe(function, axes, spec), any_block_size=block is None)
         block_size = block_store.manifest["block"]
         runs = _runs(axes, labels | block_store.names, combine, seeds)
     blocks = [runs[start : start + block_size] for start in range(0, len(runs), block_size)]

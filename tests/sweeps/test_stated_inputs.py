@@ -17,7 +17,7 @@ import pytest
 
 from scalemodel._sweeps import manifest, stated
 from scalemodel._sweeps.printed_values import is_shown_by
-from scalemodel._sweeps.store import Store
+from scalemodel._sweeps.store import BlockStore
 from scalemodel.latency import Empirical, Exponential
 from scalemodel.measured import fit_cpu
 from scalemodel.plan import Plan, explore, optimize, read_plan
@@ -252,7 +252,7 @@ def test_another_release_may_take_another_reading_from_series(tmp_path, correct)
 
 
 def test_pickles_find_what_has_moved():
-    assert pickle.loads(b"cscalemodel._sweep_store\nStore\n.") is Store
+    assert pickle.loads(b"cscalemodel._sweep_store\nStore\n.") is BlockStore
     assert pickle.loads(b"cscalemodel._stated\nstated_keys\n.") is stated.stated_keys
 
 

@@ -22,7 +22,7 @@ from .manifest import DescribedSweep, release
 LOG = logging.getLogger("scalemodel.sweep")
 
 
-class Store:
+class BlockStore:
     """The finished blocks of one sweep in a folder; a folder that holds a different sweep is refused.
 
     A folder that may hold a different sweep, or that holds the search of another release, is left as it is, and a

@@ -45,7 +45,7 @@ class AmbiguousHeader(NeedsOption):
     """The first line of a single column may be its name or a value."""
 
 
-class Layout(NamedTuple):
+class TableLayout(NamedTuple):
     """The layout that the first lines of a table show."""
 
     separator: str
@@ -90,7 +90,7 @@ def is_value(field: str) -> bool:
     return bool(_NUMBER.fullmatch(text)) or (text[:1].isalnum() and len(text) < 50 and is_date(text))
 
 
-def detect_layout(head: str, expected_names: Collection[str] = (), named: bool | None = None) -> Layout:
+def detect_layout(head: str, expected_names: Collection[str] = (), named: bool | None = None) -> TableLayout:
     r"""Return the layout of a table that begins with `head`.
 
     Parameters
@@ -128,7 +128,7 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
     title = " ".join("".join(lines[:title_lines]).split())
     value_rows = tuple(fields for line, fields in table.rows if line >= skipped_lines and any(fields))
     numbered_names = tuple(str(i + 1) for i in range(table.width))
-    return Layout(
+    return TableLayout(
         separator=table.separator,
         skipped=sum(map(len, lines[:skipped_lines])),
         names=_make_unique(names) if names else numbered_names,
@@ -306,7 +306,7 @@ def _make_unique(names: Sequence[str]) -> tuple[str, ...]:
     return tuple(distinct_names)
 
 
-def decimal_separators(layout: Layout) -> dict[str, str]:
+def decimal_separators(layout: TableLayout) -> dict[str, str]:
     r"""Return the decimal separators that occur in a table, each with a number as an example.
 
     Examples

@@ -28,7 +28,7 @@ from .._check import NeedsOption, nearest, quoted
 from .._lazy import pa, pc
 from ..errors import InputError
 from . import dates as date_formats
-from .layout import MISSING_VALUES, Layout, decimal_separators, detect_layout, is_empty, plain
+from .layout import MISSING_VALUES, TableLayout, decimal_separators, detect_layout, is_empty, plain
 from .text import Text
 
 HEAD_BYTES = 2**16
@@ -87,7 +87,9 @@ class Table:
             raise InputError("it is empty")
         if len(head) > HEAD_BYTES // 4 and "\n" in head:  # its last line may be cut off
             head = head[: head.rindex("\n") + 1]
-        self.layout: Layout = detect_layout(head, {plain(name) for name in expected_names}, False if names else named)
+        self.layout: TableLayout = detect_layout(
+            head, {plain(name) for name in expected_names}, False if names else named
+        )
         if names:
             self.layout = self.layout._replace(names=tuple(names))
         preamble = head[: self.layout.skipped].encode()

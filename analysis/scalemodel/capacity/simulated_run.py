@@ -28,7 +28,7 @@ class Step(NamedTuple):
     nodes: kernels.Nodes
 
 
-class Flow(NamedTuple):
+class RequestsInFlight(NamedTuple):
     """Requests in flight: their arrival times, their times at the next station, and their total wait so far."""
 
     arrival_times: Floats
@@ -36,19 +36,19 @@ class Flow(NamedTuple):
     waits: Floats
 
     @classmethod
-    def starting(cls, times: Floats) -> "Flow":
+    def starting(cls, times: Floats) -> "RequestsInFlight":
         """Return newly arrived requests."""
         return cls(times, times, np.zeros(len(times)))
 
-    def where(self, selection: NDArray | slice) -> "Flow":
+    def where(self, selection: NDArray | slice) -> "RequestsInFlight":
         """Return a subset of the requests."""
-        return Flow(*(column[selection] for column in self))
+        return RequestsInFlight(*(column[selection] for column in self))
 
-    def joined(self, other: "Flow") -> "Flow":
+    def joined(self, other: "RequestsInFlight") -> "RequestsInFlight":
         """Return the requests of both flows."""
-        return Flow(*map(np.concatenate, zip(self, other, strict=True)))
+        return RequestsInFlight(*map(np.concatenate, zip(self, other, strict=True)))
 
-    def split_at(self, clock: float) -> tuple["Flow", "Flow"]:
+    def split_at(self, clock: float) -> tuple["RequestsInFlight", "RequestsInFlight"]:
         """Return the requests that reach the next station by the given time, in order, and the rest."""
         ordered = self.where(np.argsort(self.station_times, kind="stable"))
         n = int(np.searchsorted(ordered.station_times, clock, "right"))
@@ -90,14 +90,14 @@ class _RunState:
         self.steps = [Step(step.requests, kernels.Nodes(*map(np.copy, step.nodes))) for step in run.steps]
         generators = (streams.stream(seed, _FIRST_SERVICE_STREAM + i) for i in range(len(self.steps)))
         self.counters = [generator.integers(2**64, dtype=np.uint64) for generator in generators]
-        self.in_transit = [Flow.starting(np.empty(0)) for _ in self.steps]
+        self.in_transit = [RequestsInFlight.starting(np.empty(0)) for _ in self.steps]
         shape = SLICES, len(run.groups)
         widths_and_dtypes = (BINS, int), (BINS, int), (2, float), (2, int)
         self.tally = Tally(*(np.zeros((*shape, width), dtype) for width, dtype in widths_and_dtypes))
 
     def advance(self, times: Floats, clock: float) -> None:
         """Add requests that arrive at the given times, and advance all requests in flight until `clock`."""
-        flow = Flow.starting(times)
+        flow = RequestsInFlight.starting(times)
         abandon_after = self.run.timeout if self.run.abandon else math.inf
         for i, (requests, nodes) in enumerate(self.steps):
             if i:
@@ -105,7 +105,9 @@ class _RunState:
             arguments = flow.station_times, flow.arrival_times, abandon_after, self.counters[i], self.run.tables
             counter, completion_times, station_waits, group = kernels.serve(*arguments, requests, nodes)
             self.counters[i] = np.uint64(counter)
-            flow = Flow(flow.arrival_times, completion_times, flow.waits + station_waits if i else station_waits)
+            flow = RequestsInFlight(
+                flow.arrival_times, completion_times, flow.waits + station_waits if i else station_waits
+            )
             if i < len(self.steps) - 1:
                 is_served = np.isfinite(completion_times)
                 self._count(flow.where(~is_served), group[~is_served])
@@ -113,7 +115,7 @@ class _RunState:
             else:
                 self._count(flow, group)
 
-    def _count(self, finished: Flow, group: Ints) -> None:
+    def _count(self, finished: RequestsInFlight, group: Ints) -> None:
         kernels.count(*finished, group, SLICES / self.run.source.duration, self.run.timeout, *self.tally)
 
 

@@ -7,7 +7,7 @@ import numpy as np
 from .._arrays import Bools, Ints
 from .operations import work_by_kind
 from .resources import task_work
-from .routes import Wait, refuses, serve
+from .routes import MemberWait, refuses, serve
 from .tables import Cluster
 
 SAME_HARM_TOLERANCE = 0.01
@@ -79,12 +79,12 @@ def _delays_and_needs(cluster: Cluster) -> list[float]:
     return delays_and_needs
 
 
-def _mean_needed_share(wait: Wait, shard_counts: Ints) -> float:
+def _mean_needed_share(wait: MemberWait, shard_counts: Ints) -> float:
     """Return the mean share of the asked members that must respond. The wait has a row for each kind of shard."""
     return float(np.average(wait.need / np.maximum((wait.asked > 0).sum(axis=1), 1), weights=shard_counts))
 
 
-def _mean_quorum_delay(wait: Wait, shard_counts: Ints) -> float:
+def _mean_quorum_delay(wait: MemberWait, shard_counts: Ints) -> float:
     """Return the mean over the shards of the seconds after which enough members have been reached."""
     contacted, need, delays = wait
     sorted_delays = np.sort(np.where(contacted > 0, delays, np.inf), axis=1)

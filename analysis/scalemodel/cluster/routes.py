@@ -8,7 +8,7 @@ from .._arrays import Bools, Floats, Ints
 from .tables import Cluster, Route
 
 
-class Wait(NamedTuple):
+class MemberWait(NamedTuple):
     """Members of whom some must respond.
 
     Attributes
@@ -35,13 +35,13 @@ class MemberWork(NamedTuple):
         Operations on each member.
     ok : bool[shards]
         Whether enough members are up.
-    waits : tuple of Wait
+    waits : tuple of MemberWait
         All must be met.
     """
 
     work: Floats
     ok: Bools
-    waits: tuple[Wait, ...]
+    waits: tuple[MemberWait, ...]
 
 
 def serve(cluster: Cluster, route: Route, up: Bools, shards: Ints | slice = slice(None), client: int = 0) -> MemberWork:
@@ -83,7 +83,7 @@ def serve(cluster: Cluster, route: Route, up: Bools, shards: Ints | slice = slic
             check_delay = check_delay + member_trips[:, [voter_count // 2]]
         delays = delays + check_delay
     if route.to == "leader":
-        waits.append(Wait(is_leader.astype(float), np.ones(len(up), np.int64), delays))
+        waits.append(MemberWait(is_leader.astype(float), np.ones(len(up), np.int64), delays))
     for count, needed_region in route.needs[client]:
         candidates = eligible if needed_region < 0 else eligible & (region == needed_region)
         if route.feeds_lost_members and not count:  # they are in sync again before they lead again
@@ -99,7 +99,7 @@ def serve(cluster: Cluster, route: Route, up: Bools, shards: Ints | slice = slic
         has_quorum = has_quorum & (candidates.sum(axis=1) >= need)
         contacted = candidates.astype(float) if route.every else _contact_shares(candidates, need, distance, distances)
         if need.any():
-            waits.append(Wait(contacted, need, delays))
+            waits.append(MemberWait(contacted, need, delays))
     if route.every:
         work = (up if route.replayed else is_leader) * route.cost
     else:

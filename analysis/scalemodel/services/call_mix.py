@@ -27,7 +27,7 @@ class ConnectedRules(Protocol):
         """Return the busiest node's part of an amount that is spread like the reads, plus one like the writes."""
 
 
-class Flow(NamedTuple):
+class CallFlow(NamedTuple):
     """Calls per second that are alike, and their latency without queueing."""
 
     rate: float
@@ -37,18 +37,18 @@ class Flow(NamedTuple):
     """The component whose pool the calls use; empty without a pool."""
 
 
-def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[Flow]:
+def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[CallFlow]:
     """Return the calls that a component receives, grouped by pool, latency and side."""
     read_latency = write_latency = part.usual_latency or part.latency
     if isinstance(part.rules, ConnectedRules):
         read_latency, write_latency = part.rules.idle_latencies(lost)
     flows = [
-        Flow(rate, call.latency or (write_latency if call.write else read_latency), call.write, call.caller)
+        CallFlow(rate, call.latency or (write_latency if call.write else read_latency), call.write, call.caller)
         for call, rate in calls.by_call.items()
     ]
     other_writes = calls.writes - sum(flow.rate for flow in flows if flow.write)
     other_reads = calls.rate - calls.writes - sum(flow.rate for flow in flows if not flow.write)
-    flows += [Flow(other_reads, read_latency), Flow(other_writes, write_latency, write=True)]
+    flows += [CallFlow(other_reads, read_latency), CallFlow(other_writes, write_latency, write=True)]
     return [flow for flow in flows if flow.rate > NEGLIGIBLE_SHARE * calls.rate]
 
 
@@ -63,12 +63,12 @@ def on_busiest_node(part: Part, amounts: Iterable[tuple[float, bool]], nodes: in
     return (reads + writes) / (1 if part.hosted else max(nodes, 1))
 
 
-def in_flight(part: Part, flows: Iterable[Flow], nodes: int, lost: tuple[Level, ...]) -> float:
+def in_flight(part: Part, flows: Iterable[CallFlow], nodes: int, lost: tuple[Level, ...]) -> float:
     """Return the mean number of calls in progress at the busiest node, by Little's law."""
     return on_busiest_node(part, ((flow.rate * flow.latency.mean(), flow.write) for flow in flows), nodes, lost)
 
 
-def mixed_latency(flows: Iterable[Flow]) -> Latency:
+def mixed_latency(flows: Iterable[CallFlow]) -> Latency:
     """Return the latency of a random call of some flows."""
     rates: dict[Latency, float] = defaultdict(float)
     for flow in flows:

@@ -11,7 +11,7 @@ import math
 from collections.abc import Mapping
 from dataclasses import replace
 from itertools import combinations, pairwise
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import numpy as np
 
@@ -233,6 +233,30 @@ def parallel_outcome(model: NetworkView, step: tuple[Call, ...]) -> Outcome:
     return all_of([sharing_outcome, *(outcome for i, outcome in enumerate(outcomes) if i not in probabilities)])
 
 
+class _CalledQueue(NamedTuple):
+    """A queue that one of several simultaneous calls reaches.
+
+    Attributes
+    ----------
+    mean_wait : float
+        In seconds.
+    wait_share : float
+        The share of the call's variable time that is spent waiting.
+    calls : float
+        The calls that one request sends to the queue.
+    batch_rate : float
+        All arrivals per second, counted in batches of that many calls.
+    variance : float
+        That of the work that arrives, relative to Poisson arrivals with a constant service time.
+    """
+
+    mean_wait: float
+    wait_share: float
+    calls: float
+    batch_rate: float
+    variance: float
+
+
 def _correlation(model: NetworkView, step: tuple[Call, ...], outcomes: list[Outcome]) -> float:
     """Return the probability that separate queues that receive simultaneous calls are slow together.
 
@@ -250,13 +274,14 @@ def _correlation(model: NetworkView, step: tuple[Call, ...], outcomes: list[Outc
             rate = arrivals.rate / groups
             variance = 1 + max(arrivals.burstiness.effective, 0.0) / groups + service_scv(part)
             independent_seconds = service_scv(part) * max(model.mean(outcome.completed) / call.share - seconds, 0.0)
-            queues.append((seconds, seconds / (seconds + independent_seconds), calls, rate / calls, variance))
+            wait_share = seconds / (seconds + independent_seconds)
+            queues.append(_CalledQueue(seconds, wait_share, calls, batch_rate=rate / calls, variance=variance))
     if len(queues) < 2:
         return 0.0
-    batch_rate = min(queue[3] for queue in queues)
-    (_, first_share, *first), (_, second_share, *second) = sorted(queues)[-2:]
-    correlation = math.prod(batch_rate / rate * calls / variance for calls, rate, variance in (first, second))
-    return min(correlation, 1.0) * math.sqrt(first_share * second_share)
+    shared_rate = min(queue.batch_rate for queue in queues)
+    slowest_two = sorted(queues)[-2:]
+    correlation = math.prod(shared_rate / queue.batch_rate * queue.calls / queue.variance for queue in slowest_two)
+    return min(correlation, 1.0) * math.sqrt(math.prod(queue.wait_share for queue in slowest_two))
 
 
 def common_downstream_wait(model: NetworkView, part: Part) -> Transform:

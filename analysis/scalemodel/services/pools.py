@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ..latency import Latency
 from ..stores.connection_limits import Pools
-from .call_mix import Flow, flows_to, in_flight, mixed_latency, on_busiest_node
+from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_node
 from .components import Level, Part, Steps, System
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .traffic import Arrivals, miss_ratio
@@ -83,7 +83,7 @@ def pool_loads(
 
 
 def _pool_load(
-    owner: str, store: Part, pools: Pools, flows: list[Flow], store_nodes: int, lost: tuple[Level, ...]
+    owner: str, store: Part, pools: Pools, flows: list[CallFlow], store_nodes: int, lost: tuple[Level, ...]
 ) -> PoolLoad:
     rate = on_busiest_node(store, ((flow.rate, flow.write) for flow in flows), store_nodes, lost)
     return PoolLoad(

@@ -87,10 +87,11 @@ def scaled(system: System, load: float, lost: tuple[Level, ...] = ()) -> System:
 
 
 def with_waiting_consumers(system: System, observed: Collection[str]) -> System:
-    """Return the system in which a consumer's worker takes no message until the calls for the last one return.
+    """Return the system in which each worker of a consumer handles one message at a time, including its calls.
 
-    A capacity alone says nothing about the concurrency, which then only partitions limit. An observed consumer has
-    shown that it keeps up, perhaps in batches.
+    For example, a consumer with 4 workers that calls a store for 100 ms per message handles at most 40 messages/s,
+    whatever its CPU allows. Three kinds of consumer are left as they are: one that states its threads, one that was
+    observed to keep up, and one that has only a capacity and reads from a queue without partitions.
     """
     consumers = {
         name: replace(part, threads=part.workers, _has_default_threads=True)

@@ -166,12 +166,15 @@ def _sieve(ids, sizes, admit, objects, capacity, p, seed, out, control):
 
 @interruptible
 def _s3fifo(ids, sizes, admit, objects, capacity, p, seed, out, control):
+    small_share = p[0]
+    ghost_share = p[1]
+    threshold = np.uint8(p[2])  # the uses with which an object moves from the small queue to the main one
+    # Index masks. If all objects have one size, `held` has one entry, and `held[victim & each]` is `held[0]`.
     each, some = column(sizes), column(admit)
-    small_capacity = np.int64(capacity * p[0])
+    small_capacity = np.int64(capacity * small_share)
     main_capacity = capacity - small_capacity
     largest = max(small_capacity - 1, 1)
-    ghost_capacity = np.int64(capacity * p[1])
-    threshold = np.uint8(p[2])
+    ghost_capacity = np.int64(capacity * ghost_share)
     held = np.ones(objects if each else 1, np.int64)
     mask = ring_mask(min(objects, capacity))
     small, main = np.empty(mask + 1, np.int32), np.empty(mask + 1, np.int32)

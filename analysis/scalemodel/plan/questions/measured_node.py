@@ -412,34 +412,57 @@ def _of_one_replica(percentiles: Mapping[str, float], side: str, replicas: int) 
     return dict(zip(percentiles, np.asarray(_law_of(percentiles).quantile(request_shares)).tolist(), strict=True))
 
 
+class _Candidate(NamedTuple):
+    """A percentile in seconds, the range that the file leaves for it, and whether that lies far above the others."""
+
+    seconds: float
+    low: float
+    high: float
+    is_far: bool
+
+
 def plan_percentiles(sample: Measurement) -> dict[str, float]:
     """Return the percentiles for a plan, in seconds. Poorly known ones are used only if fewer than two others exist."""
+    candidates = _candidate_percentiles(sample)
+    well_known = [name for name, candidate in candidates.items() if name == "p50" or _is_well_known(candidate)]
+    return {
+        name: candidate.seconds
+        for name, candidate in candidates.items()
+        if len(well_known) < 2 or name in well_known or candidate.is_far  # an extrapolation would stay below a far one
+    }
+
+
+def _is_well_known(candidate: _Candidate) -> bool:
+    """Return whether the range of a percentile is narrow. One that is only bounded on one side counts as well."""
+    return math.isinf(candidate.high) or not candidate.low or candidate.high <= MAX_RANGE_RATIO * candidate.low
+
+
+def _candidate_percentiles(sample: Measurement) -> dict[str, _Candidate]:
+    """Return the percentiles that enough requests support, in increasing order."""
     if not (np.isfinite(sample.high).any() or sample.low.any()):
         return {}  # requests were counted, not timed
-    skipped_name = "p95"
-    if _is_measured(sample, 0.95) and not _is_measured(sample, 0.9):
-        skipped_name = "p90"
-    elif _is_measured(sample, 0.95) and sample._runs and not _is_measured(sample, 0.99):
-        skipped_name = ""
-    percentiles: dict[str, float] = {}
-    well_known_names = []
-    far_names = []  # an extrapolation would stay below their range
+    skipped_name = _redundant_percentile(sample)
+    candidates = {}
+    highest = 0.0
     for name, share in PERCENTILES.items():
         low, high = percentile_range(sample, share)
         is_reported = sample._runs and _is_measured(sample, share)
         seconds = (low + high) / 2 if is_reported else float(sample.law.quantile(share))
-        is_far = low > 1.5 * max(percentiles.values(), default=0.0)
-        beyond_timeout = np.isinf(high) and is_far
-        has_too_few_requests = round((1 - share) * sample.requests, 6) < MIN_SLOWER_REQUESTS
-        if name == skipped_name or has_too_few_requests or not seconds > 0 or (np.isinf(high) and not beyond_timeout):
-            continue
-        percentiles[name] = max([seconds, *percentiles.values()])
-        if beyond_timeout or not low or high <= MAX_RANGE_RATIO * low or name == "p50":
-            well_known_names.append(name)
-        elif is_far:
-            far_names.append(name)
-    names = well_known_names + far_names if len(well_known_names) > 1 else percentiles
-    return {name: seconds for name, seconds in percentiles.items() if name in names}
+        is_far = low > 1.5 * highest
+        has_enough_requests = round((1 - share) * sample.requests, 6) >= MIN_SLOWER_REQUESTS
+        if name != skipped_name and has_enough_requests and seconds > 0 and (is_far or math.isfinite(high)):
+            highest = max(seconds, highest)
+            candidates[name] = _Candidate(highest, low, high, is_far=is_far)
+    return candidates
+
+
+def _redundant_percentile(sample: Measurement) -> str:
+    """Return the percentile to leave out. That is the p95, unless it stands in for a p90 or a p99 that is missing."""
+    if not _is_measured(sample, 0.95):
+        return "p95"
+    if not _is_measured(sample, 0.9):
+        return "p90"
+    return "" if sample._runs and not _is_measured(sample, 0.99) else "p95"
 
 
 def percentile_range(sample: Measurement, share: float) -> tuple[float, float]:
