@@ -293,6 +293,14 @@ def watch_members(cls: type) -> None:
             setattr(cls, name, classmethod(watched(member.__func__)))
 
 
+class Watched:
+    """An internal object whose lazy properties can take long. Each subclass gets `watch_members`."""
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        watch_members(cls)
+
+
 @contextmanager
 def paused() -> Iterator[None]:
     """Remove the progress line while something else is printed. The next second of waiting brings it back."""

@@ -12,7 +12,7 @@ from repositories import change, check, commit, review, start_repository
 from scalemodel.plan import Plan
 from scalemodel.plan.review.change_review import compare
 from scalemodel.plan.review.plan_review import review_alone
-from scalemodel.plan.review.result import Policy
+from scalemodel.plan.review.result import ReviewPolicy
 from scalemodel.plan.review.version import Version
 
 SAMPLES = samples()
@@ -182,7 +182,7 @@ def is_busier(new, old):
 @pytest.mark.parametrize("name", SAMPLES)
 def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
     sample = SAMPLES[name]
-    policy = Policy(base="main")
+    policy = ReviewPolicy(base="main")
     old = version_of(sample, tmp_path / "old.json")
     paths = list(figures(sample.code))
     assert len(paths) >= 2

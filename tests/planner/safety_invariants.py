@@ -9,7 +9,7 @@ from scalemodel.plan import Plan
 from scalemodel.plan.file.inputs.editing import edited
 from scalemodel.plan.review.change_review import compare
 from scalemodel.plan.review.plan_review import review_alone
-from scalemodel.plan.review.result import Policy
+from scalemodel.plan.review.result import ReviewPolicy
 from scalemodel.plan.review.version import Version
 
 SPEED_KEYS = {"disk operations of a volume": "cluster.iops", "disk bandwidth of a volume": "cluster.disk_bandwidth"}
@@ -47,7 +47,7 @@ def a_review_agrees_with_an_override(answers):
     if not answers.is_cluster or answers.plan.uncertain:
         return
     design = answers.plan.design
-    policy = Policy(base="base")
+    policy = ReviewPolicy(base="base")
     changes = [{"cluster.nodes": design.nodes + step} for step in (-design.step, design.step)]
     changes += [{"placement.replicas": design.replicas + step} for step in (-1, 1)]
     for change in changes:

@@ -16,7 +16,6 @@ FORMER_NAMES = {
     "targets": "promises",
     # classes
     "AllowedType": "Choice",
-    "AnswerWithFix": "Advised",
     "ArrivalSource": "Source",
     "BaseDescription": "Tables",
     "BasePlan": "Tasks",

@@ -91,13 +91,13 @@ def check(
     simulated scenarios. --set applies to the current version of each plan, and not to its base.
     """
     from ..plan.review import formats, review
-    from ..plan.review.result import Policy
+    from ..plan.review.result import ReviewPolicy
 
     if base is None and max_cost_increase is not None:
         refuse("--max-cost-increase needs a baseline: add --base REF, such as --base origin/main")
     if base is not None and not base.strip():
         refuse("--base is empty: name a git revision, such as origin/main, or a plan file")
-    policy = Policy(base, allow_weaker_targets, max_cost_increase, min_headroom, overrides)
+    policy = ReviewPolicy(base, allow_weaker_targets, max_cost_increase, min_headroom, overrides)
     writers = {"text": formats.as_text, "github": formats.as_annotations, "markdown": formats.as_markdown}
     files, deleted_plans = review.select_plans(paths, base)
     results = []

@@ -77,7 +77,6 @@ class Plan(ClusterDescription, BasePlan):
     """
 
     _taught = (
-        *BasePlan._taught,
         *("workload", "design", "targets", "load_balance", "moving_data", "hot_keys", "consistency", "quorum_systems"),
         *("leader_placement", "cache_size", "cold_cache", "replicas_and_zones", "failover", "data_loss", "load_tests"),
     )

@@ -55,7 +55,7 @@ class SystemPlan(SystemDescription, BasePlan):
         The file from which the plan was read.
     """
 
-    _taught = (*BasePlan._taught, "system", "latency", "failures")
+    _taught = ("system", "latency", "failures")
 
     @property
     @printable

@@ -1,6 +1,6 @@
 """The evaluation of one cluster: the verdict, and every number of the cluster."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from ..._lazy import Axes, pd
 from ..._planner import situations as planner
 from ..._planner.checks import Check, Target, first_failure, missed_checks
-from ..._planner.fix import Fix, Rebuild, confirmed
+from ..._planner.fix import Rebuild
 from ..._terminal import wrap
 from ...display import format_count
 from ...stores import store_of
@@ -21,9 +21,9 @@ from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.sizes import size_text
 from ..cluster_model.state.state import Model, State
-from ..cluster_model.state.uncertain_defaults import Stated, Variation
+from ..cluster_model.state.uncertain_defaults import Stated
 from ..cluster_model.wording.availability_wording import availability_notes, timeout_warnings
-from ..cluster_model.wording.calibration_notes import CalibratedComponent, calibrated_cluster
+from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..cluster_model.wording.figures import ReportedValue, numbers, numbers_text
 from ..cluster_model.wording.machine_wording import node_price_note
 from ..cluster_model.wording.notes import hit_ratio_note, trace_note, unchecked_note
@@ -36,13 +36,14 @@ from ..file.tables.timeline import Timeline
 from ..values.note import Note, as_notes, assumed, notes_behind, texts_of
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
+from .cluster_decision import ClusterDecision
 from .decision import Decision
 from .display.chart import overview
 from .display.resource_use import ResourceUse, cluster_uses
 from .display.wording import change_text
-from .estimates.cluster_variations import cluster_variations, smaller_cluster
 from .estimates.confidence import placement_note
 from .estimates.estimate_wording import estimate_sentence
+from .options import has_changes
 from .verdict import Verdict, finite
 
 if TYPE_CHECKING:
@@ -113,7 +114,7 @@ class Evaluation(Verdict[ClusterModel]):
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
     _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
 
-    _taught = (*Verdict._taught, "explain")
+    _taught = ("explain",)
 
     @cached_property
     def planned(self) -> ClusterModel:
@@ -124,6 +125,21 @@ class Evaluation(Verdict[ClusterModel]):
     def words(self) -> ClusterWording:
         """The clauses about the cluster."""
         return ClusterWording(self.planned)
+
+    @cached_property
+    def _decision(self) -> ClusterDecision:
+        return ClusterDecision(
+            planned=self.planned,
+            words=self.words,
+            rebuild=self._rebuild,
+            timeline=self._timeline,
+            stated=self._stated,
+            links=self._links,
+            unvaried=self._unvaried,
+            calibrated=calibrated_cluster(self.model),
+            growth=self._growth,
+            machines=self._machines,
+        )
 
     @property
     def has_targets(self) -> bool:
@@ -168,54 +184,17 @@ class Evaluation(Verdict[ClusterModel]):
 
     @property
     def _later_dead_end(self) -> str:
-        words = ClusterWording(self._at_horizon)
-        missed = list(missed_checks(self._at_horizon))
+        words = ClusterWording(self._decision.at_horizon)
+        missed = list(missed_checks(self._decision.at_horizon))
         return joined(words.about_nodes(first_failure(missed), None) if missed else "", words.way_out(None))
-
-    @property
-    def _may_shrink(self) -> bool:
-        """Whether the cluster lasts, and no cold cache overloads today's nodes already."""
-        return not self.missed and self._lasts_horizon and not any(situation.cold for situation in self.uncovered)
-
-    @property
-    def _optional_fixes(self) -> list[Fix[ClusterModel]]:
-        fixes = super()._optional_fixes
-        if not self._may_shrink or self.scenarios is not None or self._first_year_search.options:
-            return fixes
-        best = self._resizes.recommended
-        if best is None or any(fix.change == best.change for fix in fixes) or not self._saves_money(best):
-            return fixes
-        return [best, *fixes]
-
-    @cached_property
-    def _downsizing(self) -> Fix[ClusterModel] | None:
-        """Fewer nodes that meet all targets until the horizon, and keep the writes that the plan keeps."""
-        if not self._may_shrink or self.model.design.placing.partition:
-            return None
-        smaller = self._at_horizon.minimal()
-        smaller = smaller and smaller._with_guarantees_of(self.planned)
-        if smaller is None or smaller.design.nodes >= self.model.design.nodes:
-            return None
-        ahead = None if self._at_horizon is self.planned else self._grown
-        fix = confirmed(self.planned, smaller, rebuild=self._rebuild, ahead=ahead)
-        return fix if fix is not None and fix.is_within_budget and not fix._write_safety_lost else None
-
-    @property
-    def fix(self) -> Fix[ClusterModel] | None:
-        """The nodes alone if they are enough and safe, else the recommended change. If the plan lasts, fewer nodes."""
-        return super().fix or self._downsizing
 
     @property
     def _advice_if_met(self) -> list[str]:
         if self.fix is None:
             return []
-        period = self._period(self._horizon)
+        period = self._decision.period(self._decision.horizon)
         head = f"Enough for {period} of growth" if period else "Enough for this load"
         return [change_text(self.words, head, self.fix, self.cost)]
-
-    @property
-    def _counts_nodes(self) -> bool:
-        return self.model.design.placing.partition is None
 
     @cached_property
     def change(self) -> Advice:
@@ -231,7 +210,7 @@ class Evaluation(Verdict[ClusterModel]):
     @cached_property
     def chance(self) -> str:
         """A note on how the recommendation depends on the placement of hot keys. Empty if it does not."""
-        fix = self._recommended_fix
+        fix = self._decision.recommended_fix
         return placement_note(self.model.design if fix is None else fix.model.design, self.model.workload, self.asked)
 
     @property
@@ -346,7 +325,7 @@ class Evaluation(Verdict[ClusterModel]):
                 design, self.model.workload, design.cache, *(fix.model.design.cache for fix in self.search.options)
             )
         ]
-        notes.append(Note(self.chance, "other" if self._has_option_table else "warning"))  # the table has the chance
+        notes.append(Note(self.chance, "other" if has_changes(self.options) else "warning"))  # the table has the chance
         if self.failure is None or self.failure.target.metric.name != "disk":  # else the failure explains the disk
             notes.append(Note(rebuild_note(self.planned)))
         if self.asked.recovery is None and design.placing.partition is None and design.clients is not None:
@@ -368,26 +347,12 @@ class Evaluation(Verdict[ClusterModel]):
             return name
         return size if store.name == "custom" else f"{name}, {size}"
 
-    @property
-    def _node_price(self) -> float | None:
-        return self.model.design.price
-
-    def _find_variations(self, stated: Stated) -> list[Variation[ClusterModel]]:
-        return cluster_variations(self.planned, stated)
-
-    def _smaller(self, variation: Variation[ClusterModel], advised: ClusterModel) -> Iterable[ClusterModel]:
-        return smaller_cluster(advised)
-
-    @property
-    def _calibrated(self) -> tuple[CalibratedComponent, ...]:
-        return calibrated_cluster(self.model)
-
     @cached_property
     def resource_notes(self) -> tuple[str, ...]:
         """Notes on unchecked resources, and on the defaults and prices that affect the verdict."""
         unchecked = unchecked_note({"": self.model}).text
         price = node_price_note(self.model.design.node)
-        return tuple(filter(None, [unchecked, estimate_sentence(self._estimates), price]))
+        return tuple(filter(None, [unchecked, estimate_sentence(self._decision.estimates), price]))
 
     @cached_property
     def resources(self) -> ResourceUse:

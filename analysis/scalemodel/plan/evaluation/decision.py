@@ -2,11 +2,11 @@
 
 import math
 from abc import abstractmethod
-from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from itertools import islice
-from typing import ClassVar, Generic, cast
+from typing import Any, Generic, TypeVar, cast
 
 from ..._lazy import pd
 from ..._planner.checks import Check, checks, first_failure, holds, missed_checks, uncovered
@@ -16,12 +16,10 @@ from ..._planner.interface import Change, M, needs_quota
 from ..._planner.moves import ALL_MOVES, RESIZES, KeyChange, MoveChoice
 from ..._planner.rule import recommended_of
 from ..._planner.situations import Situation
-from ..._progress import Stage, steps
-from ...display import Shown
+from ..._progress import Stage, Watched, steps
 from ...units import years
 from ..cluster_model.state.bill import Bill, BilledModel
 from ..cluster_model.state.uncertain_defaults import Stated, Variation
-from ..cluster_model.wording import bill_wording
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..file.inputs.code_links import CodeLink
 from ..file.tables.timeline import MONTH, Timeline
@@ -29,7 +27,7 @@ from ..forecasting import wording as forecast
 from ..forecasting.calendar import Calendar, duration
 from ..forecasting.outlook import Adviser, Outlook, growing, outlook_of
 from ..values.quantity import Quantiles
-from ..values.taught import Taught
+from ..values.taught import forwarded
 from ..values.tradeoffs import tradeoffs
 from .checks import Checks
 from .display import wording
@@ -53,32 +51,43 @@ from .estimates.estimates import (
 from .observations import fix_with_context, search_with_context
 from .options import Option, Options
 
+T = TypeVar("T")
 
-class Decision(Shown, Taught, Generic[M]):
-    """The figures of an evaluation. `Verdict` adds the sentences and tables."""
 
-    _rebuild: Rebuild[M] | None
-    _timeline: Timeline
-    _growth: Quantiles | None = None
-    _links: tuple[CodeLink, ...] = ()
-    _machines: tuple[str, ...] | None = None
-    _stated: Stated | None
-    _unvaried: "Decision[M] | None" = None
-    """For a plan under another guess, the evaluation whose chosen options are checked in place of a search."""
-    _taught: ClassVar[tuple[str, ...]] = (
-        *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
-        *("checks", "resources", "plot", "plot_samples", "to_frame", "to_dict"),
-    )
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class Decision(Watched, Generic[M]):
+    """The figures of an evaluation. Internal code passes this record, and `Verdict` adds the sentences and tables.
 
-    @property
-    @abstractmethod
-    def planned(self) -> M:
-        """The plan behind the planner's interface."""
+    Attributes
+    ----------
+    planned : CapacityModel
+    words : Wording
+    rebuild : callable, optional
+        Reads the plan's file with other keys. None for a design without a plan.
+    timeline : Timeline
+    stated : callable, optional
+        Returns the value that the plan has for a key.
+    links : tuple of CodeLink
+    calibrated : sequence of CalibratedComponent
+        The components that have an observation.
+    unvaried : Decision, optional
+        For a plan under another guess, the decision whose chosen options are checked in place of a search.
+    growth : Quantiles, optional
+        The range of the yearly growth, if the plan states one.
+    machines : tuple of str, optional
+        The machines of [explore].
+    """
 
-    @property
-    @abstractmethod
-    def words(self) -> Wording:
-        """The clauses about the plan."""
+    planned: M
+    words: Wording
+    rebuild: Rebuild[M] | None
+    timeline: Timeline
+    stated: Stated | None
+    links: tuple[CodeLink, ...]
+    calibrated: Sequence[CalibratedComponent]
+    unvaried: "Decision[M] | None"
+    growth: Quantiles | None = None
+    machines: tuple[str, ...] | None = None
 
     @abstractmethod
     def _find_variations(self, stated: Stated) -> Sequence[Variation[M]]:
@@ -87,11 +96,6 @@ class Decision(Shown, Taught, Generic[M]):
     @abstractmethod
     def _smaller(self, variation: Variation[M], advised: M) -> Iterable[M]:
         """Return the designs that are one step smaller than the advised one, where a guess applies."""
-
-    @property
-    @abstractmethod
-    def _calibrated(self) -> Sequence[CalibratedComponent]:
-        """The components that have an observation."""
 
     # ---- the decision
 
@@ -120,11 +124,11 @@ class Decision(Shown, Taught, Generic[M]):
         """The forecast of the plan, or None if it has no history, growth or dated events."""
         adviser = Adviser(
             search=partial(getattr, self, "search"),
-            rebuild=self._rebuild,
-            with_context=partial(fix_with_context, components=self._calibrated),
-            choice=self._limited(ALL_MOVES),
+            rebuild=self.rebuild,
+            with_context=partial(fix_with_context, components=self.calibrated),
+            choice=self.limited(ALL_MOVES),
         )
-        return outlook_of(self.planned, self._timeline, self._growth, adviser)
+        return outlook_of(self.planned, self.timeline, self.growth, adviser)
 
     @property
     def _is_too_late(self) -> bool:
@@ -132,17 +136,22 @@ class Decision(Shown, Taught, Generic[M]):
         return self.outlook is not None and self.outlook.too_late
 
     @property
-    def _lead_time_breach(self) -> str:
+    def lead_time_breach(self) -> str:
         """The clause that says how the lead time is missed. Empty if it is met."""
-        return "" if self.outlook is None or self._timeline.lead_time is None else forecast.too_late(self.outlook)
+        return "" if self.outlook is None or self.timeline.lead_time is None else forecast.too_late(self.outlook)
 
     @cached_property
-    def _schedule(self) -> Outlook | None:
+    def schedule(self) -> Outlook | None:
         """The outlook, if the answer has dated steps: the plan has dates, and the steps last all months."""
         outlook = self.outlook
         if outlook is None or not (outlook.timeline.start or outlook.timeline.events or outlook.timeline.lead_time):
             return None
         return outlook if not outlook.fails_today and outlook.steps and outlook.dead_end is None else None
+
+    @property
+    def advice_has_dates(self) -> bool:
+        """Whether the advice is that schedule, and not a single change."""
+        return self.schedule is not None and (not self.missed or len(self.schedule.timeline.events) > 1)
 
     @cached_property
     def limit(self) -> LoadLimit:
@@ -155,6 +164,13 @@ class Decision(Shown, Taught, Generic[M]):
         """The share by which the load can grow before a target is missed. Negative if one is missed today."""
         return float(self.limit.factor) - 1
 
+    @property
+    def data_factor(self) -> float:
+        """The multiple of today's data at which the plan runs out. Infinite if growth reaches another limit first."""
+        outlook = self.outlook
+        cause = outlook.cause if outlook is not None and outlook.grows and outlook.runs_out() is not None else None
+        return cause.level if cause is not None and cause.of_data and cause.level >= 1 else math.inf
+
     @cached_property
     def months(self) -> int | None:
         """The months until the plan misses a target: 0 if it does today, and None if it lasts."""
@@ -165,7 +181,7 @@ class Decision(Shown, Taught, Generic[M]):
     @property
     def runs_out(self) -> "pd.Timestamp | None":
         """The month in which the plan misses a target. None if it lasts, and NaT if the plan has no date."""
-        return None if self.months is None else Calendar.of(self._timeline).date(self.months)
+        return None if self.months is None else Calendar.of(self.timeline).date(self.months)
 
     @property
     def cost(self) -> float | None:
@@ -177,11 +193,6 @@ class Decision(Shown, Taught, Generic[M]):
         """The cost per year by part, with its price basis and what it leaves out."""
         return cast(BilledModel, self.planned).bill
 
-    @property
-    def _cost_table(self) -> str:
-        """The cost of each component by part, as text."""
-        return bill_wording.table(cast(BilledModel, self.planned).bills, self.bill, self.words.currency)
-
     @cached_property
     def uncovered(self) -> list[Situation]:
         """The situations in which requests fail and no target applies."""
@@ -192,15 +203,15 @@ class Decision(Shown, Taught, Generic[M]):
     @cached_property
     def search(self) -> Search[M]:
         """The changes that meet the targets until the horizon. It is empty for a plan that lasts as it is."""
-        if not self.missed and self._lasts_horizon:
+        if not self.missed and self.lasts_horizon:
             return Search()
-        if self._unvaried is not None:
-            return self._rechecked(self._unvaried.search.recommended)
-        return self._search_with(ALL_MOVES, self._horizon)
+        if self.unvaried is not None:
+            return self._rechecked(self.unvaried.search.recommended)
+        return self.search_with(ALL_MOVES, self.horizon)
 
     def _rechecked(self, chosen: Fix[M] | None) -> Search[M]:
         """Return the option of another evaluation with the nodes that it needs here, and nodes alone."""
-        nodes_alone = self._search_without_context(MoveChoice(frozenset()), self._horizon)
+        nodes_alone = self.search_without_context(MoveChoice(frozenset()), self.horizon)
         if chosen is None or not chosen.remedies:
             return nodes_alone
         keys = {key: value for remedy in chosen.remedies for key, value in remedy.change.items()}
@@ -210,7 +221,7 @@ class Decision(Shown, Taught, Generic[M]):
             suggestions=(KeyChange(chosen.remedies[0].move, chosen.label, keys),),
             needs_suggestion=True,
         )
-        search = self._search_without_context(choice, self._horizon)
+        search = self.search_without_context(choice, self.horizon)
         if search.recommended is None:
             return nodes_alone
         options = [replace(search.recommended, remedies=chosen.remedies), *nodes_alone.options]
@@ -221,9 +232,9 @@ class Decision(Shown, Taught, Generic[M]):
         """The changes that are worth a look, the recommended one first. For a plan that lasts, that is no change."""
         search = self.search
         if self.holds and not search.options:
-            unchanged = Fix(self.planned, self.planned, {}, grown_model=self._at_horizon)
+            unchanged = Fix(self.planned, self.planned, {}, grown_model=self.at_horizon)
             search = search._replace(options=(unchanged, *self._optional_fixes))
-        return self._options_of(search, ALL_MOVES, self._horizon)
+        return self.options_of(search, ALL_MOVES, self.horizon)
 
     @property
     def _optional_fixes(self) -> list[Fix[M]]:
@@ -231,12 +242,13 @@ class Decision(Shown, Taught, Generic[M]):
         return [] if self.fix is None else [self.fix]
 
     @cached_property
-    def _resizes(self) -> Search[M]:
+    def resizes(self) -> Search[M]:
         """The resizes that last until the horizon, including smaller ones. `optimize` starts from the same search."""
-        return self._search_with(RESIZES, self._horizon)
+        return self.search_with(RESIZES, self.horizon)
 
-    def _saves_money(self, fix: Fix[M]) -> bool:
-        return bool(fix.change) and (fix.sized_for.cost or math.inf) < (self._at_horizon.cost or 0.0)
+    def saves_money(self, fix: Fix[M]) -> bool:
+        """Return whether a change costs less than the plan, under the demand of the horizon."""
+        return bool(fix.change) and (fix.sized_for.cost or math.inf) < (self.at_horizon.cost or 0.0)
 
     @property
     def recommended(self) -> Option | None:
@@ -246,60 +258,61 @@ class Decision(Shown, Taught, Generic[M]):
     @property
     def moves(self) -> list[str]:
         """The names of the moves that the search for options tries."""
-        return self._move_names(ALL_MOVES)
+        return self.move_names(ALL_MOVES)
 
     @property
     def fix(self) -> Fix[M] | None:
         """The change of the nodes alone if that is enough, otherwise the recommended change."""
-        return self.search.fix or self._first_year_search.fix
+        return self.search.fix or self.first_year_search.fix
 
     @cached_property
-    def _first_year_search(self) -> Search[M]:
+    def first_year_search(self) -> Search[M]:
         """The change that a year of growth needs, for a plan that lasts only a shorter horizon."""
         lookahead = self._lookahead(years)
-        if lookahead is None or self.missed or self._horizon >= years or not self._lasts_horizon:
+        if lookahead is None or self.missed or self.horizon >= years or not self.lasts_horizon:
             return Search()
         lasts_a_year = holds(lookahead.ahead(self.planned, lookahead.months))
-        return Search() if lasts_a_year else self._search_with(ALL_MOVES, years)
+        return Search() if lasts_a_year else self.search_with(ALL_MOVES, years)
 
     @property
-    def _recommended_fix(self) -> Fix[M] | None:
+    def recommended_fix(self) -> Fix[M] | None:
         """The recommended change; for a plan that needs none, a smaller size if that is enough."""
         fix = self.search.recommended
         return fix if fix is not None and fix.change else self.fix
 
-    def _options_with(self, choice: MoveChoice, horizon: float | None = None) -> Options:
+    def options_with(self, choice: MoveChoice, horizon: float | None = None) -> Options:
         """Return the options with some moves, for some seconds ahead or for the plan's horizon."""
-        seconds = self._horizon if horizon is None else horizon
-        if choice == ALL_MOVES and seconds == self._horizon:
+        seconds = self.horizon if horizon is None else horizon
+        if choice == ALL_MOVES and seconds == self.horizon:
             return self.options
-        return self._options_of(self._search_with(choice, seconds), choice, seconds)
+        return self.options_of(self.search_with(choice, seconds), choice, seconds)
 
-    def _search_with(self, choice: MoveChoice, horizon: float) -> Search[M]:
-        return search_with_context(self._search_without_context(choice, horizon), self._calibrated)
+    def search_with(self, choice: MoveChoice, horizon: float) -> Search[M]:
+        """Return the fixes with some moves that last for some seconds, with their keys for [observed]."""
+        return search_with_context(self.search_without_context(choice, horizon), self.calibrated)
 
-    def _search_without_context(self, choice: MoveChoice, horizon: float) -> Search[M]:
+    def search_without_context(self, choice: MoveChoice, horizon: float) -> Search[M]:
         """Return fixes without their keys for [observed], each of which costs a calibration."""
         if any(check.met is None for check in self.missed):
             return Search()
         with Stage("Searching for a fix"):
-            return find_fixes(self.planned, self._limited(choice), self._rebuild, self._lookahead(horizon))
+            return find_fixes(self.planned, self.limited(choice), self.rebuild, self._lookahead(horizon))
 
     @cached_property
-    def _best_resize(self) -> Fix[M] | None:
+    def best_resize(self) -> Fix[M] | None:
         """The best resize that lasts until the horizon, whatever it costs. None if there is none."""
-        choice = self._limited(MoveChoice(max_disruption="resize"))
-        fixes = FixSearch(self.planned, choice, self._rebuild, self._grown).fixes
+        choice = self.limited(MoveChoice(max_disruption="resize"))
+        fixes = FixSearch(self.planned, choice, self.rebuild, self.grown).fixes
         return recommended_of(fixes) if fixes else None
 
-    def _limited(self, choice: MoveChoice) -> MoveChoice:
+    def limited(self, choice: MoveChoice) -> MoveChoice:
         """Return a choice of moves that keeps to the machines of [explore], unless it names its own.
 
         Acknowledged writes are not put at risk for an availability target that only an assumption may miss.
         """
         if self._misses_by_default_downtime:
             choice = replace(choice, protects_writes=True)
-        return choice if choice.machines is not None else replace(choice, machines=self._machines)
+        return choice if choice.machines is not None else replace(choice, machines=self.machines)
 
     @cached_property
     def _misses_by_default_downtime(self) -> bool:
@@ -307,23 +320,25 @@ class Decision(Shown, Taught, Generic[M]):
         missed_checks = [check for check in self.missed if check.target.metric.name == "availability"]
         return bool(missed_checks) and any(
             variation.name == "downtime" and may_meet(variation, TriedDesign(self.planned), missed_checks)
-            for variation in self._relevant_variations
+            for variation in self.relevant_variations
         )
 
-    def _move_names(self, choice: MoveChoice) -> list[str]:
+    def move_names(self, choice: MoveChoice) -> list[str]:
+        """Return the names of the moves that a search with a choice tries."""
         moves = [*filter(choice.allows, self.planned.moves), *(suggestion.move for suggestion in choice.suggestions)]
         return list(dict.fromkeys(move.name for move in moves))
 
-    def _options_of(self, search: Search[M], choice: MoveChoice, horizon: float) -> Options:
+    def options_of(self, search: Search[M], choice: MoveChoice, horizon: float) -> Options:
+        """Return the fixes of a search as options, with the notes below their table."""
         notes = []
         if (fix := search.recommended) is not None:
-            notes = wording.option_notes(self.words, cast(BilledModel, self.planned), search.options, self._node_price)
+            notes = wording.option_notes(self.words, cast(BilledModel, self.planned), search.options, self.node_price)
             notes.append(wording.cheaper_option_text(search))
-            notes.append("" if search.lasts_horizon else wording.horizon_text(search, self._period(horizon)))
+            notes.append("" if search.lasts_horizon else wording.horizon_text(search, self.period(horizon)))
             notes.append(self._event_text(fix))
         return Options(
-            (self._option(fix, is_recommended=fix is search.recommended) for fix in search.options),
-            moves=self._move_names(choice),
+            (self.option_of(fix, is_recommended=fix is search.recommended) for fix in search.options),
+            moves=self.move_names(choice),
             search=search,
             currency=self.words.currency,
             notes=list(filter(None, notes)),
@@ -334,9 +349,10 @@ class Decision(Shown, Taught, Generic[M]):
         """Return the note on a change that only events need, today and at the horizon."""
         if not self.planned.demand.events:
             return ""
-        return wording.event_text([*self.missed, *missed_checks(self._at_horizon)], fix)
+        return wording.event_text([*self.missed, *missed_checks(self.at_horizon)], fix)
 
-    def _option(self, fix: Fix[M], *, is_recommended: bool) -> Option:
+    def option_of(self, fix: Fix[M], *, is_recommended: bool) -> Option:
+        """Return a fix with the figures by which to choose it."""
         limit = self.limit if fix.model is self.planned else headroom(fix.model)
         is_unlimited = limit.factor >= 1 and self.words.unlimited(limit)
         outlook = self.outlook
@@ -364,19 +380,19 @@ class Decision(Shown, Taught, Generic[M]):
         return False
 
     @property
-    def _node_price(self) -> float | None:
+    def node_price(self) -> float | None:
         """The yearly price of a node, if all nodes have the same."""
         return None
 
     @property
-    def _horizon(self) -> float:
+    def horizon(self) -> float:
         """The seconds that a fix must last. A plan that runs out within its lead time would still fail."""
         if self.outlook is None or not self.outlook.grows:
             return 0.0
-        lead_time = self._timeline.lead_time
+        lead_time = self.timeline.lead_time
         return self.outlook.horizon if lead_time is None else max(self.outlook.horizon, lead_time + MONTH)
 
-    def _period(self, horizon: float) -> str:
+    def period(self, horizon: float) -> str:
         """Write a horizon: "a year", "18 months". Empty if the plan does not grow until then."""
         if self._lookahead(horizon) is None:
             return ""
@@ -392,49 +408,51 @@ class Decision(Shown, Taught, Generic[M]):
             lambda model, months: cast(M, outlook.ahead(growing(model), min(months * MONTH, horizon))),
         )
 
-    def _grown(self, model: M) -> M:
+    def grown(self, model: M) -> M:
         """Return a design of this plan under the demand of the horizon."""
-        lookahead = self._lookahead(self._horizon)
+        lookahead = self._lookahead(self.horizon)
         return model if lookahead is None else lookahead.ahead(model, lookahead.months)
 
     @cached_property
-    def _at_horizon(self) -> M:
-        return self._grown(self.planned)
+    def at_horizon(self) -> M:
+        """The plan under the demand of the horizon. It is `planned` itself if nothing grows."""
+        return self.grown(self.planned)
 
     @cached_property
-    def _lasts_horizon(self) -> bool:
-        return (self._at_horizon is self.planned or holds(self._at_horizon)) and not needs_quota(self._at_horizon)
+    def lasts_horizon(self) -> bool:
+        """Whether the plan meets its targets until the horizon, without a higher quota."""
+        return (self.at_horizon is self.planned or holds(self.at_horizon)) and not needs_quota(self.at_horizon)
 
     # ---- what the decision rests on
 
     @cached_property
-    def _variations(self) -> Sequence[Variation[M]]:
+    def variations(self) -> Sequence[Variation[M]]:
         """The guesses that the plan uses. A design without a plan has none."""
-        return () if self._stated is None else [*self._find_variations(self._stated), *zone_variations(self._links)]
+        return () if self.stated is None else [*self._find_variations(self.stated), *zone_variations(self.links)]
 
     @cached_property
-    def _relevant_variations(self) -> list[Variation[M]]:
+    def relevant_variations(self) -> list[Variation[M]]:
         """The guesses that affect a target."""
-        return [variation for variation in self._variations if may_decide(variation, self.checks)]
+        return [variation for variation in self.variations if may_decide(variation, self.checks)]
 
     @property
     def _open_variations(self) -> list[Variation[M]]:
         """The relevant guesses that are worth trying."""
-        return [variation for variation in self._relevant_variations if is_within_reach(variation, self.checks)]
+        return [variation for variation in self.relevant_variations if is_within_reach(variation, self.checks)]
 
     @cached_property
-    def _verdict_estimates(self) -> list[Estimate]:
+    def verdict_estimates(self) -> list[Estimate]:
         """The guesses within whose range the verdict changes. Finding them needs no search for a fix."""
-        plan = TriedDesign(self.planned, self._rebuild)
+        plan = TriedDesign(self.planned, self.rebuild)
         return first_of_each_guess(
             self._open_variations, lambda variation: decides_verdict(variation, plan, self.missed)
         )
 
     @cached_property
-    def _estimates(self) -> list[Estimate]:
+    def estimates(self) -> list[Estimate]:
         """A guess that can make the change needless or cheaper, then those that change the verdict or the advice."""
-        estimates = [*(self._need_estimates[:1] or self._cost_estimates), *self._verdict_estimates]
-        names = {estimate.variation.name for estimate in self._verdict_estimates}
+        estimates = [*(self._need_estimates[:1] or self._cost_estimates), *self.verdict_estimates]
+        names = {estimate.variation.name for estimate in self.verdict_estimates}
         variations = [variation for variation in self._open_variations if self.missed or variation.name not in names]
         advice_estimates = first_of_each_guess(variations, self._advice_estimate)
         estimates += [other for other in advice_estimates if other.is_shortfall or other.variation.name not in names]
@@ -447,26 +465,26 @@ class Decision(Shown, Taught, Generic[M]):
     @cached_property
     def _need_estimates(self) -> list[Estimate]:
         """The guesses within whose range a plan that passes today also lasts until the horizon."""
-        if self.missed or self._lasts_horizon or needs_quota(self._at_horizon):
+        if self.missed or self.lasts_horizon or needs_quota(self.at_horizon):
             return []
-        missed = list(missed_checks(self._at_horizon))
-        unchanged = self._trial(self._at_horizon, {}, is_grown=True)
+        missed = list(missed_checks(self.at_horizon))
+        unchanged = self.trial(self.at_horizon, {}, is_grown=True)
         return first_of_each_guess(self._open_variations, lambda variation: decides_need(variation, unchanged, missed))
 
     @property
     def _cost_estimates(self) -> list[Estimate]:
         """The first guess within whose range a clearly cheaper change lasts, unless the plan may pass as it is."""
         fix = self.search.recommended
-        rebuild = self._rebuild
-        may_pass = self.missed and self._verdict_estimates
+        rebuild = self.rebuild
+        may_pass = self.missed and self.verdict_estimates
         if fix is None or rebuild is None or not fix.sized_for.cost or not self.search.lasts_horizon or may_pass:
             return []
 
         def trial(change: Change) -> TriedDesign[M]:
-            return self._trial(self._grown(rebuild(change)) if change else self._at_horizon, change, is_grown=True)
+            return self.trial(self.grown(rebuild(change)) if change else self.at_horizon, change, is_grown=True)
 
-        missed = list(missed_checks(self._at_horizon))
-        choice = self._limited(MoveChoice(max_disruption=fix.disruption))
+        missed = list(missed_checks(self.at_horizon))
+        choice = self.limited(MoveChoice(max_disruption=fix.disruption))
         max_cost = (1 - MIN_SAVING) * fix.sized_for.cost
         estimates = (decides_cost(variation, trial, missed, choice, max_cost) for variation in self._open_variations)
         return list(islice(filter(None, estimates), 1))
@@ -474,27 +492,32 @@ class Decision(Shown, Taught, Generic[M]):
     def _advice_estimate(self, variation: Variation[M]) -> Estimate | None:
         if (attempt := self.search.attempt) is not None:
             return decides_dead_end(variation, attempt.model, attempt.blocked)
-        fix = self._recommended_fix or self.search.over_budget
+        fix = self.recommended_fix or self.search.over_budget
         if fix is not None:
             is_grown = fix.grown_model is not None and self.search.lasts_horizon
-            advised = self._trial(fix.sized_for, fix.change, is_grown=is_grown)
+            advised = self.trial(fix.sized_for, fix.change, is_grown=is_grown)
             is_optional = not (self.missed or self.search.options)
             outcome = f"the {'smaller size' if is_optional else 'recommended option'} is not enough"
-        elif self.missed or not self._lasts_horizon or self._at_horizon is self.planned:
+        elif self.missed or not self.lasts_horizon or self.at_horizon is self.planned:
             return None
         else:
-            advised = self._trial(self._at_horizon, {}, is_grown=True)
+            advised = self.trial(self.at_horizon, {}, is_grown=True)
             is_optional = False
-            outcome = f"a change is needed within {self._period(self._horizon)}"
+            outcome = f"a change is needed within {self.period(self.horizon)}"
         if (estimate := shortfall(variation, advised, outcome, "advice")) is not None:
             return estimate._replace(is_shortfall=not is_optional)
         return decides_size(variation, advised, partial(self._smaller, variation))
 
-    def _trial(self, model: M, change: Change, *, is_grown: bool) -> TriedDesign[M]:
+    def trial(self, model: M, change: Change, *, is_grown: bool) -> TriedDesign[M]:
         """Return a design of this plan, with the change that leads to it, under today's demand or the horizon's."""
-        rebuild = self._rebuild
+        rebuild = self.rebuild
         if rebuild is None:
             return TriedDesign(model)
         if is_grown:
-            return TriedDesign(model, lambda keys: self._grown(rebuild({**change, **keys})))
+            return TriedDesign(model, lambda keys: self.grown(rebuild({**change, **keys})))
         return TriedDesign(model, lambda keys: rebuild({**change, **keys}))
+
+
+def from_decision(figure: Callable[[Any], T]) -> T:
+    """Return a public attribute of an evaluation that reads a property of its decision."""
+    return forwarded("_decision", figure)

@@ -12,6 +12,7 @@ from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
 from .cluster_evaluation import Evaluation
+from .decision import Decision
 from .options import Options
 from .verdict import Verdict
 
@@ -69,9 +70,14 @@ def evaluate(
     return _evaluate_system(cast("SystemDescription", design))
 
 
+def decide(plan: BaseDescription) -> Decision[Any]:
+    """Return the figures of a plan's evaluation, for code that needs no sentences."""
+    return evaluate(plan)._decision
+
+
 def find_options(plan: BaseDescription, choice: MoveChoice = ALL_MOVES, horizon: float | None = None) -> Options:
     """Return the options of a plan with some moves. They last for `horizon` seconds, by default the plan's horizon."""
-    return evaluate(plan)._options_with(choice, horizon)
+    return decide(plan).options_with(choice, horizon)
 
 
 def require_workload(workload: Workload | None) -> Workload:

@@ -68,3 +68,8 @@ class Options(list[Option]):
 
     def _repr_html_(self) -> str:
         return options_html(self)
+
+
+def has_changes(options: Options) -> bool:
+    """Return whether any option changes the plan, so that the options are worth a table."""
+    return any(option.change for option in options)

@@ -1,34 +1,18 @@
-"""The evaluation of a cluster that must meet its targets in a share of the scenarios of its uncertain inputs.
+"""The evaluation of a cluster that must meet its targets in a share of the scenarios of its uncertain inputs."""
 
-The one search runs on a single adverse scenario. Each of its options is then confirmed on all scenarios.
-"""
-
-import math
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable
+from dataclasses import dataclass, field
 from functools import cached_property
 
-import numpy as np
-
-from ..._planner.checks import holds
-from ..._planner.fix import Fix, Search, confirmed, on_sufficient_machines, ranked_search, search_of
-from ..._planner.moves import Change
-from ..._planner.rule import roles_of
 from ...display import format_share
-from ..cluster_model.model import ClusterModel
-from ..cluster_model.moves.machines import can_change_machine
+from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..forecasting.wording import summary
 from ..values.text import joined
 from .cluster_evaluation import Evaluation
 from .display.wording import fix_paragraphs, horizon_text
-from .estimates.confidence import DEFAULT_CONFIDENCE
-from .observations import search_with_context
-from .scenarios.odds import DEFAULT_SCENARIO_COUNT, Odds, missed_targets, odds_at_horizon
-from .scenarios.scenarios import Scenarios
-
-SHARES_OF_RISK = (1.0, 0.5, 0.2, 0.0)
-"""The scenarios that are searched in turn, by the share of the allowed failures that are more adverse than they are."""
+from .scenario_decision import ScenarioDecision
+from .scenarios.odds import Odds
 
 
 @dataclass(frozen=True, eq=False, repr=False, kw_only=True)
@@ -38,120 +22,46 @@ class ScenarioEvaluation(Evaluation):
     scenarios: Odds = field(repr=False)
     _plan: ClusterDescription
     _evaluate: Callable[[ClusterDescription], Evaluation]
-    _shares: dict[str, float] = field(default_factory=dict)
-
-    # ---- the verdict
-
-    @property
-    def _confidence(self) -> float:
-        return self.asked.confidence or DEFAULT_CONFIDENCE
-
-    @property
-    def holds(self) -> bool:
-        """Whether every target is met wherever it applies, and in enough scenarios of the uncertain inputs."""
-        return super().holds and self.scenarios.kept >= self._confidence
 
     @cached_property
-    def _later_scenarios(self) -> Odds:
-        """The scenarios at the horizon. They are today's if the plan does not grow."""
-        return odds_at_horizon(self._plan) if self._horizon else self.scenarios
+    def _decision(self) -> ScenarioDecision:
+        return ScenarioDecision(
+            planned=self.planned,
+            words=self.words,
+            rebuild=self._rebuild,
+            timeline=self._timeline,
+            stated=self._stated,
+            links=self._links,
+            unvaried=self._unvaried,
+            calibrated=calibrated_cluster(self.model),
+            growth=self._growth,
+            machines=self._machines,
+            plan=self._plan,
+            scenarios=self.scenarios,
+            decide=lambda plan: self._evaluate(plan)._decision,
+        )
 
     @cached_property
     def finding(self) -> str:
         """The share of the scenarios in which all targets are met, and what fails with the medians."""
-        digits = 3 if abs(self.scenarios.kept - self._confidence) < 0.01 else 2
+        digits = 3 if abs(self.scenarios.kept - self._decision.confidence) < 0.01 else 2
         met_clause = f"All targets are met in {format_share(self.scenarios.kept, digits)} of the scenarios"
         if self.holds:
             return joined(
                 f"{met_clause}.", "" if self.outlook is None or not self.outlook.grows else summary(self.outlook)
             )
-        if self._lead_time_breach and not self.missed:
+        if self._decision.lead_time_breach and not self.missed:
             return super().finding
         median_failure_text = self.words.failure(self.failure) if self.failure else ""
-        return joined(median_failure_text, f"{met_clause}, but the plan requires {format_share(self._confidence)}.")
+        return joined(
+            median_failure_text, f"{met_clause}, but the plan requires {format_share(self._decision.confidence)}."
+        )
 
     @cached_property
     def _advice(self) -> list[str]:
-        confidence = format_share(self._confidence)
+        confidence = format_share(self._decision.confidence)
         if self.fix is None and self.search.over_budget is None:
             return [] if self.holds else [f"No number of nodes is enough in {confidence} of the scenarios."]
         head = f"Enough in {confidence} of the scenarios" if self.holds else ""
         paragraphs = fix_paragraphs(self.words, self.planned, self.search, head)
-        return [joined(*paragraphs, horizon_text(self.search, self._period(self._horizon)))]
-
-    # ---- the options
-
-    @cached_property
-    def search(self) -> Search[ClusterModel]:
-        """The changes that reach the required confidence. Without a machine, nodes are preferred if they do."""
-        node_search = self._search_nodes()
-        node_fixes = node_search.options if node_search.lasts_horizon else ()
-        lasts_horizon = self.holds and self._later_scenarios.kept >= self._confidence
-        if lasts_horizon or (node_fixes and not can_change_machine(self.model.design)):
-            return node_search
-        fixes = next((fixes for fixes in map(self._confirmed_fixes, self._adverse_plans()) if fixes is not None), [])
-        if not fixes:
-            return node_search
-        fixes += [replace(fix, grown_model=self._grown(fix.model)) for fix in node_fixes]
-        return search_with_context(ranked_search(roles_of(on_sufficient_machines(fixes))), self._calibrated)
-
-    def _search_nodes(self) -> Search[ClusterModel]:
-        """Return the node count that reaches the required confidence. It can be lower than today's."""
-        nodes_today = self.scenarios.nodes_for(self._confidence)
-        nodes_later = self._later_scenarios.nodes_for(self._confidence)
-        lasts_horizon = not math.isinf(nodes_later)
-        nodes = max(nodes_today, nodes_later) if lasts_horizon else nodes_today
-        current_nodes = self.model.design.nodes
-        grows_later = nodes > max(nodes_today, current_nodes)
-        if math.isinf(nodes) or (self.holds and not grows_later and (nodes >= current_nodes or not lasts_horizon)):
-            return Search()
-        fix = confirmed(self.planned, self.planned.with_nodes(int(nodes)), rebuild=self._rebuild)
-        if fix is not None and not holds(fix.model):
-            return Search(over_budget=fix)
-        if fix is None or (self.holds and not grows_later):
-            return Search(fix)
-        return search_of([fix])._replace(lasts_horizon=lasts_horizon)
-
-    @cached_property
-    def _downsizing(self) -> None:
-        """None: fewer nodes must reach the confidence, so they come from `search`."""
-        return None
-
-    def _adverse_plans(self) -> Iterator[ClusterDescription]:
-        """Yield the plan in ever more adverse scenarios. With several inputs, other hardware ranks them otherwise."""
-        scenarios = Scenarios.of(self._plan, DEFAULT_SCENARIO_COUNT).at_horizon()
-        uses = np.array([*scenarios.uses(scenarios.designs()).values(), scenarios.disk(self._plan.design)])
-        order = np.argsort(np.where(np.isfinite(uses), uses, 0.0).max(axis=0), kind="stable")
-        ranks = (math.ceil((1 - share * (1 - self._confidence)) * len(order)) - 1 for share in SHARES_OF_RISK)
-        for rank in dict.fromkeys(ranks):
-            inputs = {key: float(values[order[rank]]) for key, values in scenarios.drawn.items()}
-            yield self._plan.with_values({key: int(x) if x.is_integer() else x for key, x in inputs.items()})
-
-    def _confirmed_fixes(self, adverse_plan: ClusterDescription) -> list[Fix[ClusterModel]] | None:
-        """Return the options of one scenario that change more than the nodes, and reach the confidence.
-
-        The result is None if the scenario is too mild: it needs no change, or the first of these options falls short.
-        """
-        evaluation = self._evaluate(adverse_plan)
-        if evaluation.holds and evaluation._lasts_horizon:
-            return None
-        fixes = [self._confirmed_fix(fix) for fix in evaluation.search.options if fix.remedies]
-        return None if fixes and fixes[0] is None else list(filter(None, fixes))
-
-    def _confirmed_fix(self, scenario_fix: Fix[ClusterModel]) -> Fix[ClusterModel] | None:
-        ahead = None if self._at_horizon is self.planned else self._grown
-        fix = confirmed(self.planned, scenario_fix.model, scenario_fix.remedies, self._rebuild, ahead)
-        if fix is None or not fix.change or not fix.is_within_budget:
-            return None
-        return fix if self._share_met(fix.change) >= self._confidence else None
-
-    def _share_met(self, change: Change) -> float:
-        """Return the share of the scenarios in which a change meets all targets, today or at the horizon if lower."""
-        if (key := repr(change)) not in self._shares:
-            today = Scenarios.of(self._plan.with_values(change), DEFAULT_SCENARIO_COUNT)
-            dates = (today, today.at_horizon()) if self._horizon else (today,)
-            self._shares[key] = min(float((missed_targets(scenarios) == "").mean()) for scenarios in dates)
-        return self._shares[key]
-
-    def _chance_of(self, fix: Fix[ClusterModel]) -> float | None:
-        return self._share_met(fix.change) if fix.remedies else self._later_scenarios._share_with(fix.nodes)
+        return [joined(*paragraphs, horizon_text(self.search, self._decision.period(self._decision.horizon)))]

@@ -1,14 +1,13 @@
 """The evaluation of a whole system: the verdict, and the figures of every request and component."""
 
 import math
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
 from ..._lazy import Axes, pd
 from ..._planner.checks import COST, Check, Target
-from ..._planner.fix import Fix, Rebuild
+from ..._planner.fix import Rebuild
 from ..._planner.situations import MEAN, Situation
 from ...display import format_count
 from ...services.components import Request, System
@@ -17,7 +16,7 @@ from ...services.spot_check import differences
 from ...services.state import FULL, SystemState
 from ...services.users import users_at
 from ..cluster_model.checks.targets import availability_text
-from ..cluster_model.state.uncertain_defaults import Stated, Variation
+from ..cluster_model.state.uncertain_defaults import Stated
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..cluster_model.wording.notes import unchecked_note
 from ..cluster_model.wording.transient_warnings import rebuild_note
@@ -38,7 +37,7 @@ from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
-from .estimates.system_variations import smaller_systems, system_variations
+from .system_decision import SystemDecision
 from .verdict import Verdict, finite
 
 Row = dict[str, Any]
@@ -74,7 +73,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     situations_across = True
     _plan_wide_situation = MEAN
-    _taught = (*Verdict._taught, "requests", "components")
+    _taught = ("requests", "components")
 
     @property
     def name(self) -> str:  # type: ignore[override]
@@ -91,16 +90,18 @@ class SystemEvaluation(Verdict[SystemModel]):
         """The clauses about the system."""
         return SystemWording(self.planned)
 
-    @property
-    def _optional_fixes(self) -> list[Fix[SystemModel]]:
-        """The resize that `optimize` recommends, unless cold caches overload today's nodes already."""
-        model = self.planned
-        if self.cost is None or self.fix is not None or not self._lasts_horizon:
-            return super()._optional_fixes
-        has_cache = any(part.hits for part in self.system.parts.values())
-        if has_cache and any(model.utilisation(name, model.demand.cold) >= 1 for name in self.system.parts):
-            return []
-        return list(filter(self._saves_money, self._resizes.options[:1]))
+    @cached_property
+    def _decision(self) -> SystemDecision:
+        return SystemDecision(
+            planned=self.planned,
+            words=self.words,
+            rebuild=self._rebuild,
+            timeline=self._timeline,
+            stated=self._stated,
+            links=self._links,
+            unvaried=self._unvaried,
+            calibrated=self._observed,
+        )
 
     @property
     def has_targets(self) -> bool:
@@ -158,12 +159,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         if self.system.cost is None or not self.planned.unpriced:
             return super()._met_sentence
         return f"All targets met except the cost, which is unknown. Set the price of {listed(self.planned.unpriced)}."
-
-    def _find_variations(self, stated: Stated) -> list[Variation[SystemModel]]:
-        return system_variations(self.system, stated, self._observed)
-
-    def _smaller(self, variation: Variation[SystemModel], advised: SystemModel) -> Iterable[SystemModel]:
-        return smaller_systems(self.system, variation.components, advised)
 
     # ---- figures
 
@@ -327,10 +322,6 @@ class SystemEvaluation(Verdict[SystemModel]):
             for name, check in worst_check_by_request.items()
             if abs(check.used - 1) <= NEAR_TARGET_MARGIN
         }
-
-    @property
-    def _calibrated(self) -> tuple[CalibratedComponent, ...]:
-        return self._observed
 
     @property
     def to_know(self) -> tuple[str, ...]:

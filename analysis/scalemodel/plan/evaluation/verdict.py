@@ -6,32 +6,37 @@ from collections.abc import Iterable, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from functools import cached_property
-from typing import Any
+from typing import Any, ClassVar, Generic, cast
 
 from ..._lazy import Axes
 from ..._planner.checks import Check, Target
-from ..._planner.fix import Fix
+from ..._planner.fix import Fix, Search
 from ..._planner.interface import M, needs_quota
 from ..._planner.situations import Situation
 from ..._reprs import short_repr
 from ..._terminal import WIDTH, bullet, table_text, wrap
-from ...display import html_text
+from ...display import Shown, html_text
+from ..cluster_model.state.bill import BilledModel
 from ..cluster_model.state.uncertain_defaults import Variation
+from ..cluster_model.wording import bill_wording
 from ..cluster_model.wording.calibration_notes import (
     CalibratedComponent,
     calibration_warnings,
     observed_design_note,
     samples_text,
 )
+from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import edits_text, origins
+from ..file.tables.timeline import Timeline
 from ..forecasting import wording as forecast
 from ..forecasting.step_wording import key_steps, left_out, shown_step_columns
 from ..values.note import Note, as_notes, summary_texts, texts_of
 from ..values.shape import brief
+from ..values.taught import Taught
 from ..values.text import joined, listed
 from ..values.tradeoffs import tradeoffs
 from .cell import Cell
-from .decision import Decision
+from .decision import Decision, from_decision
 from .display import summary_wording, wording
 from .display.check_table import CheckTable
 from .display.file_warnings import file_warnings
@@ -39,10 +44,11 @@ from .display.option_table import options_html, options_text
 from .display.sample_chart import plot_samples
 from .display.sample_checks import SampleCheck, sample_checks, sample_warnings
 from .display.table import COLOURS, MET_MARK, MISSED_MARK, TableEntry, entry_of, html_of, text_of
-from .display.wording import NO_CHANGE
+from .display.wording import NO_CHANGE, Wording
 from .estimates.estimate_wording import estimate_sentence, guess_note, headline_remarks, named_estimates, title_suffix
 from .estimates.estimates import Estimate, one_per_decision
-from .options import Options
+from .option import Option
+from .options import Options, has_changes
 
 ALL_HINT = "Details: --all"
 
@@ -50,16 +56,75 @@ ALWAYS = "always"
 """The situation of what is measured once for the whole plan, such as the cost."""
 
 
-class Verdict(Decision[M]):
+class Verdict(Shown, Taught, Generic[M]):
     """Whether a plan meets its targets, what fails first, and the options for fixing it.
 
     The evaluations of a cluster and of a whole system add only their own figures.
     """
 
     name: str
+    _timeline: Timeline
+    _links: tuple[CodeLink, ...]
+    _taught: ClassVar[tuple[str, ...]] = (
+        *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
+        *("checks", "resources", "plot", "plot_samples", "to_frame", "to_dict"),
+    )
+
+    checks = from_decision(Decision.checks)
+    missed = from_decision(Decision.missed)
+    failure = from_decision(Decision.failure)
+    holds = from_decision(Decision.holds)
+    outlook = from_decision(Decision.outlook)
+    limit = from_decision(Decision.limit)
+    headroom = from_decision(Decision.headroom)
+    months = from_decision(Decision.months)
+    runs_out = from_decision(Decision.runs_out)
+    cost = from_decision(Decision.cost)
+    bill = from_decision(Decision.bill)
+    uncovered = from_decision(Decision.uncovered)
 
     situations_across = False
     """Whether the table has a column for each situation, and not for each target."""
+
+    @property
+    @abstractmethod
+    def planned(self) -> M:
+        """The plan behind the planner's interface."""
+
+    @property
+    @abstractmethod
+    def words(self) -> Wording:
+        """The clauses about the plan."""
+
+    @property
+    @abstractmethod
+    def _decision(self) -> Decision[M]:
+        """The figures behind the sentences."""
+
+    @property
+    def search(self) -> Search[M]:
+        """The changes that meet the targets until the horizon. It is empty for a plan that lasts as it is."""
+        return self._decision.search
+
+    @property
+    def options(self) -> Options:
+        """The changes that are worth a look, the recommended one first. For a plan that lasts, that is no change."""
+        return self._decision.options
+
+    @property
+    def recommended(self) -> Option | None:
+        """The least disruptive option that lasts until the horizon, or None if no change meets all targets."""
+        return self.options.recommended
+
+    @property
+    def moves(self) -> list[str]:
+        """The names of the moves that the search for options tries."""
+        return self._decision.moves
+
+    @property
+    def fix(self) -> Fix[M] | None:
+        """The nodes alone if they are enough and safe, else the recommended change. A cluster that lasts may shrink."""
+        return self._decision.fix
 
     @property
     @abstractmethod
@@ -108,7 +173,7 @@ class Verdict(Decision[M]):
     @property
     def title(self) -> str:
         """The name of the plan, whether it meets its targets, and whether that is an estimate."""
-        return joined(self._outcome, title_suffix(self._estimates))
+        return joined(self._outcome, title_suffix(self._decision.estimates))
 
     @property
     def _outcome(self) -> str:
@@ -122,16 +187,11 @@ class Verdict(Decision[M]):
         if self.failure is not None:
             failure = wording.failure_text(self.words, self.failure, self.search)
             return joined(failure, self._also_missed_sentence, self.lasts or self._until_event_sentence)
-        if self._lead_time_breach:
-            return joined(f"Fails: {self._lead_time_breach}.", self.lasts)
-        return joined(self._met_sentence, wording.headroom_text(self.words, self.limit, self._data_factor), self.lasts)
-
-    @property
-    def _data_factor(self) -> float:
-        """The multiple of today's data at which the plan runs out. Infinite if growth reaches another limit first."""
-        outlook = self.outlook
-        cause = outlook.cause if outlook is not None and outlook.grows and outlook.runs_out() is not None else None
-        return cause.level if cause is not None and cause.of_data and cause.level >= 1 else math.inf
+        if self._decision.lead_time_breach:
+            return joined(f"Fails: {self._decision.lead_time_breach}.", self.lasts)
+        return joined(
+            self._met_sentence, wording.headroom_text(self.words, self.limit, self._decision.data_factor), self.lasts
+        )
 
     @property
     def _also_missed_sentence(self) -> str:
@@ -171,19 +231,19 @@ class Verdict(Decision[M]):
     @cached_property
     def _advice(self) -> list[str]:
         """The paragraphs of the advice. There are none if the plan needs no change, or if a check lacks inputs."""
-        if self._schedule is not None and self._advice_has_dates:
-            return [forecast.orders(self._schedule)]
+        if self._decision.schedule is not None and self._decision.advice_has_dates:
+            return [forecast.orders(self._decision.schedule)]
         if any(check.met is None for check in self.missed):
             return []
         search = self.search
-        period = self._period(self._horizon)
+        period = self._decision.period(self._decision.horizon)
         if self.missed:
             return [
                 joined(*wording.fix_paragraphs(self.words, self.planned, search), wording.horizon_text(search, period))
             ]
-        if (later_fix := self._first_year_search.fix) is not None:
+        if (later_fix := self._decision.first_year_search.fix) is not None:
             return [wording.change_text(self.words, "Needed within a year", later_fix, self.cost)]
-        if self._lasts_horizon or (search.options and search.lasts_horizon and not search.fix):
+        if self._decision.lasts_horizon or (search.options and search.lasts_horizon and not search.fix):
             return self._advice_if_met
         if search.fix is not None:
             head = "Needed now" if needs_quota(self.planned) else f"Needed within {period}"
@@ -199,13 +259,9 @@ class Verdict(Decision[M]):
         return ""
 
     @property
-    def _advice_has_dates(self) -> bool:
-        return self._schedule is not None and (not self.missed or len(self._schedule.timeline.events) > 1)
-
-    @property
     def _code_edits(self) -> list[str]:
         """The attributes to edit in the infrastructure code for the recommended change."""
-        fix = self._recommended_fix if self._links and not self._advice_has_dates else None
+        fix = self._decision.recommended_fix if self._links and not self._decision.advice_has_dates else None
         return [] if fix is None else [edits_text(self._links, fix.change)]
 
     @property
@@ -222,7 +278,7 @@ class Verdict(Decision[M]):
     def files_read(self) -> list[str]:
         """One line for each history, and for each observation from Series: what was read, and the result."""
         histories = [reading.text for reading in self._timeline.readings]
-        return [*histories, *filter(None, map(samples_text, self._calibrated))]
+        return [*histories, *filter(None, map(samples_text, self._decision.calibrated))]
 
     @cached_property
     def file_warnings(self) -> list[str]:
@@ -246,7 +302,7 @@ class Verdict(Decision[M]):
     @property
     def _highest_rates(self) -> list[tuple[CalibratedComponent, float]]:
         model: Any = self.planned  # of a cluster or of a system
-        return [(part, model.highest_rate(part.name, model.demand.at_peak)) for part in self._calibrated]
+        return [(part, model.highest_rate(part.name, model.demand.at_peak)) for part in self._decision.calibrated]
 
     @property
     def _peak_share(self) -> float:
@@ -261,19 +317,17 @@ class Verdict(Decision[M]):
 
     @property
     def _findings(self) -> list[str]:
-        return [joined(self.finding, estimate_sentence(self._estimates)), *self.file_warnings]
-
-    @property
-    def _has_option_table(self) -> bool:
-        return any(option.change for option in self.options)
+        return [joined(self.finding, estimate_sentence(self._decision.estimates)), *self.file_warnings]
 
     @property
     def _usual_options(self) -> Options:
         """The options of the short answer, which has a move to local disks only if that is recommended."""
         options = copy(self.options)
-        options[1:] = [option for option in options[1:] if not wording.moves_to_local_disks(option._fix)]
-        if len(options) < len(self.options):
-            shown_search = options.search._replace(options=tuple(option._fix for option in options))
+        fixes = options.search.options
+        shown_rows = [row for row, fix in enumerate(fixes) if not row or not wording.moves_to_local_disks(fix)]
+        if len(shown_rows) < len(fixes):
+            options[:] = [options[row] for row in shown_rows]
+            shown_search = options.search._replace(options=tuple(fixes[row] for row in shown_rows))
             full_text, shown_text = map(wording.cheaper_option_text, (options.search, shown_search))
             options.notes = list(filter(None, (shown_text if note == full_text else note for note in options.notes)))
         return options
@@ -281,7 +335,7 @@ class Verdict(Decision[M]):
     @property
     def _advice_beside_table(self) -> list[str]:
         """The advice, unless the table of options replaces it."""
-        return self._advice if self._advice_has_dates or not self._has_option_table else []
+        return self._advice if self._decision.advice_has_dates or not has_changes(self.options) else []
 
     @property
     def _after_options(self) -> list[str]:
@@ -303,7 +357,7 @@ class Verdict(Decision[M]):
                 joined(self.words.value(check), situation_name and f"({situation_name})")
             )
         lines = [f"{target}. Result: {', '.join(values)}" for target, values in values_by_target.items()]
-        return [*lines, self._lead_time_breach] if self._lead_time_breach else lines
+        return [*lines, self._decision.lead_time_breach] if self._decision.lead_time_breach else lines
 
     @property
     def breaches(self) -> list[str]:
@@ -326,12 +380,12 @@ class Verdict(Decision[M]):
 
         The last line leaves out what the sentence on the `named` estimates names. `extra` are further guesses.
         """
-        notes = [Note(observed_design_note(component)) for component in self._calibrated]
+        notes = [Note(observed_design_note(component)) for component in self._decision.calibrated]
         notes += as_notes(self._calibration_warnings, "warning")
-        notes += as_notes((variation.warning for variation in self._variations), "warning")
+        notes += as_notes((variation.warning for variation in self._decision.variations), "warning")
         named_variations = [estimate.variation for estimate in named_estimates(named)]
-        for variation in self._variations:
-            is_listed = variation.name == "popularity" or variation in (*self._relevant_variations, *extra)
+        for variation in self._decision.variations:
+            is_listed = variation.name == "popularity" or variation in (*self._decision.relevant_variations, *extra)
             if is_listed and variation.value:
                 note = guess_note(variation)
                 notes.append(replace(note, kind="other") if variation in named_variations else note)
@@ -346,14 +400,14 @@ class Verdict(Decision[M]):
         lie beyond their ranges.
         """
         shown_guesses = [*(estimate.variation for estimate in estimates), *extra]
-        guesses = self._relevant_variations
+        guesses = self._decision.relevant_variations
         tried = [guess for guess in guesses if guess.adverse and guess.name not in ("popularity", "tail")]
         omitted_notes = {guess_note(guess) for guess in tried if guess not in shown_guesses}
         return summary_texts([note for note in notes if note not in omitted_notes])
 
     @property
     def _notes_to_know(self) -> list[Note]:
-        return [*self._assumptions(self._estimates), *self._result_notes]
+        return [*self._assumptions(self._decision.estimates), *self._result_notes]
 
     # ---- JSON
 
@@ -391,10 +445,10 @@ class Verdict(Decision[M]):
             "verdict": self.verdict,
             "advice": self._fix_dict(self.fix) | {"alternatives": list(map(self._fix_dict, self.search.alternatives))},
             **self.options.to_dict(),
-            "estimates": [estimate.to_dict() for estimate in one_per_decision(self._estimates)],
+            "estimates": [estimate.to_dict() for estimate in one_per_decision(self._decision.estimates)],
             "cost": self.cost,
             **self.bill.to_dict(),
-            "calibration": [row for component in self._calibrated for row in component.rows()],
+            "calibration": [row for component in self._decision.calibrated for row in component.rows()],
             "uncovered": [situation.name for situation in self.uncovered],
             "forecast": self.outlook and forecast.to_dict(self.outlook),
             "infrastructure": origins(self._links),
@@ -438,6 +492,11 @@ class Verdict(Decision[M]):
         return [list(row) for row in zip(*table, strict=True)] if self.situations_across else table
 
     @property
+    def _cost_table(self) -> str:
+        """The cost of each component by part, as text."""
+        return bill_wording.table(cast(BilledModel, self.planned).bills, self.bill, self.words.currency)
+
+    @property
     def unchecked(self) -> str:
         """The note that names the situations without a mark in the table. Empty if there are none."""
         situations_without_targets = (
@@ -457,9 +516,9 @@ class Verdict(Decision[M]):
     @property
     def _steps(self) -> list[str]:
         """The lines of the table of dated steps, if there are any."""
-        if (outlook := self._schedule) is None:
+        if (outlook := self._decision.schedule) is None:
             return []
-        with_costs = not self._has_option_table  # which has the same sizes at today's load
+        with_costs = not has_changes(self.options)  # which has the same sizes at today's load
         columns = shown_step_columns(outlook, key_steps(outlook), with_costs=with_costs)
         table = table_text(columns.items())
         return ["", table, *filter(None, [left_out(outlook)])]
@@ -476,7 +535,7 @@ class Verdict(Decision[M]):
 
     def _terminal_text(self, *, everything: bool = False, odds: str = "") -> str:
         """Lay out the answer. `odds` is a sentence about the scenarios of uncertain inputs."""
-        caveat = estimate_sentence(self._estimates)
+        caveat = estimate_sentence(self._decision.estimates)
         if everything:
             head = [wrap(self.title), "", text_of(self.rows)]
             warnings = [self.warning, *self.words.risks]
@@ -488,7 +547,9 @@ class Verdict(Decision[M]):
             closing_lines = _wrapped([brief(caveat), *self._caveats])
         largest_miss = summary_wording.largest_miss_text(self.words, self.missed, self.failure)
         findings = [joined(self.finding, largest_miss), odds, *self.file_warnings, *self._advice_beside_table]
-        options = [options_text(self.options if everything else self._usual_options)] if self._has_option_table else []
+        options = (
+            [options_text(self.options if everything else self._usual_options)] if has_changes(self.options) else []
+        )
         summary = self._summary(uses_medians=bool(odds))
         if not everything and len(hinted_summary := f"{summary} {ALL_HINT}") <= WIDTH:
             summary = hinted_summary
@@ -504,7 +565,7 @@ class Verdict(Decision[M]):
     @property
     def _headline(self) -> str:
         """The verdict, with the design that it is about if that fits the line."""
-        remarks = headline_remarks(self._estimates)
+        remarks = headline_remarks(self._decision.estimates)
         if not self.missed and self.outlook is not None and forecast.short_trend(self.outlook):
             remarks.append("short history")
         headline = f"{self._outcome} ({'; '.join([*remarks, self._design_text])})"
@@ -525,12 +586,16 @@ class Verdict(Decision[M]):
         While targets are missed, the table and the summary are enough for failures that no target covers.
         """
         warning = "" if self.missed and not self.situations_across else self.warning
-        return list(dict.fromkeys([warning, *self.words.risks, *self._short_texts(self._notes, self._estimates)]))
+        return list(
+            dict.fromkeys([warning, *self.words.risks, *self._short_texts(self._notes, self._decision.estimates)])
+        )
 
     def _summary(self, *, uses_medians: bool) -> str:
         """Write the last line: the outcome, with the number of situations that decide it."""
         if not self.holds and not self.missed:
-            cause = "the lead time is missed" if self._lead_time_breach else "too few scenarios meet the targets"
+            cause = (
+                "the lead time is missed" if self._decision.lead_time_breach else "too few scenarios meet the targets"
+            )
             return f"FAIL: {cause}."
         situations = self.planned.demand.situations
         clauses = summary_wording.outcome_clauses(self.missed, situations, self.uncovered, has_targets=self.has_targets)
@@ -550,15 +615,15 @@ class Verdict(Decision[M]):
     @property
     def html(self) -> str:
         """The table of targets and situations as HTML, with the notes."""
-        texts = filter(None, [self.unchecked, *self._short_texts(self._notes, self._estimates)])
+        texts = filter(None, [self.unchecked, *self._short_texts(self._notes, self._decision.estimates)])
         notes = "".join(f"\n<p><small>{html_text(text)}</small></p>" for text in texts)
         return html_of(self.rows) + notes
 
     def _repr_html_(self) -> str:
-        caveat = brief(estimate_sentence(self._estimates))
+        caveat = brief(estimate_sentence(self._decision.estimates))
         paragraphs = [self.finding, *self.file_warnings, *self._advice_beside_table, caveat, *self._after_options]
         text = "<br>".join(map(html_text, filter(None, paragraphs)))
-        options = f"{options_html(self.options)}\n" if self._has_option_table else ""
+        options = f"{options_html(self.options)}\n" if has_changes(self.options) else ""
         verdict = f'<p><b style="color:{self.colour}">{html_text(self.title)}</b><br>{text}</p>'
         steps = f"<pre>{html_text(self._steps[1])}</pre>\n" if self._steps else ""
         return f"{verdict}\n{options}{steps}{self.html}"

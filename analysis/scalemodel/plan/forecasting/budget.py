@@ -7,7 +7,6 @@ import numpy as np
 from ..cluster_model.state.bill import ON_DEMAND, Bill, combined
 from .outlook import Outlook
 from .reservation import Reservation
-from .schedule import Size
 
 DEFAULT_ON_DEMAND_RATIO = 2.1
 """The default ratio of on-demand to reserved prices, from Snowflake's "Shaved Ice" (2025)."""
@@ -18,8 +17,14 @@ def on_demand_ratio(outlook: Outlook) -> float:
     return outlook.listed_on_demand or DEFAULT_ON_DEMAND_RATIO
 
 
-def budget(outlook: Outlook, sizes: list[Size], reservation: Reservation | None, months: int = 0) -> Bill | None:
-    """Return the bill of all months or of the first ones; None without prices or where no size is enough."""
+def budget(
+    outlook: Outlook, reservation: Reservation | None, months: int = 0, *, of_median: bool = False
+) -> Bill | None:
+    """Return the bill of all months or of the first ones; None without prices or where no size is enough.
+
+    It is for the advised orders, or with `of_median` for those that the median forecast needs.
+    """
+    sizes = outlook._billed_median_sizes if of_median else outlook._billed_sizes
     months = months or outlook.months
     if len(sizes) < months or outlook.model.cost is None:
         return None

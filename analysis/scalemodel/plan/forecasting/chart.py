@@ -13,7 +13,7 @@ from ..history.trend import Trend
 from ..values.text import counted
 from .demand import DATA, FIRST_EVENT, PEAK, RETAINED
 from .outlook import Outlook
-from .schedule import UNLIMITED
+from .schedule import UNLIMITED, Size
 from .step_wording import changes, key_steps
 from .steps import ScaleDown
 
@@ -119,11 +119,16 @@ def _draw_todays_limit(outlook: Outlook, ax: "Axes") -> None:
         _draw_staircase(ax, outlook.model.rate * limits, "--", color=LIMIT_COLOUR, label=f"capacity today{size}")
 
 
+def _staircase(outlook: Outlook) -> list[Size]:
+    """Return the size of each month, or only today's if no size is enough."""
+    return outlook._billed_sizes or [outlook.schedule.today]
+
+
 def _label_sizes(outlook: Outlook, ax: "Axes", limits: Floats) -> None:
     """Write the nodes at the start of the staircase, and at each step that is clearly above the last label."""
     if not outlook.has_nodes:
         return
-    sizes = outlook._billed_sizes or [outlook.schedule.today]
+    sizes = _staircase(outlook)
     remedy_labels = {step.month: changes(step)[0] for step in outlook._billed_steps if step.remedies}
     highest_limit = np.nan_to_num(limits).max()
     last_labelled_limit = -math.inf
@@ -182,7 +187,7 @@ def _draw_series(outlook: Outlook, ax: "Axes", trend: Trend | None, future: Floa
 
 def _limits(outlook: Outlook, kind: int) -> Floats:
     """Return a limit in each month; NaN where there is none. The last size stays where no change is enough."""
-    sizes = outlook._billed_sizes or [outlook.schedule.today]
+    sizes = _staircase(outlook)
     limits = np.array(
         [sizes[min(month, len(sizes) - 1)].limits[kind, month] for month in range(_months_shown(outlook))]
     )

@@ -278,8 +278,8 @@ def cost(outlook: Outlook, reservation: Reservation | None) -> str:
     """Say what the months cost with a reservation. Empty without prices."""
     sentences = []
     for months in dict.fromkeys((min(DEFAULT_MONTHS, outlook.months), outlook.months)):
-        ordered_bill = budget(outlook, outlook._billed_sizes, reservation, months)
-        median_bill = budget(outlook, outlook._billed_median_sizes, reservation, months)
+        ordered_bill = budget(outlook, reservation, months)
+        median_bill = budget(outlook, reservation, months, of_median=True)
         if ordered_bill is not None and median_bill is not None:
             median_cost = median_bill.total
             costs_differ = cost_text(outlook, median_cost) != cost_text(outlook, ordered_bill.total)
@@ -297,7 +297,7 @@ def cost(outlook: Outlook, reservation: Reservation | None) -> str:
 
 def cost_parts(outlook: Outlook, reservation: Reservation | None) -> str:
     """Write the parts of the cost of all months, and its price basis. Empty without prices."""
-    bill = budget(outlook, outlook._billed_sizes, reservation)
+    bill = budget(outlook, reservation)
     if bill is None:
         return ""
     parts = f"Cost by part: {parts_text(bill, outlook.model.currency)}." if len(bill.parts) > 1 else ""
@@ -412,11 +412,12 @@ def rows(outlook: Outlook) -> list[dict[str, Any]]:
             is_known = name == "peak" or stored is not None or outlook.model.retained > 0
             columns[f"{name}_p{percent}"] = np.percentile(values, percent, axis=0).tolist() if is_known else []
     columns["probability"] = outlook.probability[:months].tolist()
-    columns["nodes"] = [size.nodes for size in outlook._billed_sizes if outlook.has_nodes]
+    billed_sizes = outlook._billed_sizes
+    columns["nodes"] = [size.nodes for size in billed_sizes if outlook.has_nodes]
     columns["nodes_p50"] = [size.nodes for size in outlook._billed_median_sizes if outlook.has_nodes]
     for name in filter(None, outlook.model.nodes):
         has_nodes = name not in outlook.model.serverless
-        columns[f"nodes of {name}"] = [size.model.nodes[name] for size in outlook._billed_sizes if has_nodes]
+        columns[f"nodes of {name}"] = [size.model.nodes[name] for size in billed_sizes if has_nodes]
     return [
         {name: values[row] if row < len(values) else None for name, values in columns.items()} for row in range(months)
     ]

@@ -1,4 +1,4 @@
-"""The questions that can be asked about a plan, one per module.
+"""The questions that can be asked about a plan, one per module or package.
 
 Each question is a method of `Plan`, a subcommand of ``scalemodel ask``, a notebook and a section of the report.
 """

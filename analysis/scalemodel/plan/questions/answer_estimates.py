@@ -22,10 +22,9 @@ from typing import Any, NamedTuple, cast
 from ...errors import InputError
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.state.uncertain_defaults import End, Variation
+from ..evaluation.decision import Decision
 from ..evaluation.estimates.estimates import Estimate
-from ..evaluation.verdict import Verdict
 from ..file.descriptions.cluster_description import ClusterDescription
-from ..values.guesses import GUESSES
 from .subject_search import cached_by_identity, rechecking
 
 MIN_MOVE = 0.25
@@ -73,14 +72,9 @@ class Gist(NamedTuple):
         return abs(self.figure - other.figure) > MIN_MOVE * abs(other.figure)
 
 
-def own_variations(evaluation: Verdict[Any], question: str) -> list[Variation[Any]]:
-    """Return the guesses of a plan that a question always tries."""
-    return [variation for variation in evaluation._variations if question in GUESSES[variation.name].questions]
-
-
 def answer_estimates(
     plan: Any,
-    evaluation: Verdict[Any],
+    decision: Decision[Any],
     gist: Gist,
     gist_for: Callable[[Any], Gist],
     candidates: Iterator[tuple[Variation[Any], list[End[Any]]]],
@@ -94,7 +88,7 @@ def answer_estimates(
         tried_ends.add(identity)
         for end in ends:
             try:
-                with rechecking(evaluation):
+                with rechecking(decision):
                     other_gist = gist_for(_plan_at(plan, end))
             except InputError:  # the plan or the question rules this end out
                 continue

@@ -4,36 +4,30 @@ from abc import abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
-from typing import TYPE_CHECKING, Any, ClassVar, cast
+from typing import Any, ClassVar
 
 from ..._lazy import Axes
-from ..._planner.fix import Fix
 from ..._reprs import short_repr
 from ...display import Answer, Shown
-from ..cluster_model.checks.situations import ClusterSituation
-from ..cluster_model.design.design import Cache
-from ..cluster_model.state.state import Model, State
 from ..cluster_model.state.uncertain_defaults import End, Variation
 from ..cluster_model.wording.notes import hit_ratio_note
-from ..evaluation.cluster_evaluation import Evaluation
 from ..evaluation.estimates.estimate_wording import MAX_GUESSES_NAMED, estimate_sentence, shortfall_clause
 from ..evaluation.estimates.estimates import Estimate, one_per_decision
 from ..evaluation.options import Option, Options
 from ..evaluation.verdict import ALL_HINT
+from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.guesses import GUESSES
 from ..values.note import Note, summary_texts, texts_of
 from ..values.shape import brief, key_findings
 from ..values.taught import Taught
 from ..values.tradeoffs import tradeoffs
-from .answer_estimates import Gist, answer_estimates, own_variations
-from .subject_search import shared_evaluation
+from .advice import AnswerWording, advice_text, options_table
+from .analysis import Analysis, SubjectAnalysis
+from .answer_estimates import Gist, answer_estimates
+from .figure import from_analysis
 from .table_layout import wrap_text
 from .tables import ExtraTable, TitledTable, plain
-from .used_defaults import concerns, used_guesses, used_notes
-
-if TYPE_CHECKING:
-    from ..file.descriptions.cluster_description import ClusterDescription
-
+from .used_defaults import used_notes
 
 MAX_ANSWER_LINES = 40
 
@@ -41,17 +35,19 @@ MAX_ANSWER_LINES = 40
 class Result(Shown, Taught):
     """The answer to a question about a plan.
 
-    The command line, the notebooks, the report and the JSON output all display this object.
+    The command line, the notebooks, the report and the JSON output all display this object. A subclass names its
+    `_analysis`, which computes, and its `_wording`. It adds only the tables and the public attributes.
 
     Attributes
     ----------
     plan : Plan
     """
 
-    plan: "ClusterDescription"
+    plan: ClusterDescription
     applies = True
     _question = ""
     _ask: "Callable[[Any], Result] | None" = None
+    _wording: AnswerWording[Any] = AnswerWording(headline=lambda _: "")
     _taught: ClassVar[tuple[str, ...]] = (
         "applies",
         "decision",
@@ -65,15 +61,18 @@ class Result(Shown, Taught):
         "to_dict",
     )
 
-    @cached_property
-    def evaluation(self) -> Evaluation:
-        """The evaluation of the plan."""
-        return cast(Evaluation, shared_evaluation(self.plan))
+    evaluation = from_analysis(Analysis.evaluation)
+    states = from_analysis(Analysis.states)
+    peak = from_analysis(Analysis.peak)
 
     @cached_property
+    def _analysis(self) -> Analysis:
+        return Analysis(self.plan, self._question)
+
+    @property
     def options(self) -> Options:
         """The changes that are worth a look, the recommended one first."""
-        return self.evaluation.options if self.applies else Options()
+        return self._analysis.options if self.applies else Options()
 
     @property
     def recommended(self) -> Option | None:
@@ -83,12 +82,7 @@ class Result(Shown, Taught):
     @property
     def moves(self) -> list[str]:
         """The names of the moves that the question tries."""
-        return self.evaluation.moves if self.applies else []
-
-    @property
-    def _fix(self) -> Fix[Any] | None:
-        """The change of the answer, after the planner has checked it."""
-        return None
+        return self._analysis.moves if self.applies else []
 
     @property
     def change(self) -> dict[str, Any]:
@@ -96,27 +90,17 @@ class Result(Shown, Taught):
 
         The mapping is empty if the answer recommends no change. A value of None removes a table.
         """
-        return {} if self._fix is None else dict(self._fix.change)
+        return {} if (fix := self._analysis.fix) is None else dict(fix.change)
 
     @property
     def cost(self) -> float | None:
         """The cost per year of the plan with the change. None without a change, or without prices."""
-        return None if self._fix is None else self._fix.model.cost
+        return None if (fix := self._analysis.fix) is None else fix.model.cost
 
     @property
     def tradeoffs(self) -> list[str]:
         """The drawbacks of the change other than its cost, as clauses."""
-        return [] if self._fix is None else tradeoffs(self._fix)
-
-    @property
-    def states(self) -> Mapping[ClusterSituation, State]:
-        """The cluster in each situation of its evaluation."""
-        return self.evaluation.states
-
-    @cached_property
-    def peak(self) -> State:
-        """The cluster at its peak, with all nodes up."""
-        return Model(self.plan.design, self.plan.workload).under(self.plan.workload.load.peak())
+        return [] if (fix := self._analysis.fix) is None else tradeoffs(fix)
 
     @property
     def decision(self) -> str:
@@ -124,12 +108,8 @@ class Result(Shown, Taught):
 
         It says so if the advised design misses a target within the range of a guess.
         """
-        return self._decision if self._shortfall is None else f"{self._decision}. {shortfall_clause(self._shortfall)}"
-
-    @property
-    def _decision(self) -> str:
-        """The decision at the default of each guess. It is not abstract, as a subclass may override `decision`."""
-        raise NotImplementedError
+        headline = self._wording.headline(self._analysis)
+        return headline if self._shortfall is None else f"{headline}. {shortfall_clause(self._shortfall)}"
 
     @property
     def reasons(self) -> tuple[str, ...]:
@@ -137,56 +117,36 @@ class Result(Shown, Taught):
         return tuple(filter(None, (self._estimate_text(), *self._reasons)))
 
     @property
-    @abstractmethod
-    def _reasons(self) -> tuple[str, ...]:
-        """The other reasons, with the cause first. Empty ones are left out."""
+    def _advice(self) -> str:
+        """The change with its cost and trade-offs. Empty for a question that advises none."""
+        if not isinstance(self._analysis, SubjectAnalysis):
+            return ""
+        return advice_text(self._analysis, self._wording, may_fall_short=self._shortfall is not None)
 
     @property
-    def _key_reasons(self) -> list[str]:
-        """The reasons of the short answer, before its caveat."""
-        return key_findings(self._reasons)
+    def _reasons(self) -> tuple[str, ...]:
+        """The advice and the findings. Some may be empty."""
+        return self._advice, *self._wording.findings(self._analysis)
 
     @property
     def _short_reasons(self) -> list[str]:
         """The cause, the risks, the fix, and the caveat that could reverse the decision."""
-        return list(filter(None, [*self._key_reasons, brief(self._estimate_text())]))
+        findings = key_findings(self._wording.findings(self._analysis))
+        return list(filter(None, [*findings, brief(self._advice), brief(self._estimate_text())]))
 
     @property
     def _gist(self) -> Gist:
-        """What the decision comes to. By default, no guess can change it."""
-        return Gist(None, "")
-
-    @property
-    def _own_variations(self) -> list[Variation[Any]]:
-        return own_variations(self.evaluation, self._question)
-
-    @property
-    def _used_variations(self) -> list[Variation[Any]]:
-        """The guesses that set the figures of this question."""
-        return [*self._own_variations, *used_guesses(self._question, self.evaluation._variations)]
-
-    @property
-    def _misses_own_target(self) -> bool:
-        """Whether the plan misses a target on the subject of this question."""
-        return not self.evaluation.holds and concerns(self._question, self.evaluation.missed)
-
-    @property
-    def _misses_only_other_targets(self) -> bool:
-        return not (self.evaluation.holds or self._misses_own_target)
-
-    @property
-    def _shows_size(self) -> bool:
-        """Whether the answer states a size that meets all targets, and so depends on all defaults."""
-        return self._fix is not None
+        return self._wording.gist(self._analysis)
 
     def _guesses_to_try(self) -> Iterator[tuple[Variation[Any], list[End[Any]]]]:
         """Yield the question's own guesses, then those of the verdict. Without a miss, the adverse ends come first."""
-        passes = not self._misses_own_target
-        for variation in self._own_variations:
+        analysis = self._analysis
+        passes = not analysis.misses_own_target
+        for variation in analysis.own_variations:
             yield variation, variation.ends[::-1] if passes else variation.ends
-        if not self.applies or self._misses_only_other_targets:
+        if not self.applies or analysis.misses_only_other_targets:
             return
-        estimates = [other for other in self.evaluation._estimates if other.variation not in self._own_variations]
+        estimates = [other for other in analysis.decision.estimates if other.variation not in analysis.own_variations]
         if passes:
             yield from ((variation, [variation.adverse]) for variation, *_ in estimates if variation.adverse)
         yield from ((estimate.variation, [estimate.end]) for estimate in estimates)
@@ -196,7 +156,8 @@ class Result(Shown, Taught):
         """The first guesses that change the answer."""
         if self._ask is None or self._gist.choice is None:
             return []
-        estimates = answer_estimates(self.plan, self.evaluation, self._gist, self._gist_of, self._guesses_to_try())
+        decision = self._analysis.decision
+        estimates = answer_estimates(self.plan, decision, self._gist, self._gist_of, self._guesses_to_try())
         return list(islice(estimates, MAX_GUESSES_NAMED))
 
     def _gist_of(self, plan: Any) -> Gist:
@@ -214,8 +175,15 @@ class Result(Shown, Taught):
         return None
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
-        """Yield the guesses that change the decision, and with which the plan, which passes as it is, fails."""
-        failures = self.evaluation._verdict_estimates if self.applies and not self.evaluation.missed else []
+        """Yield the guesses with which the advised design misses a target.
+
+        Without a change, that is the plan itself, and only the guesses that also change the decision count.
+        """
+        analysis = self._analysis
+        if isinstance(analysis, SubjectAnalysis) and analysis.own_fix is not None:
+            yield from analysis.shortfalls_of_own_fix()
+            return
+        failures = analysis.decision.verdict_estimates if self.applies and not analysis.decision.missed else []
         for failure in failures:
             if any(other.end is failure.end and not other.moves_only_figure for other in self._deciding_guesses):
                 yield failure
@@ -233,26 +201,19 @@ class Result(Shown, Taught):
     def _estimate_text(self, *, with_keys: bool = True) -> str:
         return estimate_sentence(self._named_guesses, with_keys=with_keys)
 
-    @property
-    def _own_assumptions(self) -> list[Note]:
-        """What the question assumes besides the guesses."""
-        return []
-
     @cached_property
     def _assumptions(self) -> list[Note]:
         """What was not checked, and what the plan and the question assume."""
         if not self.applies:
             return []
-        notes = self.evaluation._assumptions(self._named_guesses, self._used_variations)
-        if not self._shows_size:
-            notes = used_notes(self._question, notes, self.evaluation)
-        hit_ratio = [hit_ratio_note(self.plan.design, self.plan.workload, *self._caches)] if self._caches else []
-        return [*(note for note in notes if note.kind in ("assumed", "unchecked")), *hit_ratio, *self._own_assumptions]
-
-    @property
-    def _caches(self) -> tuple[Cache | None, ...]:
-        """The caches on whose hit ratio the decision rests."""
-        return ()
+        analysis = self._analysis
+        notes = self.evaluation._assumptions(self._named_guesses, analysis.used_variations)
+        if not analysis.shows_size:
+            notes = used_notes(self._question, notes, analysis.decision)
+        notes = [note for note in notes if note.kind in ("assumed", "unchecked")]
+        if caches := analysis.caches:
+            notes.append(hit_ratio_note(self.plan.design, self.plan.workload, *caches))
+        return [*notes, *self._wording.assumptions(analysis)]
 
     @property
     def caveats(self) -> tuple[str, ...]:
@@ -262,14 +223,14 @@ class Result(Shown, Taught):
     @property
     def _short_notes(self) -> list[str]:
         """The caveats. A size rests on all guesses, so those that were tried and change nothing are then left out."""
-        if not self._shows_size or self._gist.choice is None:
+        if not self._analysis.shows_size or self._gist.choice is None:
             return list(self.caveats)
-        return self.evaluation._short_texts(self._assumptions, self._named_guesses, self._used_variations)
+        return self.evaluation._short_texts(self._assumptions, self._named_guesses, self._analysis.used_variations)
 
     @property
     def file_notes(self) -> tuple[str, ...]:
         """How each history was read, and the warnings about it and about the planned peak."""
-        if not (self.plan._timeline.readings or self.plan._calibrated):
+        if not (self._analysis.decision.timeline.readings or self._analysis.decision.calibrated):
             return ()
         return *self.evaluation.files_read, *self.evaluation.file_warnings
 
@@ -318,7 +279,7 @@ class Result(Shown, Taught):
             "reasons": list(self.reasons),
             "caveats": list(self.caveats),
             "estimates": [estimate.to_dict() for estimate in one_per_decision(self._named_guesses)],
-            "files": [reading.to_dict() for reading in self.plan._timeline.readings],
+            "files": [reading.to_dict() for reading in self._analysis.decision.timeline.readings],
             "file_warnings": self.evaluation.file_warnings if self.file_notes else [],
             "change": plain(self.change),
             "cost": plain(self.cost),
@@ -338,7 +299,7 @@ class Result(Shown, Taught):
         return short_repr(self.title)
 
     def __str__(self) -> str:
-        blocks = list(filter(None, [self._sentences_text(self._short_reasons), self._choice_text]))
+        blocks = list(filter(None, [self._sentences_text(self._short_reasons), options_table(self._analysis)]))
         table = self.table
         caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else []))
         free_lines = MAX_ANSWER_LINES - sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)
@@ -354,8 +315,3 @@ class Result(Shown, Taught):
     def _sentences_text(self, reasons: Sequence[str]) -> str:
         bullets = (wrap_text(reason, "- ") for reason in (*reasons, *self.file_notes))
         return "\n".join([wrap_text(f"{self.decision}."), *bullets])
-
-    @property
-    def _choice_text(self) -> str:
-        """The table of options, if the answer has a change of its own to compare. Otherwise empty."""
-        return ""

@@ -1,8 +1,11 @@
 """The figures of an answer as typed attributes."""
 
+from collections.abc import Callable
 from typing import Any, Generic, Self, TypeVar, overload
 
 import numpy as np
+
+from ..values.taught import forwarded
 
 T = TypeVar("T")
 
@@ -15,7 +18,7 @@ class Figure(Generic[T]):
 
     def __set_name__(self, owner: Any, name: str) -> None:
         self._name = name
-        owner._taught = (*owner._taught, name)
+        owner._taught = (*vars(owner).get("_taught", ()), name)
 
     @overload
     def __get__(self, answer: None, owner: type) -> Self: ...
@@ -27,3 +30,8 @@ class Figure(Generic[T]):
             return self
         value = answer.numbers.get(self._name)
         return value.item() if isinstance(value, np.generic) else value
+
+
+def from_analysis(figure: Callable[[Any], T]) -> T:
+    """Return a public attribute of an answer that reads a property of its analysis."""
+    return forwarded("_analysis", figure)

@@ -22,16 +22,20 @@ from ..forecasting.chart import draw
 from ..forecasting.outlook import EARLY_PROBABILITY, LATE_PROBABILITY, MEDIAN_PROBABILITY, Outlook
 from ..forecasting.reservation import Reservation
 from ..forecasting.step_wording import COST_LABELS, MAX_STEPS_SHOWN, key_steps, shown_step_columns, step_columns
+from ..forecasting.steps import Step
 from ..history.notes import backtest_note, number
 from ..history.trend import Backtest, backtest
 from ..values.note import texts_of
 from ..values.shape import Detail, brief, paragraph
 from ..values.text import counted, listed
+from .advice import AnswerWording
+from .analysis import Analysis
 from .answer_estimates import Gist
-from .figure import Figure
-from .result import DoesNotApply, Result, TitledTable, plain, question
+from .base_result import Result
+from .figure import Figure, from_analysis
+from .result import DoesNotApply, question
 from .subject_search import shared_evaluation
-from .tables import displayed_columns
+from .tables import TitledTable, displayed_columns, plain
 
 MAX_LINES = 38
 """Lines of the summary. With the command's warning about an outdated plan, it fits a screen of 40."""
@@ -54,6 +58,70 @@ STEP_TYPES: dict[str, Any] = {
 STEP_COLUMNS = [*STEP_TYPES, "label", "reason", "event", "change", "tradeoffs"]
 
 
+@dataclass(frozen=True, eq=False, repr=False)
+class ForecastAnalysis(Analysis):
+    """The figures of `Forecast`. `on_demand` is the ratio of on-demand to reserved prices."""
+
+    outlook: Outlook
+    on_demand: float
+    known_evaluation: Any
+
+    @cached_property
+    def evaluation(self) -> Any:
+        """The evaluation of the plan."""
+        return self.known_evaluation or shared_evaluation(self.plan)
+
+    @property
+    def months(self) -> int | None:
+        """The months until today's size runs out in the median forecast. None if it lasts."""
+        return self.months_left(MEDIAN_PROBABILITY)
+
+    def months_left(self, probability: float) -> int | None:
+        """Return the months after which today's size has run out with some probability."""
+        return self.outlook._months_left(probability)
+
+    @property
+    def steps(self) -> list[Step]:
+        """Each change of the design that is paid for, including the return to a smaller one after an event."""
+        return self.outlook._billed_steps
+
+    @cached_property
+    def reservation(self) -> Reservation | None:
+        """The nodes that are worth reserving."""
+        return self.outlook.reservation(self.on_demand)
+
+    @cached_property
+    def budget(self) -> Bill | None:
+        """The bill of all months, with the steps."""
+        return budget(self.outlook, self.reservation)
+
+    @cached_property
+    def backtest(self) -> Backtest | None:
+        """How well the forecast would have done within the history."""
+        load = self.outlook.timeline.load
+        return None if load is None else backtest(load.history)
+
+
+def _findings(analysis: ForecastAnalysis) -> tuple[str, ...]:
+    """State the limit that is reached, the cost, and the basis of the forecast."""
+    outlook = analysis.outlook
+    cost = paragraph(
+        wording.cost(outlook, analysis.reservation),
+        wording.reserve(outlook, analysis.reservation),
+        Detail(wording.cost_parts(outlook, analysis.reservation)),
+    )
+    way_out = analysis.evaluation.advice if outlook.fails_today and outlook.dead_end == 0 else ""
+    return tuple(filter(None, (paragraph(wording.limits(outlook), way_out), cost, wording.basis(outlook))))
+
+
+def _gist(analysis: ForecastAnalysis) -> Gist:
+    months = analysis.months
+    if months is None:
+        return Gist("lasts", "capacity does not run out")
+    when = analysis.outlook.calendar.when(months)
+    return Gist("runs out", f"capacity runs out {when}" if months else "capacity is already exceeded", months)
+
+
 class ForecastFigures(Result):
     """The figures of a forecast that completion leaves out."""
 
@@ -73,7 +141,7 @@ class ForecastFigures(Result):
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class Forecast(ForecastFigures):
+class Forecast(ForecastFigures, inherits_names=False):
     """The month in which a plan runs out, the orders that prevent it, and their cost.
 
     A date is None if the plan lasts as far as the forecast looks. It is NaT if the plan has no `workload.as_of` or
@@ -90,10 +158,18 @@ class Forecast(ForecastFigures):
         *("recommended", "options", "notes", "paths", "parts", "plot", "to_frame", "to_dict"),
     )
 
-    @property
-    def months(self) -> int | None:
-        """The months until today's size runs out in the median forecast. None if it lasts."""
-        return self._outlook._months_left()
+    _wording = AnswerWording(lambda analysis: wording.decision(analysis.outlook), _findings, _gist)
+    months = from_analysis(ForecastAnalysis.months)
+
+    @cached_property
+    def _analysis(self) -> ForecastAnalysis:
+        return ForecastAnalysis(
+            self.plan,
+            self._question,
+            outlook=self._outlook,
+            on_demand=self.on_demand,
+            known_evaluation=self._evaluation,
+        )
 
     @property
     def runs_out(self) -> "pd.Timestamp | None":
@@ -111,7 +187,7 @@ class Forecast(ForecastFigures):
         return self._run_out_date(LATE_PROBABILITY)
 
     def _run_out_date(self, probability: float) -> "pd.Timestamp | None":
-        month = self._outlook._months_left(probability)
+        month = self._analysis.months_left(probability)
         return None if month is None else self._outlook.calendar.date(month)
 
     @property
@@ -123,7 +199,7 @@ class Forecast(ForecastFigures):
     @property
     def cost(self) -> float | None:
         """The cost of all months together, with the steps. None without prices, or if no change is enough."""
-        return None if self._budget is None else self._budget.total
+        return None if self._analysis.budget is None else self._analysis.budget.total
 
     @property
     def steps(self) -> "pd.DataFrame":
@@ -136,58 +212,15 @@ class Forecast(ForecastFigures):
         return pd.DataFrame(rows, columns=STEP_COLUMNS).astype(STEP_TYPES)
 
     @cached_property
-    def evaluation(self) -> Any:
-        """The evaluation of the plan."""
-        return self._evaluation or shared_evaluation(self.plan)
-
-    @cached_property
-    def _reservation(self) -> Reservation | None:
-        return self._outlook.reservation(self.on_demand)
-
-    @cached_property
-    def _budget(self) -> Bill | None:
-        return budget(self._outlook, self._outlook._billed_sizes, self._reservation)
-
-    @cached_property
-    def _backtest(self) -> Backtest | None:
-        load = self._outlook.timeline.load
-        return None if load is None else backtest(load.history)
-
-    @property
-    def _decision(self) -> str:
-        """What to order by when, and the month in which today's size runs out."""
-        return wording.decision(self._outlook)
-
-    @property
-    def _reasons(self) -> tuple[str, ...]:
-        """The limit that is reached, the cost, and the basis of the forecast."""
-        outlook = self._outlook
-        cost = paragraph(
-            wording.cost(outlook, self._reservation),
-            wording.reserve(outlook, self._reservation),
-            Detail(wording.cost_parts(outlook, self._reservation)),
-        )
-        way_out = self.evaluation.advice if outlook.fails_today and outlook.dead_end == 0 else ""
-        return tuple(filter(None, (paragraph(wording.limits(outlook), way_out), cost, wording.basis(outlook))))
-
-    @property
-    def _gist(self) -> Gist:
-        months = self.months
-        if months is None:
-            return Gist("lasts", "capacity does not run out")
-        when = self._outlook.calendar.when(months)
-        return Gist("runs out", f"capacity runs out {when}" if months else "capacity is already exceeded", months)
-
-    @cached_property
     def _deciding_guesses(self) -> list[Estimate]:
         """The guesses that move the month in which capacity runs out, or else those that decide what to order."""
-        evaluation = self.evaluation
-        advises_less = evaluation.holds and not evaluation.search.options and evaluation.fix is not None
-        return super()._deciding_guesses or (evaluation._verdict_estimates if advises_less else evaluation._estimates)
+        decision = self._analysis.decision
+        advises_less = decision.holds and not decision.search.options and decision.fix is not None
+        return super()._deciding_guesses or (decision.verdict_estimates if advises_less else decision.estimates)
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
         """Yield the guesses with which the design at the end of the steps misses a target."""
-        return (estimate for estimate in self.evaluation._estimates if estimate.is_shortfall)
+        return (estimate for estimate in self._analysis.decision.estimates if estimate.is_shortfall)
 
     @property
     def notes(self) -> tuple[str, ...]:
@@ -199,7 +232,7 @@ class Forecast(ForecastFigures):
         """The notes other than those on how the files were read."""
         evaluation = self.evaluation
         warnings = texts_of(note for note in evaluation._assumptions() if note.kind == "warning")
-        history = wording.history_notes(self._outlook, self._backtest)
+        history = wording.history_notes(self._outlook, self._analysis.backtest)
         notes = [*self._outlook.timeline.warnings, *history, *warnings, *evaluation.words.risks]
         return tuple(dict.fromkeys(filter(None, [*notes, evaluation.warning])))
 
@@ -218,9 +251,9 @@ class Forecast(ForecastFigures):
     def numbers(self) -> Mapping[str, Any]:
         """Months as "2027-01", loads in requests per second, and costs over all months."""
         outlook = self._outlook
-        reservation = self._reservation
-        backtest_result = self._backtest
-        median_budget = budget(outlook, outlook._billed_median_sizes, reservation)
+        reservation = self._analysis.reservation
+        backtest_result = self._analysis.backtest
+        median_budget = budget(outlook, reservation, of_median=True)
         return {
             **wording.numbers(outlook),
             "cost": self.cost,
@@ -240,7 +273,7 @@ class Forecast(ForecastFigures):
 
     def to_dict(self) -> dict[str, Any]:
         """Return the answer for JSON, with its steps, its cost by part and its notes."""
-        bill = dict.fromkeys(Bill({}).to_dict()) if self._budget is None else self._budget.to_dict()
+        bill = dict.fromkeys(Bill({}).to_dict()) if self._analysis.budget is None else self._analysis.budget.to_dict()
         tables = plain({"table": wording.rows(self._outlook), "steps": wording.step_rows(self._outlook)})
         return {**super().to_dict(), **bill, **tables, "notes": list(self.notes)}
 
@@ -282,11 +315,11 @@ class Forecast(ForecastFigures):
     def parts(self) -> Mapping[str, Shown]:
         """The steps: what changes in which month, why, and what the plan costs then."""
         outlook = self._outlook
-        columns = step_columns(outlook, outlook._billed_steps, with_totals=True)
-        months = [0, *(step.month for step in outlook._billed_steps)]
+        columns = step_columns(outlook, self._analysis.steps, with_totals=True)
+        months = [0, *(step.month for step in self._analysis.steps)]
         figures = {
             "date": pd.Series(map(outlook.calendar.date, months), dtype=DATE_TYPE),
-            "cost": pd.Series([outlook.model.cost, *(step.cost for step in outlook._billed_steps)], dtype=float),
+            "cost": pd.Series([outlook.model.cost, *(step.cost for step in self._analysis.steps)], dtype=float),
         }
         return {"steps": TitledTable("", pd.DataFrame(columns), _labels=COST_LABELS, _figures=figures)}
 
@@ -297,7 +330,7 @@ class Forecast(ForecastFigures):
     def details(self) -> str:
         """Return the whole forecast as text, with all steps, a row for each month, and all notes."""
         notes = [*self.file_notes, *self._accuracy_notes, *texts_of(self._assumptions)]
-        return self._text(len(self._outlook._billed_steps), notes, table_text(displayed_columns(self.table).items()))
+        return self._text(len(self._analysis.steps), notes, table_text(displayed_columns(self.table).items()))
 
     def full_text(self) -> str:
         """Return the text of ``scalemodel forecast --all``."""
@@ -307,14 +340,14 @@ class Forecast(ForecastFigures):
     def _summary_notes(self) -> list[str]:
         """The notes without a backtest that confirms the band."""
         notes = [*self.file_notes, *self._accuracy_notes]
-        if self._backtest is not None and self._backtest.inside >= MIN_GOOD_COVERAGE:
-            notes.remove(backtest_note(self._backtest))
+        if self._analysis.backtest is not None and self._analysis.backtest.inside >= MIN_GOOD_COVERAGE:
+            notes.remove(backtest_note(self._analysis.backtest))
         return notes
 
     def __str__(self) -> str:
         """Return a summary for one screen. Where it is too long, notes on the history go first, and then steps."""
         notes = self._summary_notes
-        history = wording.history_notes(self._outlook, self._backtest)
+        history = wording.history_notes(self._outlook, self._analysis.backtest)
         minor_notes = [note for note in notes if note in history]
         max_steps = MAX_STEPS_SHOWN
         while (text := self._text(max_steps, notes)).count("\n") >= MAX_LINES:
@@ -333,7 +366,7 @@ class Forecast(ForecastFigures):
         steps = key_steps(outlook, max_steps)
         steps_table = table_text(shown_step_columns(outlook, steps).items()) if steps else ""
         hidden_counts = {
-            "more step": len(outlook._billed_steps) - len(steps),
+            "more step": len(self._analysis.steps) - len(steps),
             "more note": max(len(self._summary_notes) - len(notes), 0),
         }
         hidden_parts = [*(counted(count, noun) for noun, count in hidden_counts.items() if count), "every month"]

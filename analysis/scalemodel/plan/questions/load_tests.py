@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ... import _check
 from ..._lazy import Axes, pd
@@ -15,25 +15,27 @@ from ...display import Shown, format_count, format_time
 from ...errors import InputError
 from ...measured import read
 from ...measured.load import MeasuredLoad
-from ..cluster_model.model import fewest_nodes
+from ..cluster_model.model import ClusterModel, fewest_nodes
 from ..evaluation.cluster_evaluation import Evaluation
+from ..evaluation.decision import Decision
 from ..evaluation.display.wording import changes_text
 from ..evaluation.evaluate import evaluate
 from ..evaluation.options import Options
+from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.note import Note
 from ..values.shape import Essential
-from ..values.text import joined
-from .figure import Figure
+from .advice import AnswerWording
+from .analysis import Analysis
+from .base_result import Result
+from .figure import Figure, from_analysis
 from .load_profile import LoadCourse
 from .measured_node import FittedNode
-from .result import DoesNotApply, NotApplicable, Result, TitledTable, question
+from .result import DoesNotApply, question
 from .subject_search import holds_with, options_of, ranked_fixes
-
-if TYPE_CHECKING:
-    from ..file.descriptions.cluster_description import ClusterDescription
+from .tables import NotApplicable, TitledTable
 
 
-def _measured_keys(node: FittedNode, plan: "ClusterDescription") -> dict[str, Any]:
+def _measured_keys(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]:
     """Return the keys of a plan that a load test has measured. Without steps, the plan keeps its contention."""
     keys = {"cluster.capacity": node.planned_capacity.estimate.value}
     latencies = {f"latency.{name}": value for name, value in node.tables.get("latency", {}).items()}
@@ -41,6 +43,143 @@ def _measured_keys(node: FittedNode, plan: "ClusterDescription") -> dict[str, An
         contention = plan.with_values(keys | latencies).design.latency.contention
         latencies = {f"latency.{side}": value for side, value in node._idle_percentiles(contention).items()}
     return keys | latencies
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LoadTestAnalysis(Analysis):
+    """The figures of `LoadTests`, for the node that a test of some nodes has `found`, or for no results."""
+
+    found: FittedNode | None
+    tested: int
+
+    @cached_property
+    def measured_plan(self) -> ClusterDescription:
+        """The plan with the measured capacity and latencies of a node."""
+        if self.found is None:
+            return self.plan
+        return self.plan.with_values(_measured_keys(self.found, self.plan))
+
+    @cached_property
+    def measured_evaluation(self) -> Evaluation:
+        """The evaluation of that plan."""
+        return self.evaluation if self.found is None else evaluate(self.measured_plan)
+
+    @property
+    def measured_decision(self) -> Decision[ClusterModel]:
+        """The figures of that evaluation."""
+        return self.measured_evaluation._decision
+
+    def _with_measured_keys(self, fix: Fix[Any]) -> Fix[Any]:
+        return (
+            fix if self.found is None else replace(fix, change=_measured_keys(self.found, self.plan) | dict(fix.change))
+        )
+
+    @cached_property
+    def fix(self) -> Fix[Any] | None:
+        """The measured node, with the change that it needs."""
+        fix = None if self.found is None else self.measured_decision.fix
+        if fix is None or not holds_with(self.measured_plan, fix.change):
+            return None
+        return self._with_measured_keys(fix)
+
+    @property
+    def moves(self) -> list[str]:
+        """The names of the moves that the question tries: with measurements, all."""
+        return [NODES.name] if self.found is None else self.measured_decision.moves
+
+    @cached_property
+    def options(self) -> Options:
+        """The options of the plan with the measured node. Each change includes the measured values."""
+        decision = self.measured_decision
+        if self.found is None:
+            return options_of(decision, ranked_fixes(decision, None, is_optional=False), self.moves)
+        options = copy(decision.options)
+        fixes = map(self._with_measured_keys, options.search.options)
+        options[:] = [replace(option, change=dict(fix.change)) for option, fix in zip(options, fixes, strict=True)]
+        return options
+
+    @cached_property
+    def at_horizon(self) -> Evaluation:
+        """The cluster of measured nodes under the demand of the planning horizon."""
+        plan = self.measured_plan
+        workload = replace(self.measured_decision.at_horizon.workload, growth=0.0)
+        return evaluate(plan.design, workload, plan.targets, title=plan.title)
+
+    @property
+    def when(self) -> str:
+        """The phrase for the evaluated date; empty if that is today."""
+        period = self.measured_decision.period(self.measured_decision.horizon)
+        return period and f" in {period}"
+
+    @cached_property
+    def busiest_node_rate(self) -> float:
+        """Operations per second of the busiest node at that date, over all binding situations."""
+        binding_states = [state for situation, state in self.at_horizon.states.items() if situation.asked]
+        return max(state.cpu.utilisation.median for state in binding_states) * self.measured_plan.design.capacity
+
+    @cached_property
+    def next_test(self) -> LoadCourse:
+        """The next test, which puts that load on each tested node."""
+        planned_rate = max(moment.rate for moment in LoadCourse(self.plan).moments)
+        return LoadCourse(self.plan, float(f"{self.busiest_node_rate * self.tested / planned_rate:.3g}"))
+
+    @property
+    def next_test_rate(self) -> float:
+        """The highest requests per second of the next test."""
+        return self.next_test.share * max(moment.rate for moment in LoadCourse(self.plan).moments)
+
+    @cached_property
+    def nodes(self) -> int | None:
+        """The minimum node count at the evaluated date, or None if no count meets the targets."""
+        return fewest_nodes(self.at_horizon.model.design, self.at_horizon.model.workload, self.plan.targets)
+
+    @cached_property
+    def nodes_at_low_end(self) -> int | None:
+        """The fewest nodes at the low end of the measured capacity."""
+        estimate = self.found and self.found.planned_capacity.estimate
+        slow_design = replace(
+            self.at_horizon.model.design, capacity=estimate.low if estimate else self.plan.design.capacity
+        )
+        return fewest_nodes(slow_design, self.at_horizon.model.workload, self.plan.targets)
+
+
+def _headline(tests: LoadTestAnalysis) -> str:
+    """State the change that the measurements require, or the test to run if there are no measurements."""
+    if tests.found is None:
+        nodes = "one node" if tests.tested == 1 else f"{tests.tested:,} nodes"
+        rate = format_count(tests.next_test_rate)
+        return f"Test {nodes} with up to {rate} requests/s, to reproduce the highest load on any node{tests.when}"
+    decision = tests.measured_decision
+    if (fix := decision.recommended_fix) is not None:
+        consequence = f"the cluster needs {changes_text(decision.words, fix)}"
+    else:
+        consequence = "no change is needed" if tests.at_horizon.holds else "no change meets all targets"
+    text = f"With the measured node capacity, {consequence}{tests.when}"
+    more_nodes = tests.nodes_at_low_end
+    if more_nodes is None or tests.nodes is None or more_nodes <= max(tests.nodes, tests.plan.design.nodes):
+        return text
+    return f"{text}. At the low end of the measured range, {more_nodes:,} nodes are needed"
+
+
+def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
+    """State the measured capacity, the first missed target, and the command for the next test."""
+    export_command = f"scalemodel export PLAN --to locust --share {tests.next_test.share:g}"
+    planned_capacity = format_count(tests.plan.design.capacity)
+    if tests.found is None:
+        return (
+            f"The plan assumes {planned_capacity} operations/s per node. To verify that, add load until latency rises.",
+            Essential(f"Generate the test in the table with `{export_command}`."),
+            Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
+        )
+    low, value, high = tests.found.planned_capacity.estimate
+    interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
+    rate = format_count(tests.next_test_rate)
+    return (
+        f"The measured node capacity is {format_count(value)} operations/s{interval}. "
+        f"The plan assumes {planned_capacity}.",
+        Essential(tests.at_horizon.finding),
+        Essential(f"Next, test at up to {rate} requests/s, to match the busiest node{tests.when}: `{export_command}`."),
+    )
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -56,145 +195,37 @@ class LoadTests(Result):
         The number of nodes under test.
     """
 
-    plan: "ClusterDescription" = field(repr=False)
+    plan: ClusterDescription = field(repr=False)
     found: FittedNode | None
     tested: int
 
-    _taught = (*Result._taught, "nodes")
+    _wording = AnswerWording(_headline, _findings)
+    _taught = ("nodes",)
     capacity = Figure[float | None]("The measured operations per second of a node. None without a log.")
     capacity_low = Figure[float | None]("The lower end of its interval.")
     capacity_high = Figure[float | None]("The upper end of its interval.")
     planned_capacity = Figure[float | None]("The plan's operations per second of a node.")
     nodes_with_lowest_capacity = Figure[int | None]("The nodes needed with `capacity_low`.")
     next_test_per_s = Figure[float]("The load up to which the next test should go.")
+    measured = from_analysis(LoadTestAnalysis.measured_plan)
+    later = from_analysis(LoadTestAnalysis.at_horizon)
+    when = from_analysis(LoadTestAnalysis.when)
+    most = from_analysis(LoadTestAnalysis.busiest_node_rate)
+    test = from_analysis(LoadTestAnalysis.next_test)
+    nodes = from_analysis(LoadTestAnalysis.nodes)
+    low_nodes = from_analysis(LoadTestAnalysis.nodes_at_low_end)
 
     @cached_property
-    def measured(self) -> "ClusterDescription":
-        """The plan with the measured capacity and latencies of a node."""
-        if self.found is None:
-            return self.plan
-        return self.plan.with_values(_measured_keys(self.found, self.plan))
-
-    @cached_property
-    def _measured_evaluation(self) -> Evaluation:
-        return self.evaluation if self.found is None else evaluate(self.measured)
-
-    def _with_measured_keys(self, fix: Fix[Any]) -> Fix[Any]:
-        return (
-            fix if self.found is None else replace(fix, change=_measured_keys(self.found, self.plan) | dict(fix.change))
-        )
-
-    @cached_property
-    def _fix(self) -> Fix[Any] | None:
-        """The measured node, with the change that it needs."""
-        fix = None if self.found is None else self._measured_evaluation.fix
-        if fix is None or not holds_with(self.measured, fix.change):
-            return None
-        return self._with_measured_keys(fix)
-
-    @property
-    def moves(self) -> list[str]:
-        """The names of the moves that the question tries: with measurements, all."""
-        return [NODES.name] if self.found is None else self._measured_evaluation.moves
-
-    @cached_property
-    def options(self) -> Options:
-        """The options of the plan with the measured node. Each change includes the measured values."""
-        evaluation = self._measured_evaluation
-        if self.found is None:
-            return options_of(evaluation, ranked_fixes(evaluation, None, is_optional=False), self.moves)
-        options = copy(evaluation.options)
-        options[:] = [replace(option, change=dict(self._with_measured_keys(option._fix).change)) for option in options]
-        return options
-
-    @cached_property
-    def later(self) -> Evaluation:
-        """The cluster of measured nodes under the demand of the planning horizon."""
-        plan = self.measured
-        workload = replace(self._measured_evaluation._at_horizon.workload, growth=0.0)
-        return evaluate(plan.design, workload, plan.targets, title=plan.title)
-
-    @property
-    def when(self) -> str:
-        """The phrase for the evaluated date; empty if that is today."""
-        evaluation = self._measured_evaluation
-        period = evaluation._period(evaluation._horizon)
-        return period and f" in {period}"
-
-    @cached_property
-    def most(self) -> float:
-        """Operations per second of the busiest node at that date, over all binding situations."""
-        binding_states = [state for situation, state in self.later.states.items() if situation.asked]
-        return max(state.cpu.utilisation.median for state in binding_states) * self.measured.design.capacity
-
-    @cached_property
-    def test(self) -> LoadCourse:
-        """The next test, which puts that load on each tested node."""
-        planned_rate = max(moment.rate for moment in LoadCourse(self.plan).moments)
-        return LoadCourse(self.plan, float(f"{self.most * self.tested / planned_rate:.3g}"))
-
-    @property
-    def _decision(self) -> str:
-        """The change that the measurements require, or the test to run if there are no measurements."""
-        if self.found is None:
-            nodes = "one node" if self.tested == 1 else f"{self.tested:,} nodes"
-            return (
-                f"Test {nodes} with up to {self._test_rate_text} requests/s, "
-                f"to reproduce the highest load on any node{self.when}"
-            )
-        evaluation = self._measured_evaluation
-        fix = evaluation._recommended_fix
-        if fix is not None:
-            consequence = f"the cluster needs {changes_text(evaluation.words, fix)}"
-        else:
-            consequence = "no change is needed" if self.later.holds else "no change meets all targets"
-        decision = joined("With the measured node capacity,", consequence + self.when)
-        if self.low_nodes is None or self.nodes is None or self.low_nodes <= max(self.nodes, self.plan.design.nodes):
-            return decision
-        return f"{decision}. At the low end of the measured range, {self.low_nodes:,} nodes are needed"
+    def _analysis(self) -> LoadTestAnalysis:
+        return LoadTestAnalysis(self.plan, self._question, self.found, self.tested)
 
     @cached_property
     def _assumptions(self) -> list[Note]:
         """What the plan still assumes once it has the measured node."""
         if self.found is None:
             return super()._assumptions
-        return [note for note in self._measured_evaluation._assumptions() if note.kind in ("assumed", "unchecked")]
-
-    @property
-    def _test_rate_text(self) -> str:
-        return format_count(self.test.share * max(moment.rate for moment in LoadCourse(self.plan).moments))
-
-    @property
-    def _reasons(self) -> tuple[str, ...]:
-        """The measured capacity, the first missed target, and the command for the next test."""
-        export_command = f"scalemodel export PLAN --to locust --share {self.test.share:g}"
-        if self.found is None:
-            capacity = format_count(self.plan.design.capacity)
-            return (
-                f"The plan assumes {capacity} operations/s per node. To verify that, add load until latency rises.",
-                Essential(f"Generate the test in the table with `{export_command}`."),
-                Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
-            )
-        low, value, high = self.found.planned_capacity.estimate
-        interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
-        capacity_text = joined(
-            f"The measured node capacity is {format_count(value)} operations/s{interval}.",
-            f"The plan assumes {format_count(self.plan.design.capacity)}.",
-        )
-        next_test = f"Next, test at up to {self._test_rate_text} requests/s, to match the busiest node{self.when}"
-        return (capacity_text, Essential(self.later.finding), Essential(f"{next_test}: `{export_command}`."))
-
-    @cached_property
-    def nodes(self) -> int | None:
-        """The minimum node count at the evaluated date, or None if no count meets the targets."""
-        return fewest_nodes(self.later.model.design, self.later.model.workload, self.plan.targets)
-
-    @cached_property
-    def low_nodes(self) -> int | None:
-        """The fewest nodes at the low end of the measured capacity."""
-        estimate = self.found and self.found.planned_capacity.estimate
-        slow_design = replace(self.later.model.design, capacity=estimate.low if estimate else self.plan.design.capacity)
-        return fewest_nodes(slow_design, self.later.model.workload, self.plan.targets)
+        notes = self._analysis.measured_evaluation._assumptions()
+        return [note for note in notes if note.kind in ("assumed", "unchecked")]
 
     @property
     def numbers(self) -> Mapping[str, Any]:
@@ -262,7 +293,7 @@ class LoadTests(Result):
 
 
 @question("load-tests")
-def load_tests(plan: "ClusterDescription", log: str, tested: int) -> Result:
+def load_tests(plan: ClusterDescription, log: str, tested: int) -> Result:
     """Evaluate the cluster with the results of a load test; the options are those of `Plan.load_tests`."""
     tested = _check.whole(tested, "tested", 1)
     if plan.design.placing.partition:

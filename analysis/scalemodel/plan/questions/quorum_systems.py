@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ... import _check
 from ..._lazy import Axes, pd
@@ -13,19 +13,20 @@ from ...display import Shown, format_count, format_share
 from ...errors import InputError
 from ...quorum import QuorumWays
 from ...quorum.ways import CUSTOM_CLIENT_ONLY, Way
-from ..cluster_model.design.design import Consistency
+from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ..cluster_model.state.consistency import waits_of
 from ..cluster_model.state.state import Model
+from ..file.descriptions.cluster_description import ClusterDescription
+from .advice import AnswerWording, change_gist, resize_clause, verdict_gist
+from .analysis import SubjectAnalysis, first_missed_target
 from .answer_estimates import Gist
-from .consistency import replicas_at_risk
-from .figure import Figure
-from .result import AnswerWithFix, DoesNotApply, PlottedTable, Result, first_missed_target, question
-from .tables import TitledTable
-
-if TYPE_CHECKING:
-    from ..file.descriptions.cluster_description import ClusterDescription
+from .base_result import Result
+from .consistency.levels import replicas_at_risk
+from .figure import Figure, from_analysis
+from .result import DoesNotApply, question
+from .tables import PlottedTable, TitledTable
 
 COLUMN_NAMES = {
     "who can": "available with",
@@ -39,26 +40,12 @@ FRAGILE_TRADEOFF = "requests tolerate fewer node failures than with a majority"
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class QuorumChoice(AnswerWithFix):
-    """The maximum throughput with each quorum system in which reads see the last write.
+class QuorumAnalysis(SubjectAnalysis):
+    """The figures of `QuorumChoice`, which documents `older`."""
 
-    Attributes
-    ----------
-    plan : Plan
-    older : float
-        The capacity of a node in an older zone, as a share of the capacity of the others.
-    """
-
-    plan: "ClusterDescription" = field(repr=False)
     older: float
 
-    _subject_moves = (CONSISTENCY,)
-
-    quorum = Figure[str]("The recommended quorum system.")
-    majority_per_s = Figure[float]("The maximum requests per second with majorities.")
-    best_per_s = Figure[float]("The same with the recommended quorums.")
-    own_client_per_s = Figure[float]("The same with quorums that need a custom client.")
-    older_zone_per_s = Figure[float]("The same with older machines in one zone.")
+    subject_moves = (CONSISTENCY,)
 
     @cached_property
     def replicas(self) -> int:
@@ -66,13 +53,13 @@ class QuorumChoice(AnswerWithFix):
         return next(iter(self.plan.design.held.values()))
 
     @cached_property
-    def reaching(self) -> tuple[float, float]:
+    def node_requests(self) -> tuple[float, float]:
         """The reads and writes that reach a region's nodes, per client request."""
         read_fraction = self.plan.workload.read_fraction
         return read_fraction * (1 - self.peak.hit_ratio) / len(self.plan.design.held), 1 - read_fraction
 
     @cached_property
-    def majority(self) -> float:
+    def majority_rate(self) -> float:
         """The rate in requests per second that saturates the busiest node with majority quorums."""
         design = self.plan.design
         peak = self.plan.workload.load.peak()
@@ -81,7 +68,7 @@ class QuorumChoice(AnswerWithFix):
 
     def _ways(self, capacities: Sequence[float]) -> QuorumWays:
         """Return the quorum systems for replicas with these relative capacities."""
-        reads, writes = self.reaching
+        reads, writes = self.node_requests
         majority_capacity = 1 / (reads * (self.replicas // 2 + 1) / self.replicas + writes)
         resilience = min(replicas_at_risk(self.plan), (self.replicas - 1) // 2)
         peak = self.plan.workload.load.peak()
@@ -90,7 +77,7 @@ class QuorumChoice(AnswerWithFix):
             capacities,
             reads / (reads + writes),
             peak,
-            self.majority / majority_capacity / (reads + writes),
+            self.majority_rate / majority_capacity / (reads + writes),
             resilience=resilience,
         )
 
@@ -100,7 +87,7 @@ class QuorumChoice(AnswerWithFix):
         return self._ways([1.0] * self.replicas)
 
     @cached_property
-    def uneven(self) -> QuorumWays:
+    def ways_with_older_zone(self) -> QuorumWays:
         """The quorum systems with one replica of each key on an older node."""
         return self._ways([1.0] * (self.replicas - 1) + [self.older])
 
@@ -119,7 +106,7 @@ class QuorumChoice(AnswerWithFix):
             is_more_fragile = min(resilience) < min(majority.system.read_resilience, majority.system.write_resilience)
             tradeoff = FRAGILE_TRADEOFF if is_more_fragile else OTHER_WAITS_TRADEOFF
             label = f'the quorums "{way.name}"'
-            if fix := self._checked_fix(KeyChange(CONSISTENCY, label, self._keys_of(changed_design), tradeoff)):
+            if fix := self.checked_fix(KeyChange(CONSISTENCY, label, self.keys_of(changed_design), tradeoff)):
                 return way, fix
         return majority, None
 
@@ -129,7 +116,8 @@ class QuorumChoice(AnswerWithFix):
         return self._choice_and_fix[0]
 
     @property
-    def _own_fix(self) -> Fix[ClusterModel] | None:
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The change to the recommended quorums."""
         return self._choice_and_fix[1]
 
     @cached_property
@@ -137,42 +125,73 @@ class QuorumChoice(AnswerWithFix):
         """The first target that the plan misses, or an empty text."""
         return first_missed_target(self.plan, self.plan.design)
 
-    @property
-    def _decision(self) -> str:
-        """Which quorums to use."""
-        best = self.best
-        majority = self.ways.all[0]
-        if best is not majority:
-            gain = format_share(best.capacity / majority.capacity - 1)
-            return f'Use the quorums "{best.name}"{self._resize_clause}: throughput is {gain} above that of a majority'
-        if not self.evaluation.holds:
-            return "No other quorum system with the same guarantees is a better choice than a majority"
-        return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
 
-    @property
-    def _findings(self) -> tuple[str, ...]:
-        best = self.best
-        custom_quorums = self.ways.all[-1]
-        peak = self.plan.workload.load.peak()
-        findings = [
-            f"The busiest node saturates at {format_count(best.capacity)} requests/s. "
-            f"The peak load is {format_count(peak)} requests/s."
-        ]
-        if custom_quorums.who == CUSTOM_CLIENT_ONLY:
-            gain = format_share(custom_quorums.capacity / best.capacity - 1)
-            findings.append(
-                f"A custom client that writes only to a quorum of the replicas would raise throughput by {gain}."
-            )
-        if (throughput_ratio := self.uneven.best.capacity / best.capacity) < 0.99:
-            findings.append(
-                f"If the nodes in one zone ran at only {format_share(self.older)} of their speed, throughput would "
-                f"fall by {format_share(1 - throughput_ratio)}."
-            )
-        return tuple(findings)
+def _headline(quorums: QuorumAnalysis) -> str:
+    best = quorums.best
+    majority = quorums.ways.all[0]
+    if best is not majority:
+        gain = format_share(best.capacity / majority.capacity - 1)
+        return f'Use the quorums "{best.name}"{resize_clause(quorums)}: throughput is {gain} above that of a majority'
+    if not quorums.decision.holds:
+        return "No other quorum system with the same guarantees is a better choice than a majority"
+    return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
 
-    @property
-    def _gist_without_change(self) -> Gist:
-        return self._verdict_gist.kept_on_a_miss()
+
+def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
+    best = quorums.best
+    fastest = quorums.ways.all[-1]
+    findings = [
+        f"The busiest node saturates at {format_count(best.capacity)} requests/s. "
+        f"The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."
+    ]
+    if fastest.who == CUSTOM_CLIENT_ONLY:
+        gain = format_share(fastest.capacity / best.capacity - 1)
+        findings.append(
+            f"A custom client that writes only to a quorum of the replicas would raise throughput by {gain}."
+        )
+    if (throughput_ratio := quorums.ways_with_older_zone.best.capacity / best.capacity) < 0.99:
+        findings.append(
+            f"If the nodes in one zone ran at only {format_share(quorums.older)} of their speed, throughput would "
+            f"fall by {format_share(1 - throughput_ratio)}."
+        )
+    return tuple(findings)
+
+
+def _gist(quorums: QuorumAnalysis) -> Gist:
+    return change_gist(quorums) or verdict_gist(quorums).kept_on_a_miss()
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class QuorumChoice(Result):
+    """The maximum throughput with each quorum system in which reads see the last write.
+
+    Attributes
+    ----------
+    plan : Plan
+    older : float
+        The capacity of a node in an older zone, as a share of the capacity of the others.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    older: float
+
+    _wording = AnswerWording(_headline, _findings, _gist)
+    quorum = Figure[str]("The recommended quorum system.")
+    majority_per_s = Figure[float]("The maximum requests per second with majorities.")
+    best_per_s = Figure[float]("The same with the recommended quorums.")
+    own_client_per_s = Figure[float]("The same with quorums that need a custom client.")
+    older_zone_per_s = Figure[float]("The same with older machines in one zone.")
+    replicas = from_analysis(QuorumAnalysis.replicas)
+    reaching = from_analysis(QuorumAnalysis.node_requests)
+    majority = from_analysis(QuorumAnalysis.majority_rate)
+    ways = from_analysis(QuorumAnalysis.ways)
+    uneven = from_analysis(QuorumAnalysis.ways_with_older_zone)
+    best = from_analysis(QuorumAnalysis.best)
+    missed = from_analysis(QuorumAnalysis.missed)
+
+    @cached_property
+    def _analysis(self) -> QuorumAnalysis:
+        return QuorumAnalysis(self.plan, self._question, self.older)
 
     @property
     def numbers(self) -> Mapping[str, Any]:
@@ -209,7 +228,7 @@ class QuorumChoice(AnswerWithFix):
 
 
 @question("quorum-systems")
-def quorum_systems(plan: "ClusterDescription", older: float) -> Result:
+def quorum_systems(plan: ClusterDescription, older: float) -> Result:
     """Compare the quorums that a plan's replicas may have."""
     if not 0 < _check.share(older, "older") <= 1:
         raise InputError("older must be above 0%: it is the relative capacity of an older node, such as 50%")

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from copy import copy
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..._lazy import Axes, pd
 from ..._planner.fix import Fix
@@ -17,16 +17,18 @@ from ..evaluation.estimates.estimates import Estimate
 from ..evaluation.evaluate import evaluate
 from ..evaluation.figures import cost_with_scope, named_frame
 from ..evaluation.options import Options
+from ..file.descriptions.cluster_description import ClusterDescription
 from ..search.designs.cluster_figures import formatted_columns, row_of
 from ..search.designs.exploration import Exploration, explore
 from ..search.designs.optimum import Optimum, design_text, optimize
 from ..search.designs.search_result import load_of
 from ..values.shape import Essential
 from ..values.text import joined
-from .result import Result, TitledTable
-
-if TYPE_CHECKING:
-    from ..file.descriptions.cluster_description import ClusterDescription
+from .advice import AnswerWording
+from .analysis import Analysis
+from .base_result import Result
+from .figure import from_analysis
+from .tables import TitledTable
 
 CHOICES = ("replicas", "consistency", "zones", "machine", "cache")
 """The choices in which designs can differ, besides the node count."""
@@ -35,23 +37,15 @@ MAX_COST_RATIO = 0.99
 """A design is named as cheaper if it costs at most this share."""
 
 
-@dataclass(frozen=True, eq=False, repr=False)
-class Recommendation(Result):
-    """The overall recommendation for a plan. All designs are sized for the same load, at the horizon if it grows.
-
-    Attributes
-    ----------
-    plan : Plan
-    """
-
-    plan: "ClusterDescription" = field(repr=False)
+class RecommendationAnalysis(Analysis):
+    """The figures of `Recommendation`."""
 
     @cached_property
     def workload(self) -> Workload:
         """The load to size for: that of the horizon, or today's for a failing plan that no change fixes for so long."""
         search = self.evaluation.search
         is_for_today = self.evaluation.missed and not (search.options and search.lasts_horizon)
-        return self.plan.workload if is_for_today else self.evaluation._at_horizon.workload
+        return self.plan.workload if is_for_today else self.decision.at_horizon.workload
 
     @cached_property
     def cheapest(self) -> Optimum:
@@ -71,7 +65,7 @@ class Recommendation(Result):
         """The options of the verdict, and the cheapest design if it is clearly cheaper."""
         options = copy(self.evaluation.options)
         options.moves = self.moves
-        listed_designs = [option._fix.model.design for option in options]
+        listed_designs = [fix.model.design for fix in options.search.options]
         if "cheapest" in self.designs and self.cheapest.design not in listed_designs:
             own_options = [option for option in self.cheapest.options if option.change == self.cheapest.change]
             options.extend(replace(option, recommended=not options) for option in own_options[:1])
@@ -113,20 +107,70 @@ class Recommendation(Result):
         return Model(design, self.workload).cost or float(design.nodes)
 
     @property
-    def _caches(self) -> tuple[Cache | None, ...]:
+    def caches(self) -> tuple[Cache | None, ...]:
+        """The caches of the candidate designs and of the verdict's alternatives."""
         return (
             *(design.cache for design in self.designs.values()),
             *(fix.model.design.cache for fix in self.evaluation.search.alternatives),
         )
 
     @property
-    def _fix(self) -> Fix[Any] | None:
+    def fix(self) -> Fix[Any] | None:
+        """The fix of the verdict."""
         return self.evaluation.fix
 
     @property
-    def _decision(self) -> str:
-        """Whether the plan meets its targets, and the recommended change."""
-        return f"{self.evaluation.title}. {self.evaluation.advice}".strip().removesuffix(".")
+    def cheapest_overloads_when_cold(self) -> bool:
+        """Whether the cheapest design has a cache without which its nodes cannot serve the peak."""
+        cold_peak = self.cheapest.best.model.under(self.workload.load.peak(), cold=True)
+        return self.cheapest.design.cache is not None and cold_peak.utilisation.median >= 1
+
+
+def _headline(analysis: RecommendationAnalysis) -> str:
+    """Say whether the plan meets its targets, and state the recommended change."""
+    return f"{analysis.evaluation.title}. {analysis.evaluation.advice}".strip().removesuffix(".")
+
+
+def _findings(analysis: RecommendationAnalysis) -> tuple[str, ...]:
+    """State the first missed target or the headroom, a cheaper design, and the confidence of the result."""
+    evaluation = analysis.evaluation
+    return evaluation.finding, Essential(_cheaper_design_text(analysis)), Essential(evaluation.chance)
+
+
+def _cheaper_design_text(analysis: RecommendationAnalysis) -> str:
+    if "cheapest" not in analysis.designs:
+        return ""
+    cheapest = analysis.cheapest
+    cost = cost_with_scope(Model(cheapest.design, analysis.plan.workload).cost, analysis.evaluation)
+    cold_risk = "With that design, a cold cache overloads the nodes at peak."
+    return joined(
+        f"The cheapest design has {', '.join(filter(None, (design_text(cheapest.design), cost)))}.",
+        cold_risk if analysis.cheapest_overloads_when_cold else "",
+        f"Trade-off: {'; '.join(cheapest.tradeoffs)}." if cheapest.tradeoffs else "",
+        cheapest._moves_note,
+    )
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Recommendation(Result):
+    """The overall recommendation for a plan. All designs are sized for the same load, at the horizon if it grows.
+
+    Attributes
+    ----------
+    plan : Plan
+    """
+
+    plan: ClusterDescription = field(repr=False)
+
+    _wording = AnswerWording(_headline, _findings)
+    workload = from_analysis(RecommendationAnalysis.workload)
+    cheapest = from_analysis(RecommendationAnalysis.cheapest)
+    explored = from_analysis(RecommendationAnalysis.explored)
+    designs = from_analysis(RecommendationAnalysis.designs)
+
+    @cached_property
+    def _analysis(self) -> RecommendationAnalysis:
+        return RecommendationAnalysis(self.plan, self._question)
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
         """Yield nothing, because the title of the evaluation has them."""
@@ -134,32 +178,7 @@ class Recommendation(Result):
 
     @property
     def _deciding_guesses(self) -> list[Estimate]:
-        return self.evaluation._estimates
-
-    @property
-    def _reasons(self) -> tuple[str, ...]:
-        """The first missed target or the headroom, a cheaper design, and the confidence of the result."""
-        return tuple(
-            filter(
-                None, (self.evaluation.finding, Essential(self._cheaper_design_note), Essential(self.evaluation.chance))
-            )
-        )
-
-    @property
-    def _cheaper_design_note(self) -> str:
-        if "cheapest" not in self.designs:
-            return ""
-        cheapest = self.cheapest
-        design = cheapest.design
-        cost = cost_with_scope(Model(design, self.plan.workload).cost, self.evaluation)
-        peak_state = cheapest.best.model.under(self.workload.load.peak(), cold=True)
-        overloads_when_cold = design.cache is not None and peak_state.utilisation.median >= 1
-        return joined(
-            f"The cheapest design has {', '.join(filter(None, (design_text(design), cost)))}.",
-            "With that design, a cold cache overloads the nodes at peak." if overloads_when_cold else "",
-            f"Trade-off: {'; '.join(cheapest.tradeoffs)}." if cheapest.tradeoffs else "",
-            cheapest._moves_note,
-        )
+        return self._analysis.decision.estimates
 
     @property
     def numbers(self) -> Mapping[str, Any]:

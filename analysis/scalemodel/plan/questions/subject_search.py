@@ -10,7 +10,8 @@ from typing import Any, TypeVar, cast
 from ..._planner.fix import Fix, Search
 from ..._planner.moves import Change, KeyChange, MoveChoice
 from ...errors import InputError
-from ..evaluation.evaluate import evaluate
+from ..evaluation.decision import Decision
+from ..evaluation.evaluate import decide, evaluate
 from ..evaluation.observations import fix_with_context
 from ..evaluation.options import Options
 from ..evaluation.verdict import Verdict
@@ -21,7 +22,7 @@ T = TypeVar("T")
 MAX_CACHED_RESULTS = 16
 """Enough for a plan, and for its copies at the ends of its guesses."""
 
-_UNVARIED: ContextVar[Verdict[Any] | None] = ContextVar("unvaried", default=None)
+_UNVARIED: ContextVar[Decision[Any] | None] = ContextVar("unvaried", default=None)
 
 
 def cached_by_identity(function: Callable[..., T]) -> Callable[..., T]:
@@ -36,15 +37,15 @@ def shared_evaluation(plan: BaseDescription) -> Verdict[Any]:
 
 
 @cached_by_identity
-def _evaluation(plan: BaseDescription, unvaried: Verdict[Any] | None) -> Verdict[Any]:
+def _evaluation(plan: BaseDescription, unvaried: Decision[Any] | None) -> Verdict[Any]:
     evaluation = evaluate(plan)
     return evaluation if unvaried is None else replace(cast(Any, evaluation), _unvaried=unvaried)
 
 
 @contextmanager
-def rechecking(evaluation: Verdict[Any]) -> Iterator[None]:
-    """Let answers check the options of an evaluation in place of a search. Their evaluations are cached separately."""
-    token = _UNVARIED.set(evaluation)
+def rechecking(decision: Decision[Any]) -> Iterator[None]:
+    """Let answers check the options of a decision in place of a search. Their evaluations are cached separately."""
+    token = _UNVARIED.set(decision)
     try:
         yield
     finally:
@@ -57,28 +58,28 @@ def holds_with(plan: BaseDescription, change: Change) -> bool:
         changed_plan = plan.with_values(change)
     except InputError:  # no such design can exist
         return False
-    return evaluate(changed_plan).holds
+    return decide(changed_plan).holds
 
 
-def search_with(evaluation: Verdict[Any], suggestion: KeyChange | None, *, shrink: bool = False) -> Search[Any]:
+def search_with(decision: Decision[Any], suggestion: KeyChange | None, *, shrink: bool = False) -> Search[Any]:
     """Return the nodes with which a suggestion, or the plan's own design, meets all targets until the horizon.
 
     A fix that is shown must go through `advised_fix`.
     """
     suggestions = () if suggestion is None else (suggestion,)
     choice = MoveChoice(frozenset(), shrink=shrink, suggestions=suggestions, needs_suggestion=bool(suggestions))
-    return evaluation._search_without_context(choice, evaluation._horizon)
+    return decision.search_without_context(choice, decision.horizon)
 
 
-def advised_fix(evaluation: Verdict[Any], search: Search[Any]) -> Fix[Any] | None:
+def advised_fix(decision: Decision[Any], search: Search[Any]) -> Fix[Any] | None:
     """Return the recommended fix of `search_with`, with the keys that keep the plan's observation valid."""
     fix = search.recommended
-    return None if fix is None or fix._adds_undersized_nodes else fix_with_context(fix, evaluation._calibrated)
+    return None if fix is None or fix._adds_undersized_nodes else fix_with_context(fix, decision.calibrated)
 
 
 def suggested_fix(
     plan: BaseDescription,
-    evaluation: Verdict[Any],
+    decision: Decision[Any],
     suggestion: KeyChange,
     known_fixes: Sequence[Fix[Any]] = (),
     *,
@@ -90,10 +91,10 @@ def suggested_fix(
     """
     if all(_is_same(key, plan.value(key), value) for key, value in suggestion.change.items()):
         return None
-    if evaluation.holds and not add_nodes and not holds_with(plan, suggestion.change):
+    if decision.holds and not add_nodes and not holds_with(plan, suggestion.change):
         return None
     fix = next((fix for fix in known_fixes if [remedy.change for remedy in fix.remedies] == [suggestion.change]), None)
-    fix = fix or advised_fix(evaluation, search_with(evaluation, suggestion))
+    fix = fix or advised_fix(decision, search_with(decision, suggestion))
     return fix if fix is not None and holds_with(plan, fix.change) else None
 
 
@@ -102,45 +103,41 @@ def _is_same(key: str, old_value: Any, value: Any) -> bool:
     return bool(old_value == value) and (key != "cluster.regions" or list(old_value) == list(value))
 
 
-def nodes_alone(evaluation: Verdict[Any]) -> Fix[Any] | None:
+def nodes_alone(decision: Decision[Any]) -> Fix[Any] | None:
     """Return the verdict's option that only adds nodes, if it has one."""
-    return next((fix for fix in evaluation.search.options if fix.change and fix.only_resizes), None)
+    return next((fix for fix in decision.search.options if fix.change and fix.only_resizes), None)
 
 
-def ranked_fixes(evaluation: Verdict[Any], own_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:
+def ranked_fixes(decision: Decision[Any], own_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:
     """Return the changes that an answer lists, the recommended one first.
 
     A plan that needs a change gets the verdict's recommendation. One that lasts gets the question's own change, unless
     that is optional: a migration or a redesign that only saves money.
     """
-    if evaluation.search.options or not evaluation.holds:
-        return _distinct([evaluation.search.recommended, own_fix, nodes_alone(evaluation)])
-    unchanged = Fix(evaluation.planned, evaluation.planned, {}, grown_model=evaluation._at_horizon)
+    if decision.search.options or not decision.holds:
+        return _distinct([decision.search.recommended, own_fix, nodes_alone(decision)])
+    unchanged = Fix(decision.planned, decision.planned, {}, grown_model=decision.at_horizon)
     return _distinct([unchanged, own_fix] if is_optional else [own_fix, unchanged])
 
 
-def options_of(evaluation: Verdict[Any], fixes: Sequence[Fix[Any]], moves: Iterable[str]) -> Options:
+def options_of(decision: Decision[Any], fixes: Sequence[Fix[Any]], moves: Iterable[str]) -> Options:
     """Return some changes of a plan as its options, the first one recommended."""
     search = Search(options=tuple(fixes))
-    if fixes and fixes[0] is evaluation.search.recommended:
-        search = evaluation.search._replace(options=search.options)
-    options = evaluation._options_of(search, MoveChoice(frozenset()), evaluation._horizon)
+    if fixes and fixes[0] is decision.search.recommended:
+        search = decision.search._replace(options=search.options)
+    options = decision.options_of(search, MoveChoice(frozenset()), decision.horizon)
     options.moves = list(moves)
     return options
 
 
-def horizon_clause(evaluation: Verdict[Any], fix: Fix[Any]) -> str:
-    """Name the later load that a change is sized for: "for the load until August 2027". Empty for today's load."""
-    outlook = evaluation.outlook
+def sized_until(decision: Decision[Any], fix: Fix[Any]) -> int | None:
+    """Return the month of the forecast whose load a change is sized for, or None for today's load."""
+    outlook = decision.outlook
     if outlook is None or fix.grown_model is None:
-        return ""
+        return None
     months = outlook.months_lasting(fix.model)
-    last_month = outlook.calendar.row(evaluation._horizon)
-    if months is not None:
-        last_month = min(last_month, months)
-    if outlook.calendar.start is None:
-        return f"for the load {outlook.calendar.name(last_month)}"
-    return f"for the load until {outlook.calendar.name(last_month)}"
+    last_month = outlook.calendar.row(decision.horizon)
+    return last_month if months is None else min(last_month, months)
 
 
 def _distinct(fixes: Iterable[Fix[Any] | None]) -> list[Fix[Any]]:

@@ -8,8 +8,8 @@ from ..._planner.checks import Check
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.state.resources import DISK_BANDWIDTH, DISK_OPERATIONS
 from ..cluster_model.state.uncertain_defaults import Variation
+from ..evaluation.decision import Decision
 from ..evaluation.estimates.estimates import TriedDesign
-from ..evaluation.verdict import Verdict
 from ..values.note import Note
 
 Topic = Literal[
@@ -91,12 +91,12 @@ def used_guesses(question: str, variations: Sequence[Variation[Any]]) -> list[Va
     return [variation for variation in variations if topics & _topics_of(variation.key) and not variation.metrics]
 
 
-def used_notes(question: str, notes: Sequence[Note], evaluation: Verdict[Any]) -> list[Note]:
+def used_notes(question: str, notes: Sequence[Note], decision: Decision[Any]) -> list[Note]:
     """Return the notes on the defaults that set the figures of a question."""
     used = [note for note in notes if _is_used(question, note)]
-    cluster = evaluation.planned
+    cluster = decision.planned
     if question in TOPICS_BY_QUESTION and isinstance(cluster, ClusterModel):
-        for guess in evaluation._variations:
+        for guess in decision.variations:
             if guess.name == "page_cache":
                 used = [note for note in used if note.key != guess.key or _disk_may_limit(cluster, guess)]
     return used

@@ -2,8 +2,10 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from enum import IntEnum
-from typing import TYPE_CHECKING, Any, NamedTuple
+from functools import partial
+from typing import Any, NamedTuple
 
+from ..._planner.interface import Remedy
 from ...display import format_count, format_frequency, format_time
 from ..evaluation.display.option_table import NO_OPTIONS
 from ..evaluation.display.sample_checks import sample_warnings
@@ -15,25 +17,25 @@ from ..forecasting import step_wording
 from ..forecasting.data_alert import alert_order
 from ..forecasting.wording import orders
 from ..questions import Result
-from ..questions.result import AnswerWithFix
+from ..questions.advice import resize_clause
+from ..questions.analysis import Analysis, SubjectAnalysis
+from ..questions.cold_cache.analysis import WarmUpAnalysis
+from ..questions.data_loss.analysis import LossAnalysis
+from ..questions.failover.analysis import FailoverAnalysis
+from ..questions.failover.wording import retry_advice
+from ..questions.headroom.analysis import HeadroomAnalysis
+from ..questions.headroom.wording import beyond_clause
+from ..questions.hot_keys.analysis import HotKeyAnalysis
+from ..questions.moving_data.analysis import CopyingAnalysis
+from ..questions.recovery.analysis import RecoveryAnalysis
+from ..questions.recovery.wording import no_recovery_clause
 from ..questions.subject_search import holds_with
+from ..questions.tail_latency.analysis import TailAnalysis
 from ..system_model.notes import cold_risk, retry_risk
 from ..system_model.wording import SystemWording
 from ..values.guesses import GUESSES
 from ..values.text import joined, listed
 from .plan_keys import names_key
-
-if TYPE_CHECKING:
-    from ..questions.cold_cache import ColdCache
-    from ..questions.data_loss import DataLoss
-    from ..questions.failover import Failover
-    from ..questions.headroom import Headroom
-    from ..questions.hot_keys import HotKeys
-    from ..questions.load_tests import LoadTests
-    from ..questions.moving_data import MovingData
-    from ..questions.recovery import RecoveryByClients
-    from ..questions.system_questions import SystemAnswer
-    from ..questions.tail_latency import TailLatency
 
 SEE_APPENDIX = "The appendix has the details."
 
@@ -65,7 +67,7 @@ class Action(NamedTuple):
 
 def recommendation(verdict: Verdict[Any]) -> str:
     """Write the one recommendation of a report. Its costs are in the table of options, and its keys in the appendix."""
-    if verdict._advice_has_dates:
+    if verdict._decision.advice_has_dates:
         return verdict.advice
     if (option := verdict.recommended) is not None:
         outlook = verdict.outlook if verdict.missed else None
@@ -91,11 +93,12 @@ def _deadline(verdict: Verdict[Any]) -> str:
 
 def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[Action]:
     """Yield the actions of a verdict. `remaining` is the verdict after the recommended change."""
+    decision = verdict._decision
     contradictions = sample_warnings(verdict._sample_checks)
     for warning in verdict.file_warnings:
-        subject = "history" if verdict._timeline.readings else "peak"
+        subject = "history" if decision.timeline.readings else "peak"
         yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
-    if verdict._advice_has_dates and verdict.outlook is not None:
+    if decision.advice_has_dates and verdict.outlook is not None:
         step = verdict.outlook.steps[0]
         cause = step_wording.reason(verdict.outlook, step)
         yield Action(Urgency.TARGETS, f"{step_wording.order(step)}.", cause and f"Reason: {cause}.", "forecast")
@@ -110,7 +113,7 @@ def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[
     # A system's retries and cold caches get their actions from its questions.
     for risk in words.component_risks if isinstance(words, SystemWording) else words.risks:
         yield _warning(Urgency.UPTIME, "Review a warning about the design.", risk)
-    for estimate in one_per_decision(verdict._estimates):
+    for estimate in one_per_decision(decision.estimates):
         text = f"The {estimate.decides} depends on the answer."
         yield Action(Urgency.INPUT, text, section="appendix", question=_question_about(estimate))
 
@@ -125,118 +128,117 @@ def _warning(urgency: Urgency, text: str, warning: str) -> Action:
     return Action(urgency, text, warning)
 
 
-def own_change(answer: Result) -> Mapping[str, Any]:
-    """Return the keys that an answer proposes itself, and not as a repetition of the verdict's fix."""
-    fix = getattr(answer, "_own_fix", None)
-    return {} if fix is None else fix.change
+def own_change(analysis: Analysis) -> Mapping[str, Any]:
+    """Return the keys that a question proposes itself, and not as a repetition of the verdict's fix."""
+    return {} if analysis.own_fix is None else analysis.own_fix.change
 
 
-def _subject_change(answer: Result) -> dict[str, Any]:
-    """Return the keys of an answer's own change without the nodes that complete it."""
-    remedies = answer._fix.remedies if answer._fix is not None and own_change(answer) else ()
-    return {key: value for remedy in remedies for key, value in remedy.change.items()}
+def _own_remedies(analysis: Analysis) -> Sequence[Remedy[Any]]:
+    """Return a question's own change without the nodes that complete it."""
+    return () if analysis.own_fix is None else analysis.own_fix.remedies
 
 
-def repeats_sizing(answer: Result) -> bool:
-    """Return whether an answer's own change adds nodes only for the growth, which the recommendation covers."""
-    change = _subject_change(answer)
-    return bool(change) and change != own_change(answer) and holds_with(answer.plan, change)
+def _subject_change(analysis: Analysis) -> dict[str, Any]:
+    return {key: value for remedy in _own_remedies(analysis) for key, value in remedy.change.items()}
 
 
-def competes(name: str, answer: Result, verdict: Verdict[Any]) -> bool:
-    """Return whether an answer proposes a design in place of the recommended one, and not an addition to it."""
-    change = own_change(answer)
+def repeats_sizing(analysis: Analysis) -> bool:
+    """Return whether a question's own change adds nodes only for the growth, which the recommendation covers."""
+    change = _subject_change(analysis)
+    return bool(change) and change != own_change(analysis) and holds_with(analysis.plan, change)
+
+
+def competes(name: str, analysis: Analysis, verdict: Verdict[Any]) -> bool:
+    """Return whether a question proposes a design in place of the recommended one, and not an addition to it."""
+    change = own_change(analysis)
     if not change or verdict.recommended is None or change == verdict.recommended.change:
         return False
     if name == "cache-size":  # its aim is a lower cost, which the options have weighed against disruption and headroom
         return True
     recommended_change = verdict.recommended.change
-    subject_change = _subject_change(answer)
-    needs_nodes = change != subject_change and not repeats_sizing(answer)
+    subject_change = _subject_change(analysis)
+    needs_nodes = change != subject_change and not repeats_sizing(analysis)
     return bool(recommended_change) and (needs_nodes or not recommended_change.keys().isdisjoint(subject_change))
 
 
-def _resize_clause(answer: AnswerWithFix) -> str:
-    return "" if repeats_sizing(answer) else answer._resize_clause
+Rule = Callable[[Any, str], Action | None]
+"""Returns the action of a question, given its analysis and its decision in words."""
 
 
-def _decision(urgency: Urgency, answer: Result) -> Action:
-    if answer._fix is not None and repeats_sizing(answer):
-        return Action(urgency, f"Use {listed(remedy.summary or remedy.label for remedy in answer._fix.remedies)}.")
-    text = f"Review the proposed setting. {SEE_APPENDIX}" if names_key(answer.decision) else f"{answer.decision}."
-    return Action(urgency, text)
+def _resize_clause(analysis: SubjectAnalysis) -> str:
+    return "" if repeats_sizing(analysis) else resize_clause(analysis)
 
 
-def _proposal(urgency: Urgency) -> Callable[[Result], Action | None]:
+def _as_decided(urgency: Urgency, analysis: Analysis, decision: str) -> Action:
+    if repeats_sizing(analysis):
+        return Action(urgency, f"Use {listed(remedy.summary or remedy.label for remedy in _own_remedies(analysis))}.")
+    return Action(urgency, f"Review the proposed setting. {SEE_APPENDIX}" if names_key(decision) else f"{decision}.")
+
+
+def _proposal(urgency: Urgency) -> Rule:
     """Return the rule of a question whose only action is its own checked change."""
-    return lambda answer: _decision(urgency, answer) if own_change(answer) else None
+    return lambda analysis, decision: _as_decided(urgency, analysis, decision) if own_change(analysis) else None
 
 
-def _data_loss(answer: "DataLoss") -> Action | None:
-    if not answer._needs_measure:
+def _data_loss(analysis: LossAnalysis, _: str) -> Action | None:
+    if analysis.advised_measure is None:
         return None
-    measure = answer.measures[answer.ranked[0]]
-    before = format_frequency(answer.now.total)
+    measure = analysis.measures[analysis.advised_measure]
+    before = format_frequency(analysis.planned_loss.total)
     after = format_frequency(measure.loss.total)
-    text = f"{measure.do}{_resize_clause(answer)}."
+    text = f"{measure.do}{_resize_clause(analysis)}."
     return Action(
         Urgency.DATA, text, f"Expected data loss drops from {before} to {after}.", question="Are there backups?"
     )
 
 
-def _moving_data(answer: "MovingData") -> Action | None:
-    is_overfull = answer.disk_after is not None and answer.disk_after > answer._disk_limit
-    return _decision(Urgency.DATA, answer) if own_change(answer) or is_overfull else None
+def _moving_data(analysis: CopyingAnalysis, decision: str) -> Action | None:
+    return _as_decided(Urgency.DATA, analysis, decision) if own_change(analysis) or analysis.lacks_room else None
 
 
-def _recovery(answer: "RecoveryByClients") -> Action | None:
-    if answer.overloaded or answer.seconds <= answer.enough:
+def _recovery(analysis: RecoveryAnalysis, _: str) -> Action | None:
+    if analysis.is_overloaded or analysis.recovers_in_time:
         return None
-    manner = "by itself" if answer._stays_down else "in time"
-    reason = f"The cluster does not recover {manner} from a {format_time(answer.outage)} outage."
-    if answer.best is None:
+    reason = f"The cluster {no_recovery_clause(analysis)} from a {format_time(analysis.outage)} outage."
+    if (setting := analysis.best_setting) is None:
         return Action(Urgency.UPTIME, "Prepare to shed load after an outage.", reason)
-    return Action(Urgency.UPTIME, f"Use {answer.best.words} in the clients{_resize_clause(answer)}.", reason)
+    return Action(Urgency.UPTIME, f"Use {setting.words} in the clients{_resize_clause(analysis)}.", reason)
 
 
-def _cold_cache(answer: "ColdCache") -> Action | None:
-    if answer.survives or not answer.worst.most_lost:
-        return None if answer.survives else Action(Urgency.UPTIME, "Warm the cache before use.", f"{answer.decision}.")
-    return _decision(Urgency.UPTIME, answer)
-
-
-def _hot_keys(answer: "HotKeys") -> Action | None:
-    needs_split = answer.pieces > 1 and answer._fix is None
-    return _decision(Urgency.UPTIME, answer) if own_change(answer) or needs_split else None
-
-
-def _failover(answer: "Failover") -> Action:
-    exceeds_budget = answer.used is not None and answer.used > 1
-    action = _decision(Urgency.UPTIME if exceeds_budget else Urgency.OPERATIONS, answer)
-    is_about_clients = not exceeds_budget and not own_change(answer)
-    return (
-        action._replace(question="What are the clients' retries?")
-        if is_about_clients and not answer.plan.design.clients
-        else action
-    )
-
-
-def _headroom(answer: "Headroom") -> Action | None:
-    if answer.lowest is None or not answer.lowest.rate:
+def _cold_cache(analysis: WarmUpAnalysis, decision: str) -> Action | None:
+    if analysis.survives:
         return None
-    text = alert_order(answer.evaluation.outlook, f"at {format_count(answer.lowest.rate)} requests/s.")
-    return Action(Urgency.OPERATIONS, text, f"At that load, {answer.beyond}.")
+    if not analysis.warm_up.most_lost:
+        return Action(Urgency.UPTIME, "Warm the cache before use.", f"{decision}.")
+    return _as_decided(Urgency.UPTIME, analysis, decision)
 
 
-def _tail_latency(answer: "TailLatency") -> Action | None:
-    return _decision(Urgency.TUNING, answer) if answer._recommends_speculation else None
+def _hot_keys(analysis: HotKeyAnalysis, decision: str) -> Action | None:
+    needs_split = analysis.sub_keys_needed > 1 and analysis.fix is None
+    return _as_decided(Urgency.UPTIME, analysis, decision) if own_change(analysis) or needs_split else None
 
 
-def _load_tests(answer: "LoadTests") -> Action:
-    return _decision(Urgency.EVIDENCE, answer)
+def _failover(analysis: FailoverAnalysis, decision: str) -> Action:
+    if analysis.exceeds_error_budget:
+        return _as_decided(Urgency.UPTIME, analysis, decision)
+    action = _as_decided(Urgency.OPERATIONS, analysis, decision)
+    if own_change(analysis) or analysis.plan.design.clients:
+        return action
+    return action._replace(question="What are the clients' retries?")
 
 
-CLUSTER_RULES: Mapping[str, Callable[[Any], Action | None]] = {
+def _headroom(analysis: HeadroomAnalysis, _: str) -> Action | None:
+    if (limit := analysis.lowest_limit) is None:
+        return None
+    text = alert_order(analysis.decision.outlook, f"at {format_count(limit.rate)} requests/s.")
+    return Action(Urgency.OPERATIONS, text, f"At that load, {beyond_clause(limit)}.")
+
+
+def _tail_latency(analysis: TailAnalysis, decision: str) -> Action | None:
+    return _as_decided(Urgency.TUNING, analysis, decision) if analysis.recommends_hedge else None
+
+
+CLUSTER_RULES: Mapping[str, Rule] = {
     "data-loss": _data_loss,
     "moving-data": _moving_data,
     "recovery": _recovery,
@@ -246,31 +248,31 @@ CLUSTER_RULES: Mapping[str, Callable[[Any], Action | None]] = {
     "failover": _failover,
     "headroom": _headroom,
     "tail-latency": _tail_latency,
-    "load-tests": _load_tests,
+    "load-tests": partial(_as_decided, Urgency.EVIDENCE),
 }
 """The action of each question about a cluster. That of any other question is its own checked change."""
 
 
-def _system_recovery(answer: "SystemAnswer") -> Action | None:
-    risk = retry_risk(answer.plan.system)
+def _system_recovery(analysis: Any, _: str) -> Action | None:
+    risk = retry_risk(analysis.plan.system)
     return Action(Urgency.UPTIME, "Prevent a retry storm.", risk) if risk else None
 
 
-def _system_failures(answer: "SystemAnswer") -> Action | None:
-    risk = cold_risk(answer.plan.system)
+def _system_failures(analysis: Any, _: str) -> Action | None:
+    risk = cold_risk(analysis.plan.system)
     return Action(Urgency.UPTIME, "Plan for cold caches.", risk) if risk else None
 
 
-def _system_headroom(answer: "SystemAnswer") -> Action | None:
-    verdict = answer.evaluation
-    limit = verdict.limit
-    if verdict.missed or verdict.words.unlimited(limit):
+def _system_headroom(analysis: Analysis, _: str) -> Action | None:
+    decision = analysis.decision
+    limit = decision.limit
+    if decision.missed or decision.words.unlimited(limit):
         return None
-    text = alert_order(verdict.outlook, f"for load that is {limit.factor - 1:,.0%} above today's.")
-    return Action(Urgency.OPERATIONS, text, f"At that load, {verdict.words.reached(limit)}.")
+    text = alert_order(decision.outlook, f"for load that is {limit.factor - 1:,.0%} above today's.")
+    return Action(Urgency.OPERATIONS, text, f"At that load, {decision.words.reached(limit)}.")
 
 
-SYSTEM_RULES: Mapping[str, Callable[[Any], Action | None]] = {
+SYSTEM_RULES: Mapping[str, Rule] = {
     "recovery": _system_recovery,
     "failures": _system_failures,
     "headroom": _system_headroom,
@@ -281,7 +283,7 @@ SYSTEM_RULES: Mapping[str, Callable[[Any], Action | None]] = {
 def answer_action(name: str, answer: Result, verdict: Verdict[Any], *, of_system: bool) -> Action | None:
     """Return what the answer to a question asks the reader to do, if anything."""
     rule = (SYSTEM_RULES if of_system else CLUSTER_RULES).get(name, _proposal(Urgency.TUNING))
-    action = rule(answer) if answer.applies else None
+    action = rule(answer._analysis, answer.decision) if answer.applies else None
     if action is None:
         return None
     if name == "headroom" and verdict.missed and answer.evaluation.holds:  # the answer includes the recommendation
@@ -299,10 +301,10 @@ def with_retries_together(actions: Sequence[Action], ask: Callable[[str], Any]) 
     failover = by_section.get("failover")
     if recovery is None or failover is None or failover.urgency != Urgency.OPERATIONS:
         return list(actions)
-    failover_answer = ask("failover")
-    if own_change(failover_answer):
+    analysis = ask("failover")._analysis
+    if own_change(analysis):
         return list(actions)
-    text = f"{recovery.text.removesuffix('.')}, and {failover_answer._retry_advice}."
+    text = f"{recovery.text.removesuffix('.')}, and {retry_advice(analysis)}."
     return [
         recovery._replace(text=text) if action is recovery else action for action in actions if action is not failover
     ]

@@ -53,8 +53,8 @@ def appendix(plan: BaseDescription, verdict: Verdict[Any], remaining: Verdict[An
 
 def _changes(verdict: Verdict[Any]) -> list[tuple[str, str]]:
     changes = []
-    for option in verdict.options:
-        if text := joined(keys_sentence(without_context(option._fix)), context_text(option._fix)):
+    for option, fix in zip(verdict.options, verdict.options.search.options, strict=True):
+        if text := joined(keys_sentence(without_context(fix)), context_text(fix)):
             changes.append((joined(option.label, "(recommended)" if option.recommended else ""), text))
     return changes
 

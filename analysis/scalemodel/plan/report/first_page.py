@@ -7,9 +7,11 @@ from typing import Any, NamedTuple
 
 from ..cluster_model.state.bill import PART_LABELS
 from ..cluster_model.wording.bill_wording import basis_and_exclusions_text
+from ..evaluation.decision import Decision
 from ..evaluation.display.option_table import figure_columns, tradeoff_text
 from ..evaluation.display.wording import horizon_text
 from ..evaluation.estimates.estimate_wording import estimate_sentence
+from ..evaluation.options import has_changes
 from ..evaluation.verdict import Verdict
 from ..forecasting import step_wording, wording
 from ..forecasting.budget import budget, on_demand_ratio
@@ -63,8 +65,9 @@ class Summary(NamedTuple):
 
 def summary(answer: Verdict[Any], description: str) -> Summary:
     """Return page 1 of the report of a cluster or of a system."""
+    decision = answer._decision
     outlook = answer.outlook
-    figures = _cost_figures(answer)
+    figures = _cost_figures(decision)
     steps: dict[str, list[str]] = {}
     assumptions = [*as_notes([description]), *as_notes(answer.files_read, "file")]
     if outlook is None:
@@ -73,27 +76,28 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
     else:
         figures = _date_figures(outlook) | figures | _yearly_cost_figure(outlook)
         if outlook.steps:
-            with_costs = not answer._has_option_table  # which has the same sizes at today's load
+            with_costs = not has_changes(decision.options)  # which has the same sizes at today's load
             steps = step_wording.shown_step_columns(outlook, step_wording.key_steps(outlook), with_costs=with_costs)
         assumptions += as_notes(_forecast_assumptions(outlook), "assumed")
         chart = draw(outlook, "", height=3.3)
         caption = "Monthly peak load and planned capacity"
     # Situations are in the table of targets, and risks are among the actions.
-    assumptions += [note for note in answer._notes if note.kind == "warning"]
+    notes = answer._notes
+    assumptions += [note for note in notes if note.kind == "warning"]
     return Summary(
-        finding=joined(_finding(answer), estimate_sentence(answer._estimates, with_keys=False)),
+        finding=joined(_finding(answer), estimate_sentence(decision.estimates, with_keys=False)),
         recommendation=recommendation(answer),
         figures=figures,
-        options=_option_rows(answer),
-        option_note=_option_note(answer),
+        options=_option_rows(decision),
+        option_note=_option_note(decision),
         steps=steps,
         left_out="" if outlook is None else step_wording.left_out(outlook),
-        costs=_cost_columns(answer),
-        cost_note=_cost_note(answer),
+        costs=_cost_columns(decision),
+        cost_note=_cost_note(decision),
         chart=chart,
         chart_caption=caption,
         assumptions=[note for note in assumptions if not names_key(note.text)],
-        last_line=last_line(answer._notes, with_keys=False),
+        last_line=last_line(notes, with_keys=False),
     )
 
 
@@ -104,10 +108,10 @@ def _finding(answer: Verdict[Any]) -> str:
     return joined(*without_keys([*map(sentence, answer.breaches), answer.lasts])) or "The finding is in the appendix."
 
 
-def _option_rows(answer: Verdict[Any]) -> list[OptionRow]:
-    if not answer._has_option_table:
+def _option_rows(decision: Decision[Any]) -> list[OptionRow]:
+    if not has_changes(decision.options):
         return []
-    columns = figure_columns(answer.options)
+    columns = figure_columns(decision.options)
     return [
         OptionRow(
             label=option.label,
@@ -115,45 +119,45 @@ def _option_rows(answer: Verdict[Any]) -> list[OptionRow]:
             recommended=option.recommended,
             figures={heading: cells[row] for heading, cells in columns.items()},
         )
-        for row, option in enumerate(answer.options)
+        for row, option in enumerate(decision.options)
     ]
 
 
-def _option_note(answer: Verdict[Any]) -> str:
+def _option_note(decision: Decision[Any]) -> str:
     """Explain the columns of the options that are not obvious."""
-    options = answer.options
+    options = decision.options
     sentences = ["Headroom is the extra load that an option can take today."]
     if any(option.chance is not None for option in options):
         sentences.append("Chance is the share of hot-key placements that meet the targets.")
-    if period := answer._period(answer._horizon):
-        sentences.append(horizon_text(answer.search, period))
+    if period := decision.period(decision.horizon):
+        sentences.append(horizon_text(decision.search, period))
         sentences.append("Costs are at today's load.")
     return joined(*sentences)
 
 
-def _cost_figures(answer: Verdict[Any]) -> dict[str, str]:
+def _cost_figures(decision: Decision[Any]) -> dict[str, str]:
     """Return the cost today. For a plan without a forecast, the cost with the recommendation follows."""
-    if answer.cost is None:
+    if decision.cost is None:
         return {}
-    currency = answer.words.currency
-    remark = " (an estimate)" if answer.bill.has_assumed_price else ""
-    figures = {f"Cost today{remark}": per_year(answer.cost, currency)}
-    option = answer.recommended
-    if answer.outlook is None and option is not None and option.change and option.cost is not None:
+    currency = decision.words.currency
+    remark = " (an estimate)" if decision.bill.has_assumed_price else ""
+    figures = {f"Cost today{remark}": per_year(decision.cost, currency)}
+    option = decision.recommended
+    if decision.outlook is None and option is not None and option.change and option.cost is not None:
         figures[f"Cost with the recommendation{remark}"] = per_year(option.cost, currency)
     return figures
 
 
-def _cost_columns(answer: Verdict[Any]) -> dict[str, list[str]]:
+def _cost_columns(decision: Decision[Any]) -> dict[str, list[str]]:
     """Return the yearly cost of each part, today and with the recommended change. Empty if nothing has a price."""
-    bills = {"now": answer.bill}
-    option = answer.recommended
-    if option is not None and option.change:
-        bills["recommended"] = option._fix.model.bill
+    bills = {"now": decision.bill}
+    fix = decision.options.search.recommended
+    if fix is not None and fix.change:
+        bills["recommended"] = fix.model.bill
     parts = [part for part in PART_LABELS if any(part in bill.parts for bill in bills.values())]
     if not any(bill.total for bill in bills.values()):
         return {}
-    currency = answer.words.currency
+    currency = decision.words.currency
     columns = {"part": [*(PART_LABELS[part] for part in parts), "total"]}
     for heading, bill in bills.items():
         cells = [money(bill.parts[part], currency) if part in bill.parts else "" for part in parts]
@@ -161,12 +165,12 @@ def _cost_columns(answer: Verdict[Any]) -> dict[str, list[str]]:
     return columns
 
 
-def _cost_note(answer: Verdict[Any]) -> str:
+def _cost_note(decision: Decision[Any]) -> str:
     """Write the price basis of the costs, with an assumed price, and what they leave out."""
-    option = answer.recommended
-    bill = answer.bill if option is None else option._fix.model.bill
-    price = answer._node_price if answer.bill.has_assumed_price else None
-    assumption = "" if price is None else f"A node is assumed to cost {per_year(price, answer.words.currency)}."
+    fix = decision.options.search.recommended
+    bill = decision.bill if fix is None else fix.model.bill
+    price = decision.node_price if decision.bill.has_assumed_price else None
+    assumption = "" if price is None else f"A node is assumed to cost {per_year(price, decision.words.currency)}."
     return joined(assumption, basis_and_exclusions_text(bill))
 
 
@@ -181,7 +185,7 @@ def _date_figures(outlook: Outlook) -> dict[str, str]:
 
 def _yearly_cost_figure(outlook: Outlook) -> dict[str, str]:
     reservation = outlook.reservation(on_demand_ratio(outlook))
-    bill = budget(outlook, outlook._billed_sizes, reservation, DEFAULT_MONTHS)
+    bill = budget(outlook, reservation, DEFAULT_MONTHS)
     if bill is None:
         return {}
     reserved_clause = "" if reservation is None else f", with {step_wording.nodes(reservation.nodes)} reserved"

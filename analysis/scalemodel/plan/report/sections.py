@@ -1,7 +1,7 @@
 """The sections of a report: each answer with its status and its action."""
 
 from base64 import b64encode
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from enum import Enum
 from typing import Any, NamedTuple
 
@@ -11,11 +11,11 @@ from ..evaluation.display.resource_use import ResourceUse
 from ..evaluation.verdict import Verdict
 from ..file.inputs.editing import BaseDescription
 from ..questions import Question, Result
+from ..questions.advice import Reminder, horizon_clause
+from ..questions.analysis import Analysis
 from ..questions.forecast import Forecast
-from ..questions.result import Reminder
-from ..questions.result import in_words as table_in_words
-from ..questions.subject_search import horizon_clause
 from ..questions.tables import displayed_columns
+from ..questions.tables import in_words as table_in_words
 from ..search.comparison.comparison import compare
 from ..values.note import summary_texts
 from ..values.text import counted, joined, listed, per_year
@@ -122,36 +122,37 @@ def judged(
     section = section._replace(name=name)
     if not answer.applies:
         return section
-    if competes(name, answer, verdict):
-        return _comparison(section, answer)
-    if own_change(answer) and verdict.recommended and own_change(answer) == verdict.recommended.change:
+    analysis = answer._analysis
+    if competes(name, analysis, verdict):
+        return _comparison(section, answer.numbers, analysis)
+    if own_change(analysis) and verdict.recommended and own_change(analysis) == verdict.recommended.change:
         return section._replace(status=Status.ACTION)  # the recommendation is its action
     action = answer_action(name, answer, verdict, of_system=of_system)
     if action is None:
         return section
-    if repeats_sizing(answer):  # the decision would name a size of its own
+    if repeats_sizing(analysis):  # the decision would name a size of its own
         section = section._replace(decision=f"{action.text} {action.reason}".strip().removesuffix("."))
     tradeoffs = [f"Trade-off: {listed(answer.tradeoffs)}."] if answer.tradeoffs and answer.evaluation.holds else []
     status = Status.UNSTATED if action.question else Status.ACTION
     return section._replace(status=status, action=action, reasons=(*section.reasons, *tradeoffs))
 
 
-def _comparison(section: ReportSection, answer: Result) -> ReportSection:
+def _comparison(section: ReportSection, numbers: Mapping[str, Any], analysis: Analysis) -> ReportSection:
     """State the figures of an answer's own design, in place of the advice to use it."""
-    fix = answer._fix
+    fix = analysis.own_fix
     assert fix is not None
-    verdict = answer.evaluation
-    option = verdict._option(fix, is_recommended=False)
+    decision = analysis.decision
+    option = decision.option_of(fix, is_recommended=False)
     design = f"The best design for this question alone has {counted(option.nodes, 'node')}"
     if section.name == "cache-size":
-        size = format_bytes(answer.numbers["cache_bytes"])
-        cache = f"a cache of {size}" if answer.numbers["pays"] else "no cache"
+        size = format_bytes(numbers["cache_bytes"])
+        cache = f"a cache of {size}" if numbers["pays"] else "no cache"
         design = f"The cheapest design has {cache} and {counted(option.nodes, 'node')}"
-    cost = "" if option.cost is None else f"It costs {per_year(option.cost, verdict.words.currency)} at today's load."
+    cost = "" if option.cost is None else f"It costs {per_year(option.cost, decision.words.currency)} at today's load."
     headroom = "" if option.headroom is None else f"Its headroom is {format_share(max(option.headroom, 0))}."
     chance = "" if option.chance is None else f"Its chance of meeting the targets is {option.chance:.0%}."
     lifetime = ""
-    if verdict.outlook is not None and (horizon := horizon_clause(verdict, fix)):
+    if decision.outlook is not None and (horizon := horizon_clause(decision, fix)):
         lifetime = f"It is sized {horizon}."
     tradeoffs = f"Trade-off: {listed(option.tradeoffs)}." if option.tradeoffs else ""
     return section._replace(

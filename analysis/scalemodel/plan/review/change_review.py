@@ -14,7 +14,7 @@ from .deletions import Deletion, deletion_of
 from .inputs import changed_inputs
 from .observations import moved_corrections, review_observations
 from .plan_review import review_alone
-from .result import SIZE_KEYS, Policy, Problem, Review
+from .result import SIZE_KEYS, Problem, Review, ReviewPolicy
 from .shards import review_shards
 from .speeds import merge_reviews, review_speeds
 from .targets import FILL_KEY, ChangedValue, changed_targets
@@ -24,7 +24,7 @@ REPLICATION_KEYS = ("writes", "min_in_sync", "replicas", "standbys", "zones")
 """Endings of the keys that are the likeliest cause if a change puts writes at risk."""
 
 
-def compare(review: Review, old: Version, new: Version, policy: Policy) -> None:
+def compare(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> None:
     """Add to a review what has changed since the base. A plan must also pass with the keys that it has deleted."""
     deletion = deletion_of(review.path, old, new, policy)
     review.targets = deletion.removed_checks
@@ -32,7 +32,9 @@ def compare(review: Review, old: Version, new: Version, policy: Policy) -> None:
     _compare_with_kept_keys(review, old, new, deletion, policy)
 
 
-def _compare_with_kept_keys(review: Review, old: Version, new: Version, deletion: Deletion, policy: Policy) -> None:
+def _compare_with_kept_keys(
+    review: Review, old: Version, new: Version, deletion: Deletion, policy: ReviewPolicy
+) -> None:
     for restoration in deletion.versions:
         second_review = review_alone(review.path, restoration.version, policy)
         _compare_versions(second_review, old, restoration.version, policy)
@@ -47,7 +49,7 @@ def _compare_with_kept_keys(review: Review, old: Version, new: Version, deletion
             return
 
 
-def _compare_versions(review: Review, old: Version, new: Version, policy: Policy) -> None:
+def _compare_versions(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> None:
     before = old.evaluation
     after = new.evaluation
     review.targets += changed_targets(old.plan, before, new.plan, after)

@@ -194,7 +194,8 @@ def _is_replaced(path: KeyPath, old: Mapping[str, Any], new: Mapping[str, Any], 
     if name == "replicas":
         return before.get("regions") != after.get("regions")
     if name in (*MACHINE_KEYS, *LOCAL_DISK_KEYS) and after.get("machine") not in (None, before.get("machine")):
-        store = plan._model.members.get(owner[1]) if owner else plan._model
+        model = plan._model
+        store = model.members.get(owner[1]) if owner else model
         return name in MACHINE_KEYS or (isinstance(store, ClusterModel) and not _is_on_volume(store))
     return any(key in after and key not in before for key in EQUIVALENT_KEYS.get(name, ()))
 

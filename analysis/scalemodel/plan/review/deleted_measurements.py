@@ -11,12 +11,12 @@ from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..file.inputs.editing import BaseDescription
 from ..values.text import listed
 from .deletions import removed_checks
-from .result import Policy, Problem, Review
+from .result import Problem, Review, ReviewPolicy
 from .speeds import judge_again
 from .version import Version
 
 
-def review_deleted_measurements(review: Review, old: Version, new: Version, policy: Policy) -> Version:
+def review_deleted_measurements(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> Version:
     """Judge a plan with the measurements that only its base has too, and return the stricter version."""
     plan = new.plan
     reasons = []

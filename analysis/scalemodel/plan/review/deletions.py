@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from ..values.text import joined, listed
 from .code_review import drift_problems
 from .deleted_keys import KeyPath, deleted_keys
-from .result import UNREADABLE, Policy, Problem
+from .result import UNREADABLE, Problem, ReviewPolicy
 from .targets import ChangedValue
 from .version import Version
 
@@ -40,7 +40,7 @@ class Deletion(NamedTuple):
     removed_checks: list[ChangedValue]
 
 
-def deletion_of(path: Path, old: Version, new: Version, policy: Policy) -> Deletion:
+def deletion_of(path: Path, old: Version, new: Version, policy: ReviewPolicy) -> Deletion:
     """Return the plan with the deleted keys that count against it, and then with all of them.
 
     The first version is needed because one deleted key can make up for another.

@@ -14,7 +14,7 @@ from ..file.inputs.differences import flattened
 from ..file.inputs.editing import BaseDescription
 from ..file.tables.observed import MEASUREMENTS, NOT_SET
 from ..values.text import listed
-from .result import Policy, Problem, Review
+from .result import Problem, Review, ReviewPolicy
 from .speeds import judge_again
 from .version import Version
 
@@ -22,7 +22,7 @@ VOLUME_KEYS = ("cluster.iops", "cluster.disk_bandwidth")
 """Limits of the observed design that cap what is not measured."""
 
 
-def review_observations(review: Review, old: Version, new: Version, policy: Policy) -> Version:
+def review_observations(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> Version:
     """Judge a plan with its unchanged measurements on the design of the base too, and return that version."""
     old_calibrations = {component.table: component.calibration for component in old.plan._calibrated}
     values = dict[str, Any]()

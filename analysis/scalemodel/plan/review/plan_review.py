@@ -14,15 +14,16 @@ from ..values.note import last_line
 from ..values.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes
-from .result import SIZE_KEYS, Policy, Problem, Review
+from .result import SIZE_KEYS, Problem, Review, ReviewPolicy
 from .targets import keys_of
 from .version import Version
 
 
-def review_alone(path: Path, version: Version, policy: Policy) -> Review:
+def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     """Return the review of a plan, without a comparison."""
     plan = version.plan
     evaluation: Any = version.evaluation
+    decision = evaluation._decision
     keys = (*keys_of(evaluation.failure.target), *SIZE_KEYS) if evaluation.failure else ("targets",)
     review = Review(
         path=path,
@@ -33,8 +34,8 @@ def review_alone(path: Path, version: Version, policy: Policy) -> Review:
         notes=[*evaluation.files_read, *scaling_notes(plan, policy.overrides), *date_notes(version)],
         doubts=doubtful(path),
         warnings=list(filter(None, [*evaluation.file_warnings, evaluation.warning, *evaluation.words.risks])),
-        estimates=evaluation._estimates,
-        assumptions=last_line(evaluation._assumptions(evaluation._estimates)),
+        estimates=decision.estimates,
+        assumptions=last_line(evaluation._assumptions(decision.estimates)),
     )
     if plan.uncertain:
         scenarios = evaluation.scenarios or simulate_scenarios(plan)
@@ -43,9 +44,9 @@ def review_alone(path: Path, version: Version, policy: Policy) -> Review:
             review.paragraphs = [f"{scenarios.title}.", "With the median of each input:", *evaluation.paragraphs]
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
-    shows_cost = evaluation._recommended_fix is not None or evaluation.search.over_budget is not None
-    if evaluation.bill.has_assumed_price and evaluation._node_price and (shows_cost or policy.base is not None):
-        price = per_year(evaluation._node_price, evaluation.words.currency)
+    shows_cost = decision.recommended_fix is not None or evaluation.search.over_budget is not None
+    if evaluation.bill.has_assumed_price and decision.node_price and (shows_cost or policy.base is not None):
+        price = per_year(decision.node_price, evaluation.words.currency)
         review.price_note = f"Costs assume {price} per node. Set cluster.price or cluster.machine."
     review.notes += code_notes(plan._code_links)
     review.problems += drift_problems(plan)
@@ -53,7 +54,7 @@ def review_alone(path: Path, version: Version, policy: Policy) -> Review:
     return review
 
 
-def _headroom_problems(version: Version, policy: Policy) -> Iterator[Problem]:
+def _headroom_problems(version: Version, policy: ReviewPolicy) -> Iterator[Problem]:
     if policy.min_headroom is not None and version.headroom < policy.min_headroom - 1e-9:
         headroom = headroom_text(version.headroom)
         minimum = percent_text(policy.min_headroom)

@@ -17,7 +17,7 @@ SIZE_KEYS = ("cluster.nodes", "cluster", "services")
 
 
 @dataclass(frozen=True)
-class Policy:
+class ReviewPolicy:
     """What a plan is compared with, and which changes fail.
 
     Attributes

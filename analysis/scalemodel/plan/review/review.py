@@ -13,7 +13,7 @@ from ..values.text import listed
 from .change_review import compare
 from .plan_files import FormerPlans, plans_in
 from .plan_review import review_alone
-from .result import UNREADABLE, Policy, Review
+from .result import UNREADABLE, Review, ReviewPolicy
 from .revision import Checkout, Revision, repository_of, revision_of
 from .version import Version
 
@@ -114,7 +114,7 @@ def _deletion(path: Path, base: str | None) -> Review:
     return Review(Path(os.path.relpath(path)), holds=True, paragraphs=[text], deleted=True)
 
 
-def reviews(files: Sequence[PlanFile], policy: Policy) -> Iterator[Review]:
+def reviews(files: Sequence[PlanFile], policy: ReviewPolicy) -> Iterator[Review]:
     """Yield the review of each plan.
 
     Raises
@@ -138,7 +138,7 @@ def reviews(files: Sequence[PlanFile], policy: Policy) -> Iterator[Review]:
         yield review
 
 
-def _read_base(review: Review, path: Path, policy: Policy) -> Version:
+def _read_base(review: Review, path: Path, policy: ReviewPolicy) -> Version:
     """Read the base without the overrides, so that they are changes, unless it is no plan without them."""
     try:
         base = Version.read(path)
@@ -153,7 +153,9 @@ def _read_base(review: Review, path: Path, policy: Policy) -> Version:
     return base
 
 
-def _read_base_before_terraform(review: Review, path: Path, terraform_plans: Sequence[Path], policy: Policy) -> Version:
+def _read_base_before_terraform(
+    review: Review, path: Path, terraform_plans: Sequence[Path], policy: ReviewPolicy
+) -> Version:
     """Read the base with the prior state of Terraform's plans. Without a usable one, its targets are still compared."""
     if not terraform_plans:
         return _read_base(review, path, policy)
@@ -172,7 +174,7 @@ def _read_base_before_terraform(review: Review, path: Path, terraform_plans: Seq
     return base
 
 
-def _compare_with_file(review: Review, version: Version, path: Path, policy: Policy) -> None:
+def _compare_with_file(review: Review, version: Version, path: Path, policy: ReviewPolicy) -> None:
     try:
         base = _read_base(review, path, policy)
     except UNREADABLE as error:
@@ -180,7 +182,9 @@ def _compare_with_file(review: Review, version: Version, path: Path, policy: Pol
     compare(review, base, version, policy)
 
 
-def _compare_with_revision(review: Review, version: Version, revision: Revision, path: Path, policy: Policy) -> None:
+def _compare_with_revision(
+    review: Review, version: Version, revision: Revision, path: Path, policy: ReviewPolicy
+) -> None:
     with TemporaryDirectory() as folder:
         checkout = Checkout(revision, Path(folder))
         copy = checkout.plan(path)

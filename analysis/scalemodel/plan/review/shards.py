@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from .result import Policy, Problem, Review
+from .result import Problem, Review, ReviewPolicy
 from .speeds import judge_again
 from .version import Version
 
@@ -13,7 +13,7 @@ KEPT_SHARDS = Problem(
 )
 
 
-def review_shards(review: Review, old: Version, new: Version, policy: Policy) -> Version:
+def review_shards(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> Version:
     """Judge a plan with the shards of its base too, and return that version."""
     plan = new.plan._with_shards_of(old.plan) if type(old.plan) is type(new.plan) else new.plan
     if plan is new.plan:

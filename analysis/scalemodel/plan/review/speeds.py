@@ -10,12 +10,12 @@ from ..file.inputs.editing import BaseDescription
 from ..file.inputs.stated_hits import hits_text, memory_changes
 from ..file.inputs.stated_speeds import MachineChange, StatedSpeed, core_changes, scaled_keys
 from .plan_review import review_alone
-from .result import Policy, Problem, Review
+from .result import Problem, Review, ReviewPolicy
 from .targets import ChangedValue
 from .version import Version
 
 
-def review_speeds(review: Review, old: Version, new: Version, policy: Policy) -> Version:
+def review_speeds(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> Version:
     """Judge a plan with its capacities and hits scaled to its new cores and memory too, and return that version."""
     changes = core_changes(_speeds(old.plan), _speeds(new.plan))
     review.notes += [scaled_note(change) for change in changes if change.scaled is None]
@@ -46,7 +46,7 @@ def review_speeds(review: Review, old: Version, new: Version, policy: Policy) ->
     return judge_again(review, new.with_values(scaled_keys([*changes, *smaller_caches])), smaller_nodes, policy)
 
 
-def judge_again(review: Review, version: Version, reasons: Sequence[Problem], policy: Policy) -> Version:
+def judge_again(review: Review, version: Version, reasons: Sequence[Problem], policy: ReviewPolicy) -> Version:
     """Judge a plan with the measurements of its base. If it fails only then, the reasons to do so are problems.
 
     A plan that fails as written still fails, because `evaluate` takes it as written.

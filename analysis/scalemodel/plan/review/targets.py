@@ -188,9 +188,11 @@ def _removed_lasting_events(old: BaseDescription, new: BaseDescription) -> Itera
 def _is_over(event: str, old: BaseDescription, new: BaseDescription) -> bool:
     """Return whether an event of the old plan lies before the date of the new plan."""
     when = old.value(f"events.{event}.in")
-    if isinstance(when, int | float) and old._timeline.start is not None:
-        when = old._timeline.start + datetime.timedelta(seconds=when)
-    return isinstance(when, datetime.date) and new._timeline.start is not None and when < new._timeline.start
+    old_date = old._timeline.start
+    new_date = new._timeline.start
+    if isinstance(when, int | float) and old_date is not None:
+        when = old_date + datetime.timedelta(seconds=when)
+    return isinstance(when, datetime.date) and new_date is not None and when < new_date
 
 
 def _is_event_as_severe(demand: Demand, event: str, load: float, failures: Lost) -> bool:

@@ -93,6 +93,13 @@ class Clients:
         return _recovery_time(self, *rounded_arguments(servable, rate, service), float(f"{stall:.2g}"))
 
 
+def default_clients() -> Clients:
+    """Return the clients of a plan without [clients], modelled on the defaults of cloud SDKs."""
+    from ....resilience import Policy, Retries
+
+    return Clients(Policy(timeout=DEFAULT_TIMEOUT, retries=Retries(DEFAULT_ATTEMPTS)))
+
+
 def single_attempt_clients() -> Clients:
     """Return the clients of an empty table [clients]."""
     from ....resilience import Policy

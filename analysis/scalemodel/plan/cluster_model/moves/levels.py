@@ -38,7 +38,7 @@ def _levels_with_weaker_reads(design: Design) -> Iterator[Consistency]:
     prefix = "LOCAL_" if len(design.regions) > 1 or "LOCAL" in str(current) else ""
     replicas_needed = sum(design.needed("reads").values())
     for reads in (f"{prefix}QUORUM", f"{prefix}ONE"):
-        level = Consistency(reads, current.writes)
+        level = Consistency.of((reads, current.writes))
         if (needed := sum(replace(design, consistency=level).needed("reads").values())) < replicas_needed:
             replicas_needed = needed
             yield level

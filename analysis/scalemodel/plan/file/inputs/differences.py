@@ -67,11 +67,12 @@ def current_name(key: str) -> str:
 def inputs_of(plan: BaseDescription) -> dict[str, KeyValue]:
     """Return the keys that a plan sets, or takes from its infrastructure code."""
     values_as_written = dict(flattened(read_toml(plan.file))) if plan.file is not None and plan.file.is_file() else {}
-    overridden_tables = tuple(f"{key}." for key in plan._overrides)
+    overrides = plan._overrides
+    overridden_tables = tuple(f"{key}." for key in overrides)
     values_as_written = {
         key: value for key, value in values_as_written.items() if not key.startswith(overridden_tables)
     }
-    values_as_written |= plan._overrides
+    values_as_written |= overrides
     inputs = {
         key: KeyValue(value, values_as_written.get(key, value))
         for key, value in flattened(plan._tables)

@@ -6,75 +6,29 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from itertools import islice, product
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from ...._planner.checks import Check, checks
 from ...._planner.moves import RESIZES, MoveChoice
-from ...._planner.situations import LEVELS, Level
 from ...._progress import steps
 from ...._reprs import summarised
 from ....errors import BAD_INPUT, InputError
-from ....units import years
-from ...cluster_model.checks.remote_clients import remote_misses
-from ...cluster_model.design.design import Design
-from ...cluster_model.model import ClusterModel
-from ...cluster_model.state.bill import Bill
-from ...cluster_model.state.guarantees import Guarantees
-from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.display.speed_wording import scaled_note, unscaled_note
-from ...evaluation.display.wording import Wording
-from ...evaluation.evaluate import evaluate
-from ...evaluation.verdict import Verdict
 from ...file.inputs.differences import alternatives_of, current_name, differences, inputs_of, value_text
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
 from ...file.inputs.normalise import as_in_a_file
 from ...file.inputs.stated_hits import memory_changes
 from ...file.inputs.stated_speeds import machine_changes, scaled_keys
-from ...values.note import NoteTexts, as_notes
-from .guarantees import RegionFailure, region_failure, worst_of
-from .option_sizes import is_outage, remaining_failure, resize_for_load, size_with_quorum, size_without_quorum
+from ...values.taught import forwarded
+from .evaluated_option import EvaluatedOption
+from .evaluated_option import Figures as Figures  # stored comparisons name this module
+from .option_sizes import resize_for_load, size_with_quorum, size_without_quorum
 from .varied_values import layout_keys, parsed_value, text_as_read
-
-if TYPE_CHECKING:
-    from ....services.components import Part
 
 MAX_OPTIONS = 10_000
 
-UNKNOWN_REGION_FAILURE = RegionFailure(None, None)
-
 CURRENT_PLAN_NAME = "current"
 """The name of the plan itself, beside its alternatives."""
-
-
-@dataclass(frozen=True)
-class Figures:
-    """The figures by which clusters and whole systems are compared.
-
-    Attributes
-    ----------
-    nodes : int, optional
-        None where a provider chooses the node count.
-    availability : float, optional
-        The availability of a key, or of the least available request.
-    p99 : mapping of str to float
-        Seconds at peak load: of reads and writes, or of each request. Infinite where they are not served.
-    stores : mapping of str to Design
-        The stores by name. For a single cluster, the name is empty.
-    region_failure : RegionFailure
-        The data lost and the time to recover when a region fails.
-    """
-
-    nodes: int | None
-    availability: float | None
-    p99: Mapping[str, float]
-    stores: Mapping[str, Design]
-    region_failure: RegionFailure = UNKNOWN_REGION_FAILURE
-
-    @property
-    def downtime(self) -> float | None:
-        """The seconds per year that the availability leaves."""
-        return None if self.availability is None else (1 - self.availability) * years
 
 
 @summarised("name")
@@ -112,148 +66,40 @@ class ComparedOption:
     lasts_horizon: bool = True
     _fits_load: bool = field(default=False, repr=False)
 
-    @cached_property
-    def evaluation(self) -> Verdict[Any]:
-        """What `evaluate` returns for the option."""
-        return evaluate(self.plan)
-
-    @property
-    def holds(self) -> bool:
-        """Whether all targets are met."""
-        return self.evaluation.holds
-
-    @property
-    def headroom(self) -> float:
-        """The share by which the load can grow before a target is missed. Negative if one is missed today."""
-        return self.evaluation.headroom
-
-    @property
-    def cost(self) -> float | None:
-        """The cost per year, or None if it is unknown or no size is enough."""
-        return None if self.has_no_size else self.evaluation.cost
-
-    @property
-    def bill(self) -> Bill:
-        """The cost per year by part. It is empty if no size is enough."""
-        return Bill({}) if self.has_no_size else self.evaluation.bill
-
-    @property
-    def nodes(self) -> int | None:
-        """The number of nodes, or None if a provider chooses it or no number is enough."""
-        return None if self.has_no_size else self.figures.nodes
-
-    @property
-    def _has_figures(self) -> bool:
-        """False if no size even carries the load, so that the figures are those of an arbitrary size."""
-        return self._fits_load or not self.has_no_size
-
-    @property
-    def _evaluated_nodes(self) -> int | None:
-        return self.figures.nodes if self._has_figures else None
-
-    @property
-    def _evaluated_cost(self) -> float | None:
-        return self.evaluation.cost if self._has_figures else None
-
-    @property
-    def _guarantees(self) -> dict[str, Guarantees]:
-        """The guarantees by store. For a single cluster, the name is empty."""
-        return dict(self.evaluation.planned._guarantees)
-
-    @property
-    def _availability_target(self) -> float | None:
-        """The lowest target on availability, or the one that is missed."""
-        missed_targets = [check.target for check in self.evaluation.missed]
-        for targets in (missed_targets, self.evaluation.planned.targets):
-            if limits := [target.limit for target in targets if target.metric.name == "availability" and target.limit]:
-                return min(limits)
-        return None
-
-    @property
-    def notes(self) -> tuple[str, ...]:
-        """The warnings about the option, and the defaults that its figures and prices depend on."""
-        if self.has_no_size:
-            return ()
-        sizing_notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
-        reading_warnings = self.evaluation.file_warnings if self.evaluation._calibrated else []
-        warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
-        return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
+    evaluation = forwarded("_record", EvaluatedOption.evaluation)
+    holds = forwarded("_record", EvaluatedOption.holds)
+    headroom = forwarded("_record", EvaluatedOption.headroom)
+    cost = forwarded("_record", EvaluatedOption.cost)
+    bill = forwarded("_record", EvaluatedOption.bill)
+    nodes = forwarded("_record", EvaluatedOption.nodes)
+    notes = forwarded("_record", EvaluatedOption.notes)
+    remaining_cause = forwarded("_record", EvaluatedOption.remaining_cause)
+    tolerates = forwarded("_record", EvaluatedOption.tolerates)
+    figures = forwarded("_record", EvaluatedOption.figures)
 
     @cached_property
-    def _failure(self) -> tuple[Wording, Check] | None:
-        """The missed check to report, with the words for its model. More nodes do not fix it if no size is enough."""
-        verdict = self.evaluation
-        check = next(filter(is_outage, verdict.missed), None)
-        if check is None and self.has_no_size:
-            check = remaining_failure(verdict.planned)
-            if check is not None and self._fits_load and not is_outage(check):  # quote the size that the table shows
-                check = next(
-                    (missed for missed in verdict.missed if missed.target == check.target), verdict.failure or check
-                )
-        check = check or verdict.failure
-        if check is None:
-            return None
-        return ClusterWording(check.model) if isinstance(check.model, ClusterModel) else verdict.words, check
-
-    @property
-    def remaining_cause(self) -> str:
-        """Why the option misses its targets even with ample nodes. Empty unless no size is enough."""
-        if not self.has_no_size or self._failure is None:
-            return ""
-        words, check = self._failure
-        return words.failure(check)
-
-    @cached_property
-    def tolerates(self) -> tuple[Level, ...]:
-        """The single failures with which the targets are met at peak, whether the plan requires that or not."""
-        model = self.evaluation.planned
-        targets = [target for target in model.targets if target.metric.per_situation]
-        failures = {level: model.demand.failure((level,)) for level in LEVELS if not model.demand.exhausted((level,))}
-        return tuple(
-            level
-            for level, failure in failures.items()
-            if not any(check.missed for check in checks(model, targets, [failure]))
+    def _record(self) -> EvaluatedOption:
+        return EvaluatedOption(
+            name=self.name,
+            plan=self.plan,
+            changes=self.changes,
+            note=self.note,
+            speed_notes=self.speed_notes,
+            is_sized=self.is_sized,
+            has_no_size=self.has_no_size,
+            lasts_horizon=self.lasts_horizon,
+            fits_load=self._fits_load,
         )
-
-    @cached_property
-    def _remote_misses(self) -> list[tuple[str, str]]:
-        """The side, "read" or "write", and the region of each latency target that only other regions miss."""
-        model = self.evaluation.planned
-        misses = remote_misses(model) if isinstance(model, ClusterModel) else ()
-        return [(miss.target.partition("_")[0], miss.region) for miss in misses]
-
-    @cached_property
-    def _hit_ratios(self) -> dict[str, float]:
-        """The hit ratio of each cache at peak load. That of a single cluster has an empty name."""
-        planned = self.evaluation.planned
-        if not isinstance(planned, ClusterModel):
-            return {name: part.hits for name, part in planned.system.parts.items() if part.kind == "cache"}
-        hits = planned.model.hits(planned.workload.load.peak())
-        return {} if hits is None else {"": hits.hit_ratio}
-
-    def _p99_from(self, side: str, region: str) -> float | None:
-        """Return the p99 of a side at peak for the clients of a region, or None if the option has none there."""
-        model = self.evaluation.planned
-        if not isinstance(model, ClusterModel) or region not in model.design.regions:
-            return None
-        latencies = model.state(model.demand.at_peak).latencies_from(f"{side}s", model.design.regions.index(region))
-        return max((float(latency.quantile(0.99)) for latency in latencies), default=None)
-
-    @cached_property
-    def figures(self) -> Figures:
-        """The nodes, availability and latencies."""
-        model = self.evaluation.planned
-        return _cluster_figures(model) if isinstance(model, ClusterModel) else _system_figures(model)
 
     def sized(self, choice: MoveChoice = RESIZES) -> "ComparedOption":
         """Return the option with the best resize that lasts until its horizon, or with a note that there is none."""
-        verdict = self.evaluation
-        search = verdict._search_with(choice, verdict._horizon)
+        decision = self._record.decision
+        search = decision.search_with(choice, decision.horizon)
         if (fix := search.over_budget or search.recommended) is not None:
             sized_model = fix.model
             sizes = dict(fix.change)
-        elif (sized_model := size_with_quorum(verdict._at_horizon)) is not None:
-            sizes = dict(sized_model.resized(verdict.planned))
+        elif (sized_model := size_with_quorum(decision.at_horizon)) is not None:
+            sizes = dict(sized_model.resized(decision.planned))
         else:
             return replace(self._sized_for_load(choice), note="No number of nodes is enough.", has_no_size=True)
         larger_size = size_without_quorum(sized_model)
@@ -262,7 +108,7 @@ class ComparedOption:
             self._with_sizes(sizes),
             note=note,
             is_sized=True,
-            moves=tuple(verdict._move_names(choice)),
+            moves=tuple(decision.move_names(choice)),
             lasts_horizon=search.lasts_horizon or search.over_budget is not None,
         )
 
@@ -274,49 +120,6 @@ class ComparedOption:
     def _with_sizes(self, sizes: Mapping[str, Any]) -> "ComparedOption":
         changes = {**self.changes, **{current_name(key): value for key, value in sizes.items()}}
         return replace(self, plan=self.plan.with_values(sizes), changes=changes)
-
-
-def _cluster_figures(model: ClusterModel) -> Figures:
-    state = model.state(model.demand.at_peak)
-    read_fraction = model.workload.read_fraction
-    sides = {"read": (state.reads, read_fraction), "write": (state.writes, 1 - read_fraction)}
-    p99 = {
-        side: math.inf if latency is None else float(latency.quantile(0.99))
-        for side, (latency, share) in sides.items()
-        if share > 0
-    }
-    nodes = None if model.design.placing.partition else model.design.nodes
-    return Figures(
-        nodes=nodes,
-        availability=state.uptime,
-        p99=p99,
-        stores={"": model.design},
-        region_failure=region_failure(model.design),
-    )
-
-
-def _system_figures(model: Any) -> Figures:
-    from ..designs.system_figures import p99_name, system_figures  # imported late, as most plans have one cluster
-
-    figures = system_figures(model)
-    p99 = {request.name: figures[p99_name(request)] for request in model.system.requests}
-    stores = {name: store.design for name, store in model.stores.items()}
-    return Figures(
-        nodes=int(figures["nodes"]),
-        availability=1 - figures["unavailability"],
-        p99=p99,
-        stores=stores,
-        region_failure=worst_of(_component_region_failure(part, stores) for part in model.system.parts.values()),
-    )
-
-
-def _component_region_failure(part: "Part", stores: Mapping[str, Design]) -> RegionFailure:
-    """Return what a region failure does to a component. Only stores count as losing data."""
-    if part.name in stores:
-        return region_failure(stores[part.name])
-    if part.kind == "store":  # its replication is unknown
-        return UNKNOWN_REGION_FAILURE if part.regions > 1 else RegionFailure(math.inf, math.inf)
-    return RegionFailure(0.0, 0.0 if part.regions > 1 else math.inf)
 
 
 def with_alternatives(plan: BaseDescription, *, is_sized: bool = False) -> list[ComparedOption]:

@@ -49,6 +49,7 @@ from .comparison_wording import (
     tradeoff_text,
     unsafe_level_text,
 )
+from .evaluated_option import EvaluatedOption
 from .guarantees import RegionFailure
 from .option_sizes import resizes_for
 
@@ -91,27 +92,31 @@ class Comparison(Shown, Taught):
     _taught = ("title", "decision", "reasons", "best", "options", "checks", "notes", "plot", "to_frame", "to_dict")
 
     @cached_property
-    def _first_by_plan(self) -> dict[BaseDescription, ComparedOption]:
+    def _records(self) -> list[EvaluatedOption]:
+        return [option._record for option in self.options]
+
+    @cached_property
+    def _first_by_plan(self) -> dict[BaseDescription, EvaluatedOption]:
         """The first option with each design. Only the frames and the JSON repeat a design under another name."""
-        first_options: dict[BaseDescription, ComparedOption] = {}
-        for option in self.options:
+        first_options: dict[BaseDescription, EvaluatedOption] = {}
+        for option in self._records:
             first_options.setdefault(option.plan, option)
         return first_options
 
     @property
-    def _distinct(self) -> list[ComparedOption]:
+    def _distinct(self) -> list[EvaluatedOption]:
         return list(self._first_by_plan.values())
 
     @property
     def _repeat_notes(self) -> list[str]:
         return [
             f'"{option.name}" is the same design as "{first.name}".'
-            for option in self.options
+            for option in self._records
             if (first := self._first_by_plan[option.plan]) is not option
         ]
 
     @cached_property
-    def _passing(self) -> list[ComparedOption]:
+    def _passing(self) -> list[EvaluatedOption]:
         """The options that meet all targets, by cost or else by nodes, but with the best one first."""
         options = [option for option in self._distinct if option.holds]
         if all(option.cost is not None for option in options):
@@ -123,11 +128,11 @@ class Comparison(Shown, Taught):
         least_loss = min(map(self._write_safety_lost, options))
         safe_options = [option for option in options if self._write_safety_lost(option) == least_loss]
         cheapest_options = [option for option in safe_options if costs_the_same(option, safe_options[0])]
-        best = max(cheapest_options, key=lambda option: sorted(store.strength for store in option._guarantees.values()))
+        best = max(cheapest_options, key=lambda option: sorted(store.strength for store in option.guarantees.values()))
         return sorted(options, key=lambda option: option is not best)
 
-    def _write_safety_lost(self, option: ComparedOption) -> int:
-        return write_safety_lost(self._first_guarantees, option._guarantees)
+    def _write_safety_lost(self, option: EvaluatedOption) -> int:
+        return write_safety_lost(self._first_guarantees, option.guarantees)
 
     @property
     def best(self) -> str | None:
@@ -188,10 +193,10 @@ class Comparison(Shown, Taught):
     def _estimates(self) -> list[Estimate]:
         """The guesses that decide the verdict on an option. Those of the best option come first."""
         estimates = []
-        failing_options = [option for option in self.options if not option.holds]
+        failing_options = [option for option in self._records if not option.holds]
         for option in (*self._passing, *failing_options):
             outcome = f'"{option.name}" {"fails" if option.holds else "passes"}'
-            estimates += [estimate._replace(outcome=outcome) for estimate in option.evaluation._verdict_estimates]
+            estimates += [estimate._replace(outcome=outcome) for estimate in option.decision.verdict_estimates]
         first_estimates = {estimate.variation.name: estimate for estimate in reversed(estimates)}
         return [estimate for estimate in estimates if estimate is first_estimates[estimate.variation.name]]
 
@@ -221,7 +226,7 @@ class Comparison(Shown, Taught):
             "risks.down.region",
             *(estimate.variation.key for estimate in self._estimates[:MAX_GUESSES_NAMED]),
         ]
-        notes = {option: notes_behind(option.notes) for option in self.options}
+        notes = {option: notes_behind(option.notes) for option in self._records}
         assumptions = last_line([note for note in chain(*notes.values()) if note.key not in named_keys])
         texts = (
             *self._skipped_notes,
@@ -229,34 +234,34 @@ class Comparison(Shown, Taught):
             *self._grouped(cause_notes),
             f"Sized with these moves: {listed(self.moves)}." if self.moves else "",
             *self._grouped(lambda option: (note.text for note in notes[option] if note.kind in kinds)),
-            *notes_on_terms(self.options),
+            *notes_on_terms(self._records),
             assumptions,
             LEGEND,
         )
         return tuple(filter(None, texts))
 
-    def _grouped(self, texts_of: Callable[[ComparedOption], Iterable[str]]) -> list[str]:
+    def _grouped(self, texts_of: Callable[[EvaluatedOption], Iterable[str]]) -> list[str]:
         """Return each text of the options once, after the names of those that have it unless all do."""
         names_by_text: dict[str, list[str]] = {}
-        for option in self.options:
+        for option in self._records:
             for text in dict.fromkeys(filter(None, texts_of(option))):
                 names_by_text.setdefault(text, []).append(f'"{option.name}"')
         return [
-            text if len(names) == len(self.options) else f"{listed(names)}: {text}"
+            text if len(names) == len(self._records) else f"{listed(names)}: {text}"
             for text, names in names_by_text.items()
         ]
 
     @cached_property
     def _shown_rows(self) -> list[list[TableEntry]]:
         """The table without what goes without saying: a row a second time, and the loss of the only region."""
-        hidden_labels = ["cluster.nodes", *(() if has_regions(self.options) else REGION_LABELS)]
+        hidden_labels = ["cluster.nodes", *(() if has_regions(self._records) else REGION_LABELS)]
         rows = rows_of(self._distinct, self._first_inputs) if self._repeat_notes else self._rows
         return [row for i, row in enumerate(rows) if row[0].text not in hidden_labels and row not in rows[:i]]
 
     @cached_property
     def _rows(self) -> list[list[TableEntry]]:
         """The table with its header row: a column for each option."""
-        return rows_of(self.options, self._first_inputs)
+        return rows_of(self._records, self._first_inputs)
 
     @property
     def in_words(self) -> "pd.DataFrame":
@@ -266,7 +271,7 @@ class Comparison(Shown, Taught):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each option, and a column for each changed key and each figure, in base units."""
-        return frame_of(self.options)
+        return frame_of(self._records)
 
     @property
     def checks(self) -> "pd.DataFrame":
@@ -274,7 +279,7 @@ class Comparison(Shown, Taught):
         keys = ["subject", "metric", "situation"]
         columns = {
             option.name: {tuple(check[key] for key in keys): check["value"] for check in _checks(option)}
-            for option in self.options
+            for option in self._records
         }
         return pd.DataFrame(columns).rename_axis(keys)
 
@@ -293,12 +298,12 @@ class Comparison(Shown, Taught):
                 "tolerates": list(option.tolerates),
                 **option.bill.to_dict(),
                 "stores": [_store_dict(name, design) for name, design in option.figures.stores.items()],
-                "caches": [{"name": name, "hit_ratio": float(hits)} for name, hits in option._hit_ratios.items()],
+                "caches": [{"name": name, "hit_ratio": float(hits)} for name, hits in option.hit_ratios.items()],
                 "region_failure": _region_failure_dict(option.figures.region_failure),
                 "checks": _checks(option),
                 **size_and_downtime(option),
             }
-            for option in self.options
+            for option in self._records
         ]
         notes = list(self.notes[:-1])
         return {
@@ -347,7 +352,7 @@ class Comparison(Shown, Taught):
         )
 
     def _repr_html_(self) -> str:
-        if len(self.options) > MAX_COLUMNS:
+        if len(self._records) > MAX_COLUMNS:
             return html_table(self.to_frame().drop(columns="changes"), self.title)
         reasons = "".join(f"<br>{html_text(reason)}" for reason in self._summary[0])
         notes = "".join(f"\n<p><small>{html_text(note)}</small></p>" for note in self._shown_notes)
@@ -440,7 +445,7 @@ def _wrapped(entry: TableEntry, width: int, *, splits_names: bool) -> list[Table
     return [entry._replace(text=line) for line in lines]
 
 
-def _checks(option: ComparedOption) -> list[dict[str, Any]]:
+def _checks(option: EvaluatedOption) -> list[dict[str, Any]]:
     """Return every check of an option. `met` is None where the target does not apply or cannot be checked."""
     rows = []
     for check in option.evaluation.checks:

@@ -12,9 +12,9 @@ from ....units import years
 from ...evaluation.display.table import COLOURS, MET_MARK, MISSED_MARK
 from ...evaluation.figures import headroom_text
 from ...values.text import money
-from .alternatives import ComparedOption
 from .comparison_rows import latency_text
 from .comparison_wording import failure_clause
+from .evaluated_option import EvaluatedOption
 
 MARKERS = "osD^vPX*"
 """One for each option. More options are drawn as bars."""
@@ -55,8 +55,8 @@ class OptionStyle(NamedTuple):
 
 
 def comparison_chart(
-    options: Sequence[ComparedOption],
-    weaker: Sequence[ComparedOption],
+    options: Sequence[EvaluatedOption],
+    weaker: Sequence[EvaluatedOption],
     best: str | None,
     plan_name: str,
     ax: "Axes | None",
@@ -82,16 +82,16 @@ def _titled(ax: "Axes", plan_name: str, subject: str) -> "Axes":
     return ax
 
 
-def _expense(options: Sequence[ComparedOption]) -> PlottedFigure:
+def _expense(options: Sequence[EvaluatedOption]) -> PlottedFigure:
     """Return the costs, or the nodes where a cost is unknown."""
-    if any(option._has_figures and option._evaluated_cost is None for option in options):
-        return PlottedFigure("nodes", [option._evaluated_nodes for option in options], "{:,.0f}".format)
+    if any(option.has_figures and option.evaluated_cost is None for option in options):
+        return PlottedFigure("nodes", [option.evaluated_nodes for option in options], "{:,.0f}".format)
     is_usd = all(option.evaluation.words.currency == "USD" for option in options)
-    costs = [option._evaluated_cost for option in options]
+    costs = [option.evaluated_cost for option in options]
     return PlottedFigure("cost per year (USD)" if is_usd else "cost per year", costs, money)
 
 
-def _capacity_panels(options: Sequence[ComparedOption]) -> list[PlottedFigure]:
+def _capacity_panels(options: Sequence[EvaluatedOption]) -> list[PlottedFigure]:
     headrooms = [None if option.has_no_size else option.headroom for option in options]
     panels = [PlottedFigure("headroom", headrooms, headroom_text)]
     if any(option.evaluation.outlook is not None for option in options):
@@ -100,7 +100,7 @@ def _capacity_panels(options: Sequence[ComparedOption]) -> list[PlottedFigure]:
             PlottedFigure("months left", months, lambda count: "lasts" if count == math.inf else f"{count:.0f}")
         )
     for subject in options[0].figures.p99:
-        latencies = [option.figures.p99.get(subject) if option._has_figures else None for option in options]
+        latencies = [option.figures.p99.get(subject) if option.has_figures else None for option in options]
         panels.append(PlottedFigure(f"{printable(subject)} p99", latencies, latency_text))
     return panels
 
@@ -109,7 +109,7 @@ def _label(*texts: str) -> str:
     return plot_text("\n".join(textwrap.fill(printable(text), MAX_LABEL_WIDTH, max_lines=4) for text in texts))
 
 
-def _style_of(option: ComparedOption, *, can_lose_writes: bool, is_best: bool) -> OptionStyle:
+def _style_of(option: EvaluatedOption, *, can_lose_writes: bool, is_best: bool) -> OptionStyle:
     if not option.holds:
         label = _label(f"{option.name} fails:", failure_clause(option))
         return OptionStyle(name=label, colour=COLOURS[MISSED_MARK], fill="none", hatch="//")
@@ -126,7 +126,7 @@ def _height_for(line_count: int) -> float:
 
 
 def _scatter(
-    options: Sequence[ComparedOption],
+    options: Sequence[EvaluatedOption],
     styles: Sequence[OptionStyle],
     expense: PlottedFigure,
     downtime: PlottedFigure,
@@ -151,7 +151,7 @@ def _scatter(
                     va="top",
                     weight="bold",
                 )
-        targets = {option._availability_target for option in options}
+        targets = {option.availability_target for option in options}
         if len(targets) == 1 and (target := targets.pop()) and target < 1:
             allowed_minutes = (1 - target) * years / 60
             ax.axhline(allowed_minutes, color="black", linestyle=":", linewidth=1.2)

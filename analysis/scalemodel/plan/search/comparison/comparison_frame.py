@@ -9,16 +9,16 @@ from ....errors import InputError
 from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...file.inputs.differences import current_name, value_text
 from ...values.text import joined
-from .alternatives import ComparedOption
+from .evaluated_option import EvaluatedOption
 from .varied_values import parsed_value
 
 LIFETIME_TYPES = {"months": "Int64", "runs_out": "datetime64[s]"}
 
 
-def frame_of(options: Sequence[ComparedOption]) -> "pd.DataFrame":
+def frame_of(options: Sequence[EvaluatedOption]) -> "pd.DataFrame":
     """Return the options as rows, in base units."""
     keys = list(dict.fromkeys(key for option in options for key in option.changes))
-    caches = dict.fromkeys(cache for option in steps(options, "Evaluating") for cache in option._hit_ratios)
+    caches = dict.fromkeys(cache for option in steps(options, "Evaluating") for cache in option.hit_ratios)
     rows = [
         {"name": option.name, **{key: _cell(option, key) for key in keys}}
         | {"holds": option.holds, "headroom": option.headroom, "nodes": option.nodes, "cost": option.cost}
@@ -28,21 +28,21 @@ def frame_of(options: Sequence[ComparedOption]) -> "pd.DataFrame":
         | size_and_downtime(option)
         | {
             joined(store, name): value
-            for store, guarantees in option._guarantees.items()
+            for store, guarantees in option.guarantees.items()
             for name, value in guarantee_values(guarantees).items()
         }
-        | {joined(cache, "hit_ratio"): option._hit_ratios.get(cache, 0.0) for cache in caches}
+        | {joined(cache, "hit_ratio"): option.hit_ratios.get(cache, 0.0) for cache in caches}
         for option in steps(options, "Evaluating")
     ]
     return pd.DataFrame(rows).astype(LIFETIME_TYPES)
 
 
-def size_and_downtime(option: ComparedOption) -> dict[str, Any]:
+def size_and_downtime(option: EvaluatedOption) -> dict[str, Any]:
     """Return the seconds of downtime per year, and the size that the figures describe, even if no size passes."""
     return {
         "downtime": option.figures.downtime,
-        "evaluated_nodes": option._evaluated_nodes,
-        "evaluated_cost": option._evaluated_cost,
+        "evaluated_nodes": option.evaluated_nodes,
+        "evaluated_cost": option.evaluated_cost,
     }
 
 
@@ -56,7 +56,7 @@ def guarantee_values(guarantees: Guarantees) -> dict[str, Any]:
     }
 
 
-def _cell(option: ComparedOption, key: str) -> Any:
+def _cell(option: EvaluatedOption, key: str) -> Any:
     """Return an option's value of a key, or its default. A list or a table is text, so that rows can be grouped."""
     plan = option.plan
     value = plan.value(key)

@@ -20,7 +20,7 @@ from ...evaluation.display.wording import with_unit
 from ...evaluation.figures import headroom_text
 from ...file.inputs.differences import KeyValue, value_text
 from ...values.text import digits_near, joined, money
-from .alternatives import ComparedOption
+from .evaluated_option import EvaluatedOption
 
 NO_SIZE_MARK = "–"
 """The figures of an option for which no size carries the load."""
@@ -30,7 +30,7 @@ REGION_LABELS = ("region fails: data lost", "region fails: recovery")
 LabelledCells = tuple[str, list[str]]
 
 
-def rows_of(options: Sequence[ComparedOption], first_inputs: Mapping[str, KeyValue]) -> list[list[TableEntry]]:
+def rows_of(options: Sequence[EvaluatedOption], first_inputs: Mapping[str, KeyValue]) -> list[list[TableEntry]]:
     """Return the table with its header row: a column for each option."""
     verdicts = [TableEntry("pass", MET_MARK) if option.holds else TableEntry("fail", MISSED_MARK) for option in options]
     return [
@@ -40,12 +40,12 @@ def rows_of(options: Sequence[ComparedOption], first_inputs: Mapping[str, KeyVal
     ]
 
 
-def _of_sized(options: Sequence[ComparedOption], rows: Iterable[LabelledCells]) -> Iterator[LabelledCells]:
+def _of_sized(options: Sequence[EvaluatedOption], rows: Iterable[LabelledCells]) -> Iterator[LabelledCells]:
     """Leave out the figures of an option that no size fits, because they are those of its original size."""
     for label, cells in rows:
         yield (
             label,
-            [cell if option._has_figures else NO_SIZE_MARK for option, cell in zip(options, cells, strict=True)],
+            [cell if option.has_figures else NO_SIZE_MARK for option, cell in zip(options, cells, strict=True)],
         )
 
 
@@ -57,13 +57,13 @@ def _all_keys(mappings: Iterable[Mapping[str, Any]]) -> Sequence[str]:
     return list(dict.fromkeys(key for mapping in mappings for key in mapping))
 
 
-def _differences(options: Sequence[ComparedOption], first_inputs: Mapping[str, KeyValue]) -> Iterator[LabelledCells]:
+def _differences(options: Sequence[EvaluatedOption], first_inputs: Mapping[str, KeyValue]) -> Iterator[LabelledCells]:
     yield "", [option.name for option in options]
     for key in sorted(_all_keys(option.changes for option in options)):
         first_value = first_inputs[key].typed if key in first_inputs else None
         cells = [
             NO_SIZE_MARK
-            if not option._has_figures and key.endswith(".nodes")
+            if not option.has_figures and key.endswith(".nodes")
             else value_text(with_unit(key, option.changes.get(key, first_value)))
             for option in options
         ]
@@ -73,31 +73,31 @@ def _differences(options: Sequence[ComparedOption], first_inputs: Mapping[str, K
             yield joined(store, "replicas by region"), _store_cells(options, store, split_text)
 
 
-def _store_cells(options: Sequence[ComparedOption], store: str, format_design: Callable[[Design], str]) -> list[str]:
+def _store_cells(options: Sequence[EvaluatedOption], store: str, format_design: Callable[[Design], str]) -> list[str]:
     designs = (option.figures.stores.get(store) for option in options)
     return ["" if design is None else format_design(design) for design in designs]
 
 
-def _results(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
-    for cache in _all_keys(option._hit_ratios for option in options):
-        if len(set(cells := [format_share(option._hit_ratios.get(cache, 0.0)) for option in options])) > 1:
+def _results(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
+    for cache in _all_keys(option.hit_ratios for option in options):
+        if len(set(cells := [format_share(option.hit_ratios.get(cache, 0.0)) for option in options])) > 1:
             yield joined(cache, "hit ratio"), cells
     for subject in _all_keys(option.figures.p99 for option in options):
         yield f"{subject} p99", [p99_text(option, subject) for option in options]
-    for side, region in dict.fromkeys(miss for option in options for miss in option._remote_misses):
-        yield f"{side} p99 in {region}", [latency_text(option._p99_from(side, region)) for option in options]
+    for side, region in dict.fromkeys(miss for option in options for miss in option.remote_misses):
+        yield f"{side} p99 in {region}", [latency_text(option.p99_from(side, region)) for option in options]
     yield "headroom", [NO_SIZE_MARK if option.has_no_size else headroom_text(option.headroom) for option in options]
     yield "availability", [option_availability_text(option) for option in options]
     yield "downtime per year", [downtime_text(option) for option in options]
 
 
-def _guarantees(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
+def _guarantees(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
     stores = _all_keys(option.figures.stores for option in options)
     for store in stores:
         if any(slas := _store_cells(options, store, _sla_text)):
             yield joined(store, "SLA"), slas
-    for store in _all_keys(option._guarantees for option in options):
-        records = [option._guarantees.get(store) for option in options]
+    for store in _all_keys(option.guarantees for option in options):
+        records = [option.guarantees.get(store) for option in options]
         for level in LEVELS if has_regions(options) else LEVELS[:-1]:
             counts = [str(record.survived[level]) if record else "" for record in records]
             yield joined(store, level, "failures survived"), counts
@@ -110,7 +110,7 @@ def _guarantees(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
         yield joined(store, "stale reads"), _store_cells(options, store, _staleness_text)
 
 
-def _costs(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
+def _costs(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
     yield "nodes", [_nodes_text(option) for option in options]
     yield "cost per year", [option_cost_text(option) for option in options]
     parts = [part for part in PART_LABELS if any(part in option.evaluation.bill.parts for option in options)]
@@ -119,7 +119,7 @@ def _costs(options: Sequence[ComparedOption]) -> Iterator[LabelledCells]:
     if any(option.evaluation.bill.basis for option in options):
         yield "price basis", [", ".join(option.evaluation.bill.basis) for option in options]
     unpriced_texts = [unpriced_text(option.evaluation.bill.unpriced) for option in options]
-    if len({text for text, option in zip(unpriced_texts, options, strict=True) if option._has_figures}) > 1:
+    if len({text for text, option in zip(unpriced_texts, options, strict=True) if option.has_figures}) > 1:
         yield "not priced", unpriced_texts
 
 
@@ -132,7 +132,7 @@ def _staleness_text(design: Design) -> str:
     return {FRESH: "never", FRESH_IN_REGION: "between regions"}.get(guarantees_of(design).freshness, "possible")
 
 
-def has_regions(options: Sequence[ComparedOption]) -> bool:
+def has_regions(options: Sequence[EvaluatedOption]) -> bool:
     """Return whether any option has several regions."""
     return any(option.evaluation.planned.demand.domains.get("region", 1) > 1 for option in options)
 
@@ -153,25 +153,25 @@ def _recovery_text(seconds: float | None) -> str:
     return format_time(seconds) if seconds else "immediate"
 
 
-def _nodes_text(option: ComparedOption) -> str:
-    return f"{option._evaluated_nodes:,}" if option._evaluated_nodes else "managed"
+def _nodes_text(option: EvaluatedOption) -> str:
+    return f"{option.evaluated_nodes:,}" if option.evaluated_nodes else "managed"
 
 
-def _part_text(option: ComparedOption, part: str) -> str:
+def _part_text(option: EvaluatedOption, part: str) -> str:
     if part not in option.evaluation.bill.parts:
         return ""
     return money(option.evaluation.bill.parts[part], option.evaluation.words.currency)
 
 
-def option_cost_text(option: ComparedOption) -> str:
+def option_cost_text(option: EvaluatedOption) -> str:
     """Write the cost of an option, or that of its priced components."""
     currency = option.evaluation.words.currency
-    if option._evaluated_cost is None and option.evaluation.bill.total:
+    if option.evaluated_cost is None and option.evaluation.bill.total:
         return f"at least {money(option.evaluation.bill.total, currency)}"
-    return money(option._evaluated_cost, currency)
+    return money(option.evaluated_cost, currency)
 
 
-def p99_text(option: ComparedOption, subject: str) -> str:
+def p99_text(option: EvaluatedOption, subject: str) -> str:
     """Write the p99 of a request, or of reads or writes."""
     seconds = option.figures.p99.get(subject)
     missed_checks = (check for check in option.evaluation.missed if check.target.metric.name.endswith("p99"))
@@ -186,21 +186,21 @@ def latency_text(seconds: float | None, digits: int = 2) -> str:
     return format_time(seconds, digits) if math.isfinite(seconds) else OVERLOADED
 
 
-def option_availability_text(option: ComparedOption) -> str:
+def option_availability_text(option: EvaluatedOption) -> str:
     """Write the availability of an option."""
     availability = option.figures.availability
-    return "unknown" if availability is None else availability_text(availability, target=option._availability_target)
+    return "unknown" if availability is None else availability_text(availability, target=option.availability_target)
 
 
-def downtime_text(option: ComparedOption) -> str:
+def downtime_text(option: EvaluatedOption) -> str:
     """Write the downtime of an option per year."""
     downtime = option.figures.downtime
     return "unknown" if downtime is None else format_time(downtime, _downtime_digits(option))
 
 
-def _downtime_digits(option: ComparedOption) -> int:
+def _downtime_digits(option: EvaluatedOption) -> int:
     """Return the digits with which a missed availability does not look like its target."""
-    target = option._availability_target
+    target = option.availability_target
     if target is None or target == 1 or option.figures.availability is None:
         return 2
     return digits_near((1 - option.figures.availability) / (1 - target))

@@ -30,8 +30,8 @@ from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.figures import headroom_text
 from ...values.guesses import LATENCY_UNCERTAINTY, GuessName
 from ...values.text import counted, joined, listed, per_year
-from .alternatives import ComparedOption
 from .comparison_rows import downtime_text, has_regions, option_availability_text, p99_text
+from .evaluated_option import EvaluatedOption
 from .guarantees import credible_unavailability
 from .option_sizes import is_outage
 
@@ -45,22 +45,22 @@ MAX_SIZED_HEADROOM = 3.0
 """Headroom above which an option at its fewest nodes is said to be larger than it needs to be."""
 
 
-def costs_the_same(option: ComparedOption, other: ComparedOption) -> bool:
+def costs_the_same(option: EvaluatedOption, other: EvaluatedOption) -> bool:
     """Return whether two options have the same cost, or the same nodes where a cost is unknown."""
     if option.cost is None or other.cost is None:
         return option.nodes == other.nodes
     return math.isclose(option.cost, other.cost, rel_tol=1e-3)
 
 
-def _saves_by_risking_writes(option: ComparedOption, other: ComparedOption) -> bool:
-    if not write_safety_lost(other._guarantees, option._guarantees):
+def _saves_by_risking_writes(option: EvaluatedOption, other: EvaluatedOption) -> bool:
+    if not write_safety_lost(other.guarantees, option.guarantees):
         return False
     if option.cost is None or other.cost is None:
         return (option.nodes or math.inf) < (other.nodes or math.inf)
     return option.cost < other.cost and not costs_the_same(option, other)
 
 
-def title_text(passing: Sequence[ComparedOption], skipped_count: int) -> str:
+def title_text(passing: Sequence[EvaluatedOption], skipped_count: int) -> str:
     """Name the option to choose, given those that meet all targets, the best first."""
     skipped = f" ({counted(skipped_count, 'option')} left out)" if skipped_count else ""
     if not passing:
@@ -80,7 +80,7 @@ def title_text(passing: Sequence[ComparedOption], skipped_count: int) -> str:
     return f"{name} is the {rank} all targets, at {cost}{skipped}"
 
 
-def _design_text(option: ComparedOption) -> str:
+def _design_text(option: EvaluatedOption) -> str:
     """Describe an option in parentheses: its nodes, replicas and regions, and its downtime.
 
     An option that is named after its replicas gets only the store's own setting.
@@ -106,55 +106,55 @@ def _replicas_text(design: Design) -> str:
     return f"{counted(design.replicas, 'replica')} in {counted(design.zones, 'zone')}"
 
 
-def failure_text(option: ComparedOption) -> str:
+def failure_text(option: EvaluatedOption) -> str:
     """Say why an option misses its targets."""
     cause = option.evaluation.finding
-    if option._failure is not None:
-        words, check = option._failure
+    if option.failure is not None:
+        words, check = option.failure
         cause = words.failure(check)
     return joined(f'"{option.name}" misses its targets. {cause}', option.note)
 
 
-def short_failure_text(option: ComparedOption) -> str:
+def short_failure_text(option: EvaluatedOption) -> str:
     """Name the missed target of an option in one sentence."""
-    if option._failure is None:
+    if option.failure is None:
         return failure_text(option)
     return f'"{option.name}" fails: {failure_clause(option)}.'
 
 
-def failure_clause(option: ComparedOption) -> str:
+def failure_clause(option: EvaluatedOption) -> str:
     """Say what is the case where an option misses a target."""
-    if option._failure is None:
+    if option.failure is None:
         return "it misses its targets"
-    words, check = option._failure
+    words, check = option.failure
     if check.target == SURVIVAL_TARGET and option.figures.nodes == 1:
         return "a single node tolerates no failure"
     is_system_outage = is_outage(check) and not isinstance(words, ClusterWording)
     return f"{check.target.subject} is unavailable {check.situation.when}" if is_system_outage else words.breach(check)
 
 
-def failure_details(option: ComparedOption) -> str:
+def failure_details(option: EvaluatedOption) -> str:
     """Say what the short sentence on a failure leaves out."""
-    if option._failure is None:
+    if option.failure is None:
         return ""
-    words, check = option._failure
+    words, check = option.failure
     if not isinstance(words, ClusterWording) or not is_outage(check):
         return words.failure(check)
     if check.target == SURVIVAL_TARGET:
         return ""
     design = words.cluster.design
-    is_shown = check.model is option.evaluation.planned and option._has_figures
+    is_shown = check.model is option.evaluation.planned and option.has_figures
     in_cause_notes = (crowded_zone(design), replica_setting_cause(design)) if is_shown else ()
     return joined(*(cause for cause in words._causes(check) if cause not in in_cause_notes))
 
 
-def tradeoff_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[ComparedOption]) -> str:
+def tradeoff_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[EvaluatedOption]) -> str:
     """Say what the plan guarantees and the best option does not."""
-    clauses = lost_clauses(plan_guarantees, passing[0]._guarantees) if passing else []
+    clauses = lost_clauses(plan_guarantees, passing[0].guarantees) if passing else []
     return f"Trade-off: {'; '.join(clauses)}." if clauses else ""
 
 
-def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[ComparedOption]) -> str:
+def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[EvaluatedOption]) -> str:
     """Say that the options differ in their replicas, although no write waits for one."""
     designs = [design for option in passing if (design := option.figures.stores.get(""))]
     records = [*plan_guarantees.values(), *map(guarantees_of, designs)]
@@ -164,7 +164,7 @@ def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[
     return f"With any of them, {LOST_WRITES}."
 
 
-def offer_texts(passing: Sequence[ComparedOption], max_gains: int | None = None) -> Iterator[str]:
+def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None) -> Iterator[str]:
     """Describe each option after the best. Its gains begin with those that no cheaper option has."""
     known_gains = set[str]()
     for option in passing[1:]:
@@ -174,7 +174,7 @@ def offer_texts(passing: Sequence[ComparedOption], max_gains: int | None = None)
         yield _offer_text(option, passing[0], gains[:max_gains], is_brief=max_gains == 1)
 
 
-def _offer_text(option: ComparedOption, best: ComparedOption, gains: Sequence[str], *, is_brief: bool) -> str:
+def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], *, is_brief: bool) -> str:
     """Describe the cost of an option against the best one, its gains, and the main guarantee that it lacks."""
     drawbacks = _advantages(best, option)
     if option.cost is None or best.cost is None:
@@ -193,11 +193,11 @@ def _offer_text(option: ComparedOption, best: ComparedOption, gains: Sequence[st
     return f'"{option.name}" {cost_clause}{gain_clause}{drawback_clause}.'
 
 
-def _advantages(option: ComparedOption, other: ComparedOption) -> list[Advantage]:
-    return store_advantages(option._guarantees, other._guarantees)
+def _advantages(option: EvaluatedOption, other: EvaluatedOption) -> list[Advantage]:
+    return store_advantages(option.guarantees, other.guarantees)
 
 
-def ranking_caveat(option: ComparedOption, best: ComparedOption) -> str:
+def ranking_caveat(option: EvaluatedOption, best: EvaluatedOption) -> str:
     """Say that two costs do not cover the same parts."""
     if option.cost is None or best.cost is None:
         return ""
@@ -208,12 +208,12 @@ def ranking_caveat(option: ComparedOption, best: ComparedOption) -> str:
     return ""
 
 
-def _gains(option: ComparedOption, best: ComparedOption) -> Iterator[str]:
+def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
     extra_levels = [level for level in option.tolerates if level not in best.tolerates]
     if extra_levels:
         yield f"tolerance of a {listed(extra_levels, 'or')} failure"
-    guarantees = {name: store.ignoring(extra_levels) for name, store in option._guarantees.items()}
-    yield from (advantage.gain for advantage in store_advantages(guarantees, best._guarantees))
+    guarantees = {name: store.ignoring(extra_levels) for name, store in option.guarantees.items()}
+    yield from (advantage.gain for advantage in store_advantages(guarantees, best.guarantees))
     figures = option.figures
     best_figures = best.figures
     if figures.availability and best_figures.availability:
@@ -222,7 +222,7 @@ def _gains(option: ComparedOption, best: ComparedOption) -> Iterator[str]:
             yield f"{availability_text(1 - unavailability)} availability (instead of {option_availability_text(best)})"
     latency_margin = LATENCY_UNCERTAINTY if _differ_by_guess("latency", option, best) else 1.0
     cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, best) else 1.0
-    comparable_subjects = best_figures.p99.keys() - {side for side, _ in option._remote_misses}
+    comparable_subjects = best_figures.p99.keys() - {side for side, _ in option.remote_misses}
     for subject, seconds in figures.p99.items():
         if subject in comparable_subjects and _clearly_less(latency_margin * seconds, best_figures.p99[subject]):
             yield f"a {subject} p99 of {p99_text(option, subject)} (instead of {p99_text(best, subject)})"
@@ -230,11 +230,11 @@ def _gains(option: ComparedOption, best: ComparedOption) -> Iterator[str]:
         yield f"{headroom_text(option.headroom)} headroom (instead of {headroom_text(best.headroom)})"
 
 
-def _differ_by_guess(name: GuessName, option: ComparedOption, other: ComparedOption) -> bool:
+def _differ_by_guess(name: GuessName, option: EvaluatedOption, other: EvaluatedOption) -> bool:
     """Return whether two options have different stores, and one of them leaves a figure to its store's default."""
     options = (option, other)
     systems, other_systems = ([design.placing.system for design in item.figures.stores.values()] for item in options)
-    variations = (variation for item in options for variation in item.evaluation._variations)
+    variations = (variation for item in options for variation in item.decision.variations)
     return systems != other_systems and any(variation.name == name and variation.value for variation in variations)
 
 
@@ -242,9 +242,9 @@ def _clearly_less(value: float, other: float) -> bool:
     return value < (1 - MIN_RELATIVE_GAIN) * other
 
 
-def cause_notes(option: ComparedOption) -> Iterator[str]:
+def cause_notes(option: EvaluatedOption) -> Iterator[str]:
     """Explain the figures of an option that are worse than its number of replicas suggests."""
-    if option._fits_load:
+    if option.fits_load:
         yield "No size meets all targets. The figures are for the size that the load and the data need."
     model = option.evaluation.planned
     if isinstance(model, ClusterModel) and (downtime := option.figures.downtime):
@@ -252,7 +252,7 @@ def cause_notes(option: ComparedOption) -> Iterator[str]:
         if failovers > downtime / 2:
             yield "Failovers cause most of the downtime, and more replicas do not shorten them."
     for name, design in option.figures.stores.items():
-        if option._has_figures and not (design.placing.hosted or design.placing.partition or design.placing.successors):
+        if option.has_figures and not (design.placing.hosted or design.placing.partition or design.placing.successors):
             yield from (joined(name and f"{name}:", cause) for cause in _layout_causes(design))
 
 
@@ -274,7 +274,7 @@ def _layout_causes(design: Design) -> Iterator[str]:
         yield f"A majority of {replicas} is {needed}, which survives no more failures than {replicas - 1} replicas."
 
 
-def _downtimes(option: ComparedOption) -> dict[str, object]:
+def _downtimes(option: EvaluatedOption) -> dict[str, object]:
     """Return the share of the time that a node, a zone and a region of an option are down."""
     model = option.evaluation.planned
     if not isinstance(model, ClusterModel):
@@ -283,7 +283,7 @@ def _downtimes(option: ComparedOption) -> dict[str, object]:
     return {} if failures is None else {"node": failures.node, **failures.levels}
 
 
-def notes_on_terms(options: Sequence[ComparedOption]) -> Iterator[str]:
+def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
     """Say on which terms the options are compared, and where these are unequal."""
     downtimes = list(map(_downtimes, options))
     share_texts = []
@@ -331,16 +331,16 @@ def notes_on_terms(options: Sequence[ComparedOption]) -> Iterator[str]:
         )
 
 
-def _differ_in_waited_replicas(options: Sequence[ComparedOption]) -> bool:
+def _differ_in_waited_replicas(options: Sequence[EvaluatedOption]) -> bool:
     """Return whether a store without a leader has over three replicas per region in only some of the options."""
     counts_by_store: dict[str, set[int]] = {}
     for option in options:
         for name, design in option.figures.stores.items():
-            if not (design.placing.led or design.placing.partition) and option._guarantees[name].write_copies > 1:
+            if not (design.placing.led or design.placing.partition) and option.guarantees[name].write_copies > 1:
                 counts_by_store.setdefault(name, set()).add(max(design.held.values()))
     return any(len(counts) > 1 and max(counts) > MAX_USUAL_REPLICAS for counts in counts_by_store.values())
 
 
-def _is_oversized(option: ComparedOption) -> bool:
+def _is_oversized(option: EvaluatedOption) -> bool:
     has_machines = any(design.machine for design in option.figures.stores.values())
     return option.is_sized and has_machines and option.holds and option.headroom > MAX_SIZED_HEADROOM

@@ -11,7 +11,7 @@ from ...._planner.moves import RESIZES, MoveChoice
 from ...._planner.sizing import MAX_SIZES_SCANNED, resize
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.sizes import MAX_NODES, keeps_quorum, least_nodes
-from ...evaluation.evaluate import evaluate
+from ...evaluation.evaluate import decide
 from ...evaluation.observations import search_with_context
 from ...file.inputs.differences import flattened
 from ...file.inputs.editing import BaseDescription
@@ -48,11 +48,11 @@ def resize_for_load(plan: BaseDescription, choice: MoveChoice) -> Fix[Any] | Non
     keeps_failures = isinstance(model, ClusterModel) and not any(map(model.demand.exhausted, model.demand.tolerated))
     suffixes = QUALITY_SUFFIXES if keeps_failures else (*QUALITY_SUFFIXES, ".tolerate", ".survive")
     keys = [key for key, _ in flattened(plan._tables) if key.startswith(("targets.", "requests.", "events."))]
-    verdict = evaluate(plan.with_values(dict.fromkeys(key for key in keys if key.endswith(suffixes))))
-    grown_model = verdict._at_horizon
+    decision = decide(plan.with_values(dict.fromkeys(key for key in keys if key.endswith(suffixes))))
+    grown_model = decision.at_horizon
     if isinstance(grown_model, ClusterModel):
         grown_model = replace(grown_model, stated_targets=replace(grown_model.stated_targets, without_quorum=1.0))
-    search = search_with_context(find_fixes(grown_model, verdict._limited(choice)), verdict._calibrated)
+    search = search_with_context(find_fixes(grown_model, decision.limited(choice)), decision.calibrated)
     return search.over_budget or search.recommended
 
 

@@ -8,6 +8,7 @@ from ...._planner.fix import Fix, Search, on_sufficient_machines, search_of
 from ...._planner.moves import ALL_MOVES, NODES, RESIZES, Move, MoveChoice
 from ...._planner.rule import RECOMMENDED, roles_of
 from ...cluster_model.model import ClusterModel
+from ...evaluation.decision import Decision
 from ...evaluation.evaluate import evaluate
 from ...evaluation.options import Options
 from ...evaluation.verdict import Verdict
@@ -58,9 +59,14 @@ class PlanAdvice:
         return evaluate(self.plan)
 
     @property
+    def decision(self) -> Decision[Any]:
+        """The figures of the evaluation."""
+        return self.verdict._decision
+
+    @property
     def needs_change(self) -> bool:
         """Whether the plan misses a target, today or until its horizon."""
-        return not (self.verdict.holds and self.verdict._lasts_horizon)
+        return not (self.decision.holds and self.decision.lasts_horizon)
 
     @cached_property
     def fixes(self) -> list[Fix[Any]]:
@@ -68,8 +74,8 @@ class PlanAdvice:
         if not self.includes_fixes:
             return []
         if not self.needs_change:
-            return list(filter(self.verdict._saves_money, self.verdict._resizes.options))
-        search = self.verdict.search
+            return list(filter(self.decision.saves_money, self.decision.resizes.options))
+        search = self.decision.search
         return list({id(fix): fix for fix in (*search.options, search.cheapest) if fix is not None}.values())
 
     def cheapest(self, proposal: Fix[Any] | None) -> Fix[Any] | None:
@@ -83,7 +89,7 @@ class PlanAdvice:
 
     def lasts_horizon(self, proposal: Fix[Any] | None) -> bool:
         """Return False for a change that only lasts longest, where none lasts until the horizon."""
-        return not self.is_fix(proposal) or self.verdict.search.lasts_horizon
+        return not self.is_fix(proposal) or self.decision.search.lasts_horizon
 
     def options(self, best: Fix[Any] | None, *, for_medians: bool = True) -> Options:
         """Return the options with the best design of the search among them.
@@ -92,12 +98,12 @@ class PlanAdvice:
         design and a smaller size of today's: its fewest nodes, or with `includes_fixes` any resize. Without
         `for_medians`, a smaller size is no option.
         """
-        verdict = self.verdict
+        decision = self.decision
         search = Search[Any]()
         if self.needs_change:
-            search = verdict.search
+            search = decision.search
         elif for_medians:
-            search = verdict._resizes if self.includes_fixes else verdict._search_with(FEWEST_NODES, verdict._horizon)
+            search = decision.resizes if self.includes_fixes else decision.search_with(FEWEST_NODES, decision.horizon)
         fixes = list(search.options)
         if best is not None and not any(_is_same(fix, best) for fix in fixes):
             fixes.append(best)
@@ -105,7 +111,7 @@ class PlanAdvice:
             recommended = roles_of(fixes)[RECOMMENDED]
             fixes.sort(key=lambda fix: fix is not recommended)
         shown_search = search_of(fixes)._replace(lasts_horizon=search.lasts_horizon) if fixes else search
-        options = verdict._options_of(shown_search, FEWEST_NODES, verdict._horizon)
+        options = decision.options_of(shown_search, FEWEST_NODES, decision.horizon)
         options.moves = self.moves
         return options
 
@@ -113,7 +119,7 @@ class PlanAdvice:
     def moves(self) -> list[str]:
         """The names of the moves that compete for the search's `change`."""
         choice = ALL_MOVES if self.needs_change else RESIZES
-        verdict_moves = self.verdict._move_names(choice) if self.includes_fixes else []
+        verdict_moves = self.decision.move_names(choice) if self.includes_fixes else []
         return list(dict.fromkeys([NODES.name, *(move.name for move in self.own_moves), *verdict_moves]))
 
 

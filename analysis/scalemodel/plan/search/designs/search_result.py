@@ -66,10 +66,11 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
         if larger_model is not model:
             change = {**change, **larger_model.resized(model)}
             continue
-        if implied_remedies := model.implied_remedies(plan._model):  # the zone of a first standby, or a quota
+        current = plan._model
+        if implied_remedies := model.implied_remedies(current):  # the zone of a first standby, or a quota
             change = {key: value for remedy in implied_remedies for key, value in remedy.change.items()} | dict(change)
             continue
-        proposal = Fix(plan._model, verdict.planned, dict(change), grown_model=model)
+        proposal = Fix(current, verdict.planned, dict(change), grown_model=model)
         if not proposal.is_within_budget or verdict.holds:
             return fix_with_context(proposal, plan._calibrated)
         if verdict.fix is None or not verdict.fix.only_resizes:

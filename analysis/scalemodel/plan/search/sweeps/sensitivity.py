@@ -15,7 +15,7 @@ from ...._planner.fix import Fix
 from ...._progress import steps
 from ...._terminal import bullet, table_text, wrap
 from ....display import PALETTE, Shown, axes, format_bytes, format_count, format_time, html_table, plot_text, small
-from ...evaluation.evaluate import evaluate
+from ...evaluation.evaluate import decide
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
@@ -202,7 +202,7 @@ def _resizes(
         for column, value in (("nodes_low", varied_input.low), ("nodes_high", varied_input.high)):
             if math.isinf(rows[column][key]):
                 plans[key, display_value(value)] = plan.with_values(varied_input.keys_for(value))
-    fixes = {case: evaluate(plans[case])._best_resize for case in steps(list(plans), "Resizing")}
+    fixes = {case: decide(plans[case]).best_resize for case in steps(list(plans), "Resizing")}
     return without_none(fixes)
 
 

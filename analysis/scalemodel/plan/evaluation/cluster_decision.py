@@ -1,0 +1,62 @@
+"""What the decision on one cluster adds: a smaller size for a plan that lasts, and its guesses."""
+
+from collections.abc import Iterable
+from functools import cached_property
+
+from ..._planner.fix import Fix, confirmed
+from ..cluster_model.model import ClusterModel
+from ..cluster_model.state.uncertain_defaults import Stated, Variation
+from .decision import Decision
+from .estimates.cluster_variations import cluster_variations, smaller_cluster
+
+
+class ClusterDecision(Decision[ClusterModel]):
+    """The figures of a cluster's evaluation."""
+
+    @property
+    def _may_shrink(self) -> bool:
+        """Whether the cluster lasts, and no cold cache overloads today's nodes already."""
+        return not self.missed and self.lasts_horizon and not any(situation.cold for situation in self.uncovered)
+
+    @property
+    def _optional_fixes(self) -> list[Fix[ClusterModel]]:
+        fixes = super()._optional_fixes
+        if not self._may_shrink or self.first_year_search.options:
+            return fixes
+        best = self.resizes.recommended
+        if best is None or any(fix.change == best.change for fix in fixes) or not self.saves_money(best):
+            return fixes
+        return [best, *fixes]
+
+    @cached_property
+    def _downsizing(self) -> Fix[ClusterModel] | None:
+        """Fewer nodes that meet all targets until the horizon, and keep the writes that the plan keeps."""
+        if not self._may_shrink or self.planned.design.placing.partition:
+            return None
+        smaller = self.at_horizon.minimal()
+        smaller = smaller and smaller._with_guarantees_of(self.planned)
+        if smaller is None or smaller.design.nodes >= self.planned.design.nodes:
+            return None
+        ahead = None if self.at_horizon is self.planned else self.grown
+        fix = confirmed(self.planned, smaller, rebuild=self.rebuild, ahead=ahead)
+        return fix if fix is not None and fix.is_within_budget and not fix._write_safety_lost else None
+
+    @property
+    def fix(self) -> Fix[ClusterModel] | None:
+        """The nodes alone if they are enough and safe, else the recommended change. If the plan lasts, fewer nodes."""
+        return super().fix or self._downsizing
+
+    @property
+    def _counts_nodes(self) -> bool:
+        return self.planned.design.placing.partition is None
+
+    @property
+    def node_price(self) -> float | None:
+        """The yearly price of a node."""
+        return self.planned.design.price
+
+    def _find_variations(self, stated: Stated) -> list[Variation[ClusterModel]]:
+        return cluster_variations(self.planned, stated)
+
+    def _smaller(self, variation: Variation[ClusterModel], advised: ClusterModel) -> Iterable[ClusterModel]:
+        return smaller_cluster(advised)

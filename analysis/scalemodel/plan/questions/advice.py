@@ -1,0 +1,157 @@
+"""What the wording of a question consists of, and the phrases about a change that all questions share."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any, Generic, NamedTuple, TypeVar
+
+from ..._planner.fix import Fix
+from ..._planner.moves import rank_of
+from ..cluster_model.moves.sizes import by_region, count, size_text
+from ..evaluation.decision import Decision
+from ..evaluation.display.wording import change_text, context_text, cost_text, without_context
+from ..evaluation.options import Options
+from ..search.designs.search_result import keys_text
+from ..values.note import Note
+from ..values.shape import Detail, paragraph
+from ..values.text import joined
+from ..values.tradeoffs import tradeoffs
+from .analysis import Analysis, SubjectAnalysis
+from .answer_estimates import Gist
+from .subject_search import sized_until
+
+A = TypeVar("A", bound=Analysis)
+
+SEE_VERDICT = "See `scalemodel evaluate`."
+
+
+class Reminder(str):
+    """A reason that repeats the verdict. The report omits it."""
+
+
+class AnswerWording(NamedTuple, Generic[A]):
+    """The functions that put an analysis into words.
+
+    Attributes
+    ----------
+    headline : callable
+        The decision at the default of each guess, without a full stop.
+    findings : callable
+        At most three reasons, with the cause first. Empty ones are left out. See `values/shape.py`.
+    gist : callable
+        What the decision comes to. It is called again for each guess, so it must be quick. By default, no guess
+        changes the decision.
+    assumptions : callable
+        What the question assumes besides the guesses.
+    change_heading : callable
+        The word before the keys of the question's own change.
+    names_verdict_fix : callable
+        Whether an answer without its own change repeats the verdict's fix, or only points to it.
+    """
+
+    headline: Callable[[A], str]
+    findings: Callable[[A], tuple[str, ...]] = lambda _: ()
+    gist: Callable[[A], Gist] = lambda _: Gist(None, "")
+    assumptions: Callable[[A], list[Note]] = lambda _: []
+    change_heading: Callable[[A], str] = lambda _: "Change"
+    names_verdict_fix: Callable[[A], bool] = lambda _: True
+
+
+def change_gist(analysis: Analysis) -> Gist | None:
+    """Return the gist of a question's own change, if it has one."""
+    fix = analysis.own_fix
+    if fix is None:
+        return None
+    return Gist(tuple(remedy.move for remedy in fix.remedies), f"the advice is {fix.label}", fix.nodes)
+
+
+def verdict_gist(analysis: Analysis) -> Gist:
+    """Return the gist of a decision that only differs with the verdict."""
+    holds = analysis.decision.holds
+    return Gist(holds, "no change is needed" if holds else "the plan misses its targets")
+
+
+def horizon_clause(decision: Decision[Any], fix: Fix[Any]) -> str:
+    """Name the later load that a change is sized for: "for the load until August 2027". Empty for today's load."""
+    return _load_clause(decision, sized_until(decision, fix))
+
+
+def _load_clause(decision: Decision[Any], month: int | None) -> str:
+    if decision.outlook is None or month is None:
+        return ""
+    calendar = decision.outlook.calendar
+    return joined("for the load", "" if calendar.start is None else "until", calendar.name(month))
+
+
+def node_count_text(analysis: SubjectAnalysis) -> str:
+    """Write the new node count of a question's own change: "48 nodes (now 36)". Empty if the count is unchanged."""
+    if analysis.resized_design is None:
+        return ""
+    current = analysis.plan.design
+    sizes = f"{size_text(analysis.resized_design)} (now {by_region(current) or f'{count(current):,}'})"
+    return joined(sizes, _load_clause(analysis.decision, analysis.sized_until))
+
+
+def resize_clause(analysis: SubjectAnalysis) -> str:
+    """Write the end of a decision whose change includes nodes. Otherwise empty."""
+    node_count = node_count_text(analysis)
+    return node_count and f", and resize the cluster to {node_count}"
+
+
+def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_fall_short: bool) -> str:
+    """Write the question's own change with its cost and trade-offs, or else remind of the missed targets.
+
+    The short answer does not say that the change meets all targets if it `may_fall_short` under some guess.
+    """
+    decision = analysis.decision
+    fix = analysis.own_fix
+    if fix is None:
+        return "" if decision.holds else _reminder(analysis, wording)
+    outcome = "" if decision.holds else "The plan then meets all its targets."
+    drawbacks = "; ".join(tradeoffs(fix))
+    return paragraph(
+        f"{wording.change_heading(analysis)}: {keys_text(without_context(fix))}.",
+        context_text(fix),
+        Detail(outcome) if may_fall_short else outcome,
+        cost_text(decision.words, fix.model, decision.cost),
+        drawbacks and f"Trade-off: {drawbacks}.",
+        _other_recommendation(analysis, fix),
+    )
+
+
+def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminder:
+    if analysis.misses_only_other_targets:
+        return Reminder(f"The plan misses a target on another subject. {SEE_VERDICT}")
+    advice = _verdict_advice(analysis) if wording.names_verdict_fix(analysis) else SEE_VERDICT
+    return Reminder(f"The plan misses its targets. {advice}")
+
+
+def _verdict_advice(analysis: SubjectAnalysis) -> str:
+    decision = analysis.decision
+    fix = analysis.verdict_fix and decision.recommended_fix
+    if fix is None:
+        return analysis.evaluation.advice or analysis.evaluation.finding
+    return change_text(decision.words, "Fix", fix, decision.cost)
+
+
+def _other_recommendation(analysis: SubjectAnalysis, own_fix: Fix[Any]) -> str:
+    """Name the recommended option, unless the question's own change includes it."""
+    if analysis.misses_only_other_targets:
+        return Detail("For other ways to meet the targets, see `scalemodel evaluate`.")
+    recommended = analysis.ranked_fixes[0]
+    if not recommended.change:
+        return paragraph("The change is optional.", Detail("The plan meets its targets without it."))
+    if recommended.change.items() <= own_fix.change.items():
+        return ""
+    if rank_of(recommended.disruption) < rank_of(own_fix.disruption):
+        return f"The recommended option is {recommended.label}, because that is less disruptive."
+    return f"The recommended option is {recommended.label} instead."
+
+
+def options_table(analysis: Analysis) -> str:
+    """Write the table of options, if the question has a change of its own to compare. Otherwise empty."""
+    own_fix = analysis.own_fix
+    if own_fix is None or analysis.misses_only_other_targets or len(options := analysis.options) < 2:
+        return ""
+    # The advice has the trade-offs of the question's own change, and today's cost.
+    rows = (replace(option, tradeoffs=[]) if option.change == own_fix.change else option for option in options)
+    return str(Options(rows, currency=options.currency, counts_nodes=options.counts_nodes))

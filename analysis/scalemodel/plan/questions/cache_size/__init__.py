@@ -1,0 +1,182 @@
+"""How big should the cache be?"""
+
+import math
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown
+from ....units import GiB
+from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from ...cluster_model.state.state import Model
+from ...evaluation.estimates.estimates import Estimate
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..answer_estimates import Gist
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..subject_search import cached_by_identity
+from ..tables import ExtraTable, TitledTable
+from .analysis import CacheAnalysis, CheckedCacheAnalysis
+from .chart import draw_costs
+from .search import CacheOption
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class CacheSize(Result):
+    """The cache size that minimises the total cost of the cache and the nodes behind it.
+
+    Attributes
+    ----------
+    plan : Plan
+    object_bytes : float
+        Mean size of an object.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    object_bytes: float
+
+    _wording = WORDING
+    _taught = ("pays", "cost", "sizes")
+    cache_objects = Figure[float]("The objects in the cheapest cache.")
+    cache_bytes = Figure[float]("The size of that cache.")
+    hit_ratio = Figure[float]("The share of the reads that it serves.")
+    nodes = Figure[int]("The nodes needed behind it.")
+    nodes_without_cache = Figure[int | None]("The nodes needed without a cache.")
+    cost_without_cache = Figure[float | None]("The cost per year without a cache.")
+    workload = from_analysis(CacheAnalysis.workload)
+    curve = from_analysis(CacheAnalysis.curve)
+    around = from_analysis(CacheAnalysis.around)
+    best = from_analysis(CacheAnalysis.best)
+    cache = from_analysis(CacheAnalysis.cache)
+    without = from_analysis(CacheAnalysis.without_cache)
+    pays = from_analysis(CacheAnalysis.pays)
+    cases = from_analysis(CacheAnalysis.cases)
+
+    @cached_property
+    def _analysis(self) -> CacheAnalysis:
+        return CacheAnalysis(self.plan, self._question, self.object_bytes)
+
+    def _find_shortfalls(self) -> Iterator[Estimate]:
+        """Yield the guesses with which the change fails, except for the hit ratio that the decision already names."""
+        for estimate in super()._find_shortfalls():
+            if estimate.variation.name != "hit_ratio" or self._analysis.failure_with_fewer_hits is None:
+                yield estimate
+
+    def _gist_of(self, plan: ClusterDescription) -> Gist:
+        return self._checked_for(plan)._gist
+
+    def _checked_for(self, plan: ClusterDescription) -> Result:
+        """Return the answer for the plan under another guess, without a search for the best size."""
+        assert self._ask is not None
+        answer = self._ask(plan)
+        return _CheckedCacheSize(plan, answer.object_bytes, self) if isinstance(answer, CacheSize) else answer
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The cache size, the node count and the costs per year."""
+        best = self.best
+        uncached = self.without
+        return {
+            "pays": self.pays,
+            "cache_objects": best.objects,
+            "cache_bytes": best.objects * self.object_bytes,
+            "hit_ratio": best.hit_ratio,
+            "nodes": best.nodes,
+            "cost": best.cost,
+            "nodes_without_cache": None if uncached is None else uncached.nodes,
+            "cost_without_cache": None if uncached is None else uncached.cost,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row each for no cache, a smaller cache, the best cache and a larger cache."""
+        return self._table([self.without, *self.around])
+
+    @property
+    def sizes(self) -> "pd.DataFrame":
+        """A row for each size that meets the targets: `objects nodes cost hit_ratio bytes cache_cost`."""
+        frame = pd.DataFrame(self.curve).query("cost < inf")
+        object_cost = self._analysis.cost_per_object
+        return frame.assign(bytes=frame.objects * self.object_bytes, cache_cost=frame.objects * object_cost)
+
+    @property
+    def table(self) -> Shown:
+        """The table, with each size in its own unit."""
+        frame = self.to_frame()
+        sizes = frame["cache_gib"]
+        labels = [self._analysis.size_label(size * GiB / self.object_bytes) if size else "none" for size in sizes]
+        frame.insert(0, "cache size", labels)
+        return TitledTable("", frame, _figures={"cache_gib": sizes})
+
+    def _table(self, rows: Iterable[CacheOption | None]) -> "pd.DataFrame":
+        feasible_options = [option for option in rows if option is not None and math.isfinite(option.cost)]
+        return pd.DataFrame(
+            {
+                "cache_gib": [option.objects * self.object_bytes / GiB for option in feasible_options],
+                "hit_ratio_percent": [100 * option.hit_ratio for option in feasible_options],
+                self._analysis.backend_units: [math.ceil(option.nodes) for option in feasible_options],
+                "cost_per_year": [option.cost for option in feasible_options],
+            }
+        )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The sensitivity of the best size to the assumptions."""
+        return {"doubts": CacheSensitivity(self)}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the total cost of the cache and the nodes against the cache size, with the band of observed hits."""
+        return draw_costs(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class _CheckedCacheSize(CacheSize):
+    """The answer under another guess, which checks the size that the original answer chose."""
+
+    original: CacheSize
+
+    @cached_property
+    def _analysis(self) -> CacheAnalysis:
+        chosen_bytes = self.original.best.objects * self.original.object_bytes
+        return CheckedCacheAnalysis(self.plan, self._question, self.object_bytes, chosen_bytes)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class CacheSensitivity(ExtraTable):
+    """The cheapest cache for other key popularities and eviction policies."""
+
+    answer: CacheSize = field(repr=False)
+    title = "Best cache size under other assumptions"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each case."""
+        cases = {name: option for name, option in self.answer.cases.items() if math.isfinite(option.cost)}
+        frame = self.answer._table(cases.values())
+        frame.insert(0, "case", list(cases))
+        return frame
+
+
+@question("cache-size")
+@cached_by_identity  # `cold_cache` asks for the same answer, and often follows
+def cache_size(plan: ClusterDescription, object_bytes: float | None) -> Result:
+    """Find how big the cache should be."""
+    workload = plan.workload
+    planned_size = None if workload.object_size is None else workload.mean_object_size
+    size = _check.positive(object_bytes or planned_size or DEFAULT_OBJECT_BYTES, "object_bytes", " of bytes")
+    if plan.design.placing.in_memory:
+        return DoesNotApply(plan, "the nodes already keep all data in memory", "hot-keys")
+    if plan.design.placing.fresh:
+        return DoesNotApply(plan, "reads must see the latest write, which a cache cannot guarantee", "headroom")
+    if plan.design.placing.sequential:
+        return DoesNotApply(plan, "reads are sequential, so a cache would have no hits", "headroom")
+    if not workload.read_fraction:
+        return DoesNotApply(plan, "the plan has no reads", "headroom")
+    if workload.popularity is None:
+        return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", "headroom")
+    if Model(plan.design, workload).cost is None:
+        return DoesNotApply(plan, "the price of a node is unknown (set cluster.price)", "hot-keys")
+    return CacheSize(plan, size)

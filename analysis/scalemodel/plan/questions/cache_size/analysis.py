@@ -1,0 +1,247 @@
+"""Whether the cheapest cache is worth its cost, and how sure that is."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from ...._planner.fix import Fix
+from ...._planner.situations import Situation
+from ....cache.observed_hits import CacheUse
+from ....workload import Workload, Zipf
+from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.state.cache_hits import has_measured_hits, observed_hits
+from ...cluster_model.state.state import State
+from ...cluster_model.state.uncertain_defaults import Variation
+from ...evaluation.decision import Decision
+from ...evaluation.evaluate import decide
+from ..analysis import first_missed_target
+from ..subject_search import advised_fix, holds_with
+from .search import MAX_COST_RATIO, CacheOption, CacheSearch, SizedCache
+
+SMALL_CACHE_SHARE = 0.01
+"""The share of the objects in the cache whose hit ratio shows whether caching is promising."""
+
+CHECKED_SHARES = (0.0001, 0.01, 0.1, 0.5, 1.0)
+"""The shares of the objects in the caches with which the chosen one is compared under another guess."""
+
+MAX_WRITE_THROUGH_RATIO = 0.9
+"""Write-through caching is mentioned if it reduces the cost to below this share."""
+
+WRITE_THROUGH_CASE = "writes refresh the copies, policy {}"
+
+ALPHA_ERROR = 0.1
+"""The assumed error of the Zipf exponent, which is the least certain input."""
+
+
+class FailureWithFewerHits(NamedTuple):
+    """How the advised design fails at its lowest likely hit ratio: the missed target, and the busiest situation."""
+
+    missed_target: str
+    situation: Situation
+    state: State
+    node_is_too_busy: bool
+
+
+class CacheAnalysis(CacheSearch):
+    """The figures of `CacheSize`."""
+
+    @property
+    def backend_units(self) -> str:
+        """The units behind the cache: "nodes" or "partitions"."""
+        return "partitions" if self.plan.design.placing.partition else "nodes"
+
+    @property
+    def has_observed_hits(self) -> bool:
+        """Whether the plan states the hit ratio of a running cache."""
+        return observed_hits(self.plan.design) is not None
+
+    @property
+    def cost_per_object(self) -> float:
+        """The yearly cost of keeping one object in the best cache."""
+        costs = self.cluster_with(self.cache, self.workload).model.costs or {}
+        return costs["cache"] / self.cache.size
+
+    # ---- the decision
+
+    @property
+    def _beats_nodes(self) -> bool:
+        return self.best.cost < MAX_COST_RATIO * (math.inf if self.without_cache is None else self.without_cache.cost)
+
+    @cached_property
+    def cheaper_fix(self) -> Fix[ClusterModel] | None:
+        """The option that `evaluate` recommends, if a new cache beats more nodes, but not that option."""
+        if self.plan.design.cache is not None or not self._beats_nodes:
+            return None
+        search = self.decision.search
+        fix = search.recommended
+        if fix is None or fix.model.cost is None or (self.best_cache.lasts_horizon and not search.lasts_horizon):
+            return None
+        max_cost = fix.model.cost * (MAX_COST_RATIO if fix.model.design.cache is None else 1.0)
+        return fix if self.best.cost > max_cost else None
+
+    @property
+    def pays(self) -> bool:
+        """Whether the best cache saves at least 5% against nodes alone, and a new one against the verdict's option."""
+        return self._beats_nodes and self.cheaper_fix is None
+
+    @property
+    def _cheapest_fix(self) -> Fix[ClusterModel] | None:
+        """The best cache if it pays, otherwise no cache, with the nodes. None if that is over budget or unsafe."""
+        if self.has_assumed_hits and not self.pays:
+            return None
+        if self.has_unknown_load and self.best.objects <= math.ceil(self.current_objects):
+            return None
+        return advised_fix(self.decision, (self.best_cache if self.pays else self.no_cache).search)
+
+    @cached_property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The change to the best cache or to none, unless a plan that lasts would save little with it."""
+        has_cache = self.plan.design.cache is not None
+        fix = self._cheapest_fix
+        if fix is None or not (has_cache or self.pays):
+            return None
+        decision = self.decision
+        cache_is_priced = has_cache and "cache" in (decision.planned.model.costs or ())
+        saves_little = (fix.model.cost or 0.0) >= MAX_COST_RATIO * (decision.cost or 0.0)
+        if cache_is_priced and saves_little and decision.holds and decision.lasts_horizon:
+            return None
+        return fix if holds_with(self.plan, fix.change) else None
+
+    @property
+    def own_fix_is_optional(self) -> bool:
+        """Whether the change is more than a resize, or lets requests fail in a new situation."""
+        fix = self.own_fix
+        return fix is not None and (fix.disruption != "resize" or bool(fix.no_longer_served))
+
+    @property
+    def advises_cache(self) -> bool:
+        """Whether the change is to the best cache, and not to none."""
+        return self.own_fix is not None and self.pays
+
+    @property
+    def needs_measurement(self) -> bool:
+        """Whether the plan keeps its cache only because the hit ratio is not measured."""
+        if self.own_fix is not None or math.isinf(self.best.cost):
+            return False
+        return self.has_unknown_load or (self.has_assumed_hits and not self.pays)
+
+    @property
+    def measures_first(self) -> bool:
+        """Whether the change removes nodes on the strength of a hit ratio that may not be reached."""
+        design = self.resized_design
+        if design is None or not self.pays or design.nodes > self.plan.design.nodes:
+            return False
+        is_measured = has_measured_hits(self.plan.design, self.workload.popularity)
+        return self.failure_with_fewer_hits is not None or not is_measured
+
+    @cached_property
+    def failure_with_fewer_hits(self) -> FailureWithFewerHits | None:
+        """How the advised design fails at its lowest likely hit ratio. None if it passes, or has no such range."""
+        ends = [] if self.own_fix is None else self.at_ends_of_band(self.own_fix.model)
+        if not ends or not (missed_target := first_missed_target(self.plan, ends[0].design)):
+            return None
+        situation, state = max(ends[0].binding_states, key=lambda pair: pair[1].utilisation.median)
+        exceeds_limit = state.utilisation.median > (ends[0].limits.utilisation or 1.0)
+        node_is_too_busy = exceeds_limit and not self.plan.design.placing.partition
+        return FailureWithFewerHits(missed_target, situation, state, node_is_too_busy=node_is_too_busy)
+
+    # ---- other sizes and assumptions
+
+    @cached_property
+    def decision_without_cache(self) -> Decision[Any]:
+        """The figures of the plan with no cache and today's nodes."""
+        return self.decision if self.plan.design.cache is None else decide(self.plan.with_values({"cache": None}))
+
+    def peak_with_resized_cache(self, factor: float) -> State:
+        """Return today's nodes at peak behind a multiple of today's cache."""
+        assert self.workload.popularity is not None
+        cache = self.cache_of(min(factor * self.current_objects, self.workload.popularity.n))
+        return self.cluster_with(cache, self.workload).model.under(self.peak.rate)
+
+    @property
+    def small_cache_hit_ratio(self) -> float:
+        """The hit ratio of a cache of `SMALL_CACHE_SHARE` of the objects."""
+        assert self.workload.popularity is not None
+        small_cache = self.cache_of(max(SMALL_CACHE_SHARE * self.workload.popularity.n, 1.0))
+        hits = self.cluster_with(small_cache, self.workload).model.hits(self.workload.load.mean())
+        return 0.0 if hits is None else hits.hit_ratio
+
+    def cost_range(self, option: CacheOption) -> tuple[float, float]:
+        """Return the lowest and the highest cost of a size, with the nodes for either end of its hit ratio."""
+        ends = self.at_ends_of_band(self.cluster_with(self.cache_of(option.objects), self.workload))
+        costs = [option.cost, *(self.estimate_for(end).cost for end in ends)]
+        return min(costs), max(costs)
+
+    def use_of(self, option: CacheOption) -> CacheUse | None:
+        """Return the size and the insertions of a cache at peak, by which it compares with an observed one."""
+        load = self.cluster_with(self.cache_of(option.objects), self.workload).model._cache_load(self.peak.rate)
+        return None if load is None else load.use
+
+    @cached_property
+    def cases(self) -> Mapping[str, CacheOption]:
+        """The cheapest cache for other key popularities, with write-through, and for other eviction policies."""
+        if self.has_observed_hits:  # every policy would get the observed hits
+            return {"as planned": self.best}
+        cases = {
+            "as planned": self.best,
+            **self.options_by_skew,
+            WRITE_THROUGH_CASE.format("lru"): self.write_through_option,
+        }
+        return cases | {
+            WRITE_THROUGH_CASE.format(policy): self._cheapest(self.workload, policy) for policy in ("klru", "lfu")
+        }
+
+    @cached_property
+    def options_by_skew(self) -> Mapping[str, CacheOption]:
+        """The cheapest cache if the exponent of the popularity is lower or higher."""
+        current_popularity = self.workload.popularity
+        if not isinstance(current_popularity, Zipf) or self.has_observed_hits:
+            return {}
+        variants = {
+            "less": Zipf(current_popularity.n, max(current_popularity.alpha - ALPHA_ERROR, 0.0)),
+            "more": Zipf(current_popularity.n, current_popularity.alpha + ALPHA_ERROR),
+        }
+        return {
+            f"popularity {direction} skewed": self._cheapest(replace(self.workload, popularity=popularity))
+            for direction, popularity in variants.items()
+        }
+
+    @cached_property
+    def write_through_option(self) -> CacheOption:
+        """The cheapest write-through LRU cache."""
+        return self._cheapest(self.workload, "lru")
+
+    def _cheapest(self, workload: Workload, policy: str | None = None) -> CacheOption:
+        return min(self.estimated_curve(workload, policy), key=lambda option: option.cost)
+
+    @property
+    def write_through_pays(self) -> bool:
+        """Whether the plan's cache drops an entry on a write, and refreshing it would cost clearly less."""
+        drops_entries = self.cache.writes in ("cache-aside", "write-around")
+        return drops_entries and self.write_through_option.cost < MAX_WRITE_THROUGH_RATIO * self.best.cost
+
+    @property
+    def own_variations(self) -> list[Variation[Any]]:
+        """The guesses of the plan. A size that the question was given is none."""
+        has_own_size = self.object_bytes != DEFAULT_OBJECT_BYTES
+        return [item for item in super().own_variations if item.name != "object_size" or not has_own_size]
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class CheckedCacheAnalysis(CacheAnalysis):
+    """The analysis under another guess. It sizes only one cache, which spares a search for each guess."""
+
+    chosen_bytes: float
+
+    @cached_property
+    def best_cache(self) -> SizedCache:
+        """The size that was chosen under the default guess, unless the estimate for another is clearly lower."""
+        popularity = self.workload.popularity
+        assert popularity is not None
+        sizes = self.chosen_bytes / self.object_bytes, *(share * popularity.n for share in CHECKED_SHARES)
+        chosen, *others = (self.estimate_of(self.allowed_size(size)) for size in sizes)
+        rival = min(others, key=lambda option: option.cost)
+        return self.sized(rival if rival.cost < MAX_COST_RATIO * chosen.cost else chosen)

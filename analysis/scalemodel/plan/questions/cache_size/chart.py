@@ -1,0 +1,86 @@
+"""The chart of the total cost by cache size."""
+
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from ...._lazy import Axes
+from ....display import PALETTE, axes, format_count
+from ....units import GB, GiB
+from ...cluster_model.moves.caches import is_in_decimal_units
+from ...evaluation.figures import unit_of
+from .analysis import CacheAnalysis
+from .search import RESIZE_FACTORS, CacheOption
+
+TOP_MARGIN = 1.25
+"""The end of the cost axis, as a multiple of the highest cost that must be visible."""
+
+MAX_COST_SPREAD = 2.5
+"""Costs above this multiple of the cheapest cache, or of no cache, need not be visible."""
+
+
+def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
+    """Draw the total cost against the cache size, with today's size, the cheapest one, and the cost without a cache."""
+    ax = axes(ax)
+    unit_name, unit_bytes = ("GB", GB) if is_in_decimal_units(sizing.plan.design.cache) else ("GiB", GiB)
+    units_per_object = sizing.object_bytes / unit_bytes
+    options = _plotted_options(sizing)
+    sizes = [option.objects * units_per_object for option in options]
+    costs = [option.cost for option in options]
+    ax.plot(sizes, costs, color=PALETTE[0], label="with a cache")
+
+    uncached_cost = 0.0 if sizing.without_cache is None else sizing.without_cache.cost
+    has_band = bool(options) and sizing.has_observed_hits
+    highest_cost = TOP_MARGIN * max(costs) if has_band else _highest_visible_cost(costs, uncached_cost)
+    if has_band:
+        lowest, highest = np.minimum([sizing.cost_range(option) for option in options], 2 * highest_cost).T
+        ax.fill_between(sizes, lowest, highest, color=PALETTE[0], alpha=0.2, lw=0, label="likely hit ratios")
+    if 0 < uncached_cost < TOP_MARGIN * highest_cost:
+        ax.axhline(uncached_cost, color="0.3", linewidth=1.2, linestyle="--", label="without a cache")
+    _mark_sizes(sizing, units_per_object, ax)
+    if not costs:
+        ax.set_xlim(0.1, 10)  # a logarithmic axis needs limits
+        ax.text(0.5, 0.5, "No cache size meets the targets", ha="center", transform=ax.transAxes)
+
+    ax.set(
+        xscale="log",
+        xlabel=f"cache size ({unit_name})",
+        ylabel=f"cost ({unit_of(sizing.evaluation)})",
+        ylim=(0, TOP_MARGIN * highest_cost or 1.0),
+    )
+    ax.yaxis.set_major_formatter(lambda cost, _: format_count(cost))
+    ax.xaxis.set_major_formatter("{x:g}")
+    ax.minorticks_off()
+    if has_band:
+        ticks = (factor * sizing.current_objects * units_per_object for factor in RESIZE_FACTORS)
+        ax.set_xticks([float(f"{tick:.3g}") for tick in ticks])
+    ax.set_title(f"Total cost of the cache and the {sizing.backend_units}")
+    if costs or sizing.without_cache is not None:
+        ax.legend(loc="lower left")
+    return ax
+
+
+def _plotted_options(sizing: CacheAnalysis) -> list[CacheOption]:
+    """Return the feasible sizes. An observed hit ratio holds only near its own size, but the best size is shown."""
+    options = [option for option in sizing.curve if math.isfinite(option.cost)]
+    if not sizing.has_observed_hits:
+        return options
+    shown_sizes: list[float] = [math.ceil(factor * sizing.current_objects) for factor in RESIZE_FACTORS]
+    shown_sizes += [sizing.best.objects] if sizing.pays else []
+    return [option for option in options if min(shown_sizes) <= option.objects <= max(shown_sizes)]
+
+
+def _highest_visible_cost(costs: Sequence[float], uncached_cost: float) -> float:
+    reference = max(min(costs, default=0.0), uncached_cost)
+    return min(max([*costs, uncached_cost]), MAX_COST_SPREAD * reference)
+
+
+def _mark_sizes(sizing: CacheAnalysis, units_per_object: float, ax: "Axes") -> None:
+    """Draw a line at today's cache, and a dot at the cheapest one if that pays."""
+    if sizing.current_objects:
+        label = f"today ({sizing.size_label(sizing.current_objects)})"
+        ax.axvline(sizing.current_objects * units_per_object, color="0.3", linewidth=1.2, linestyle=":", label=label)
+    if sizing.pays:
+        label = f"cheapest ({sizing.size_label(sizing.best.objects)})"
+        ax.plot([sizing.best.objects * units_per_object], [sizing.best.cost], "o", color=PALETTE[1], label=label)

@@ -1,0 +1,357 @@
+"""The total cost for each cache size. Estimates pick the sizes for which the planner finds the nodes."""
+
+import math
+from bisect import bisect_left
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, NamedTuple
+
+from ...._planner.fix import Search
+from ...._planner.moves import CACHE, KeyChange
+from ...._planner.rule import MIN_SHARE_SAVED
+from ....display import format_bytes
+from ....workload import Workload
+from ...cluster_model.checks.situations import ClusterSituation
+from ...cluster_model.design.design import Cache
+from ...cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.caches import is_in_decimal_units
+from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, RESIZED_CACHE
+from ...cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
+from ...cluster_model.moves.volumes import with_included_speeds
+from ...cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits
+from ...cluster_model.state.uncertain_defaults import hit_ratio_variations
+from ...values.price_list import memory_price
+from ..analysis import SubjectAnalysis
+from ..subject_search import search_with
+
+NEIGHBOUR_STEPS = 3
+"""The distance from the best size to its neighbours that are shown."""
+
+RESIZE_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
+"""The multiples of its size that are tried for a cache with an observed hit ratio."""
+
+MAX_COST_RATIO = 1 - MIN_SHARE_SAVED
+"""A cache pays if the total cost with it is below this share of the cost without it."""
+
+
+class CacheOption(NamedTuple):
+    """A cache size, the minimum node count behind it, and their total cost per year."""
+
+    objects: float
+    nodes: float
+    cost: float
+    hit_ratio: float
+
+
+def _cache_option(cluster: ClusterModel) -> CacheOption:
+    """Return the figures of a cluster with its cache."""
+    cache = cluster.design.cache
+    cache_hits = cluster.model.hits(cluster.workload.load.mean())
+    cost = cluster.cost
+    assert cost is not None  # `cache_size` does not apply to a plan without prices
+    return CacheOption(
+        objects=0.0 if cache is None else cache.size,
+        nodes=cluster.design.nodes,
+        cost=cost,
+        hit_ratio=0.0 if cache_hits is None else cache_hits.hit_ratio,
+    )
+
+
+class SizedCache(NamedTuple):
+    """The figures of a cache size, and the planner's search for its nodes."""
+
+    option: CacheOption
+    search: Search[ClusterModel]
+
+    @property
+    def rank(self) -> tuple[bool, float]:
+        """The order of preference: a design that lasts until the horizon, then the lower cost."""
+        return not self.lasts_horizon, self.option.cost
+
+    @property
+    def lasts_horizon(self) -> bool:
+        """Whether some number of nodes is enough until the horizon."""
+        return math.isfinite(self.option.cost) and self.search.lasts_horizon
+
+
+class Rivals(NamedTuple):
+    """The indices of the estimates that compete for the lowest cost, and that of the winner."""
+
+    indices: list[int]
+    best: int
+
+
+def _infeasible(option: CacheOption) -> CacheOption:
+    return option._replace(nodes=math.inf, cost=math.inf)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class CacheSearch(SubjectAnalysis):
+    """The search for the cheapest cache. All sizes are estimated, and the planner sizes those that may win."""
+
+    object_bytes: float
+
+    subject_moves = (CACHE,)
+
+    @property
+    def workload(self) -> Workload:
+        """The plan's workload. An assumed object size prices only the cache, so that costs are those of `evaluate`."""
+        return self.plan.workload
+
+    @property
+    def current_objects(self) -> float:
+        """The size of the plan's cache in objects; 0 without one."""
+        return cached_objects(self.plan.design.cache, self.workload)
+
+    def size_label(self, objects: float) -> str:
+        """Write the size of a cache in the units of the plan: "26 GB"."""
+        return format_bytes(objects * self.object_bytes, decimal=is_in_decimal_units(self.plan.design.cache))
+
+    @property
+    def has_assumed_hits(self) -> bool:
+        """Whether the plan has a cache whose hit ratio is not measured. Such a cache is never removed."""
+        design = self.plan.design
+        return design.cache is not None and not has_measured_hits(design, self.workload.popularity)
+
+    @property
+    def has_unknown_load(self) -> bool:
+        """Whether the load on the nodes behind a smaller cache is unknown, so that no such cache is tried."""
+        return self.has_assumed_hits and rests_on_assumed_hits(self.plan.design, self.workload.popularity)
+
+    @cached_property
+    def _sizing_base(self) -> ClusterModel:
+        """The plan under the demand for which nodes are estimated: the horizon's, unless no cache lasts so long."""
+        planned = self.decision.planned
+        grown = self.decision.at_horizon
+        if grown is planned:
+            return planned
+        assert self.workload.popularity is not None
+        fully_cached = grown.having(replace(planned.design, cache=self.cache_of(self.workload.popularity.n)))
+        has_fixed_share = planned.design.placing.everywhere or planned.design.placing.partition
+        return planned if has_fixed_share and math.isinf(self._likely_nodes(fully_cached)) else grown
+
+    def _worst_situation(self, cluster: ClusterModel) -> ClusterSituation:
+        """Return the situation that decides the number of nodes, under the workload of a cluster."""
+        situation, _ = max(self._sizing_base.binding_states, key=lambda pair: pair[1].utilisation.median)
+        return ClusterSituation.under(cluster.workload, situation)
+
+    @cached_property
+    def _object_price(self) -> float | None:
+        """The yearly price of caching an object, or None where the plan's model derives it from the object size."""
+        current_cache = self.plan.design.cache
+        workload = self.workload
+        if current_cache is not None and current_cache.price is not None:
+            return current_cache.price / (
+                current_cache.size / self.object_bytes if current_cache.by == "bytes" else current_cache.size
+            )
+        if workload.object_size is not None and self.object_bytes == workload.mean_object_size:
+            return None
+        return self.object_bytes * memory_price() * max(len(self.plan.design.regions), 1)
+
+    def cache_of(self, objects: float, policy: str | None = None) -> Cache:
+        """Return a cache like that of the plan with another size, or a write-through cache with another policy."""
+        template = self.plan.design.cache or Cache(objects, writes="cache-aside")
+        if policy is not None:
+            template = Cache(objects, policy=policy)
+        price = None if self._object_price is None else round(objects * self._object_price, 2)
+        return replace(template, size=objects, by="objects", price=price)
+
+    def cluster_with(self, cache: Cache | None, workload: Workload) -> ClusterModel:
+        """Return the plan's nodes behind another cache."""
+        return ClusterModel.of(replace(self.plan.design, cache=cache), workload, self.plan.targets)
+
+    def _likely_nodes(self, cluster: ClusterModel) -> float:
+        """Estimate the nodes needed: more nodes share all load but that of the hottest key."""
+        design = cluster.design
+        limit = cluster.limits.utilisation or 1.0
+        if design.placing.partition:  # the cost does not depend on the partitions, but a single key must fit one
+            smallest_cluster = cluster.having(replace(design, nodes=min_valid_size(design), splits=False))
+            return math.inf if hottest_key(smallest_cluster)[0] > 1 else design.nodes
+        if design.placing.everywhere:
+            return cluster.fewest_nodes() or math.inf
+        situation = self._worst_situation(cluster)
+        state = situation.of(cluster.model)
+        hottest_key_load = min(state.loaded.hottest, limit / 2)
+        min_nodes = min_valid_size(design)
+        nodes = design.nodes * (state.utilisation.median - hottest_key_load) / (limit - hottest_key_load)
+        if design.nodes_in:  # the smallest zone grows first
+
+            def within_limit(count: int) -> bool:
+                return situation.of(cluster.with_nodes(count).model).utilisation.median <= limit
+
+            sizes = range(min_nodes, math.ceil(nodes), design.step)
+            nodes = min_nodes + design.step * bisect_left(sizes, True, key=within_limit)
+        balanced_nodes = nodes_if_balanced(design, cluster.workload, cluster.stated_targets)
+        nodes = max(nodes, balanced_nodes, min_nodes, min_nodes_for_advised_fill(cluster))
+        return math.ceil(nodes / design.step - 1e-9) * design.step
+
+    def _estimate(self, cache: Cache, workload: Workload) -> CacheOption:
+        return self.estimate_for(self.cluster_with(cache, workload))
+
+    def estimate_for(self, cluster: ClusterModel) -> CacheOption:
+        """Return the figures of a cluster's cache, with an estimate of the nodes that it needs until the horizon."""
+        design = cluster.design
+        is_for_today = self._sizing_base is self.decision.planned
+        nodes = self._likely_nodes(cluster if is_for_today else self.decision.grown(cluster))
+        option = _cache_option(cluster)
+        if math.isinf(nodes):
+            return _infeasible(option)
+        return option._replace(nodes=nodes, cost=option.cost + (nodes - design.nodes) * (design.price or 0.0))
+
+    def at_ends_of_band(self, cluster: ClusterModel) -> list[ClusterModel]:
+        """Return a cluster with its lowest and its highest likely hit ratio. Empty unless hits were observed."""
+        if observed_hits(cluster.design) is None:
+            return []
+        variation = next(hit_ratio_variations(cluster.model, self.plan.value))
+        return [cluster.having(end.vary(cluster.model).design) for end in variation.ends[::-1] if end.vary]
+
+    def estimated_curve(self, workload: Workload, policy: str | None = None) -> list[CacheOption]:
+        """Return estimates for sizes from tiny to all objects, under another workload or policy."""
+        assert workload.popularity is not None
+        sizes = spread_cache_sizes(workload.popularity.n)
+        return [self._estimate(self.cache_of(float(size), policy), workload) for size in sizes]
+
+    def _suggestion(self, objects: float) -> KeyChange | None:
+        """Return the move to a cache of some size, or to none. None if that changes nothing."""
+        current_cache = self.plan.design.cache
+        if not objects:
+            return None if current_cache is None else KeyChange(CACHE, "no cache", {"cache": None}, NO_CACHE_TRADEOFF)
+        cache = self.cache_of(objects)
+        change: dict[str, Any] = {"cache.objects": round(objects)}
+        if current_cache is not None and current_cache.by == "bytes":
+            change = {"cache.bytes": round(objects * self.workload.mean_object_size)}
+        if cache.price is not None:
+            change["cache.price"] = cache.price
+        label = f"a cache of {self.size_label(objects)}"
+        if current_cache is None:
+            return KeyChange(CACHE, label, change, CACHE_TRADEOFF)
+        return KeyChange(RESIZED_CACHE.move, label, change)
+
+    def sized(self, estimate: CacheOption) -> SizedCache:
+        """Return a cache size with the fewest nodes that meet the targets, and the cost of both at today's load."""
+        search = search_with(self.decision, self._suggestion(estimate.objects), shrink=True)
+        fix = search.recommended or search.over_budget
+        if fix is None:
+            return SizedCache(_infeasible(estimate), search)
+        return SizedCache(_cache_option(fix.model)._replace(objects=estimate.objects), search)
+
+    @cached_property
+    def _estimates(self) -> list[CacheOption]:
+        """Caches of all sizes, each with an estimate of the nodes behind it. They include the sizes of `optimize`."""
+        workload = self.workload
+        assert workload.popularity is not None
+        sizes = set(spread_cache_sizes(workload.popularity.n))
+        if workload.object_size is not None:
+            sizes.update(fine_cache_sizes(workload.popularity.n))
+        if self.current_objects and observed_hits(self.plan.design) is not None:
+            multiples = (math.ceil(factor * self.current_objects) for factor in RESIZE_FACTORS)
+            sizes.update(size for size in multiples if size <= workload.popularity.n)
+        return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
+
+    def estimate_of(self, objects: float) -> CacheOption:
+        """Return the estimate for a size of the plan's kind of cache."""
+        return self._estimate(self.cache_of(float(objects)), self.workload)
+
+    def allowed_size(self, objects: float) -> int:
+        """Return the nearest size that may be tried."""
+        assert self.workload.popularity is not None
+        min_size = math.ceil(self.current_objects) if self.has_unknown_load else 1
+        return min(max(round(objects), min_size), self.workload.popularity.n)
+
+    @cached_property
+    def _sized_caches(self) -> dict[int, SizedCache]:
+        """The caches that the planner has sized so far, by the index of their estimate."""
+        return {}
+
+    def _sized_at(self, index: int) -> SizedCache:
+        if index not in self._sized_caches:
+            self._sized_caches[index] = self.sized(self._estimates[index])
+        return self._sized_caches[index]
+
+    @cached_property
+    def _rivals(self) -> Rivals:
+        """The cheapest estimate, its neighbours, and all sizes whose estimate is below the best cost before them."""
+        estimates = self._estimates
+        indices_by_cost = sorted(range(len(estimates)), key=lambda index: estimates[index].cost)
+        rivals = {
+            min(max(indices_by_cost[0] + step, 0), len(estimates) - 1)
+            for step in (-NEIGHBOUR_STEPS, 0, NEIGHBOUR_STEPS)
+        }
+
+        def rank(index: int) -> tuple[tuple[bool, float], int]:
+            return self._sized_at(index).rank, index
+
+        best = min(rivals, key=rank)
+        for index in indices_by_cost:
+            lowest_cost = self._sized_at(best).option.cost
+            if index not in rivals and estimates[index].cost < lowest_cost < math.inf:
+                rivals.add(index)
+                if not self._costs_more(index, lowest_cost):
+                    best = min(best, index, key=rank)
+        return Rivals(sorted(rivals), best)
+
+    def _costs_more(self, index: int, cost: float) -> bool:
+        """Return whether a larger cache rules out a rival. The larger ones are bisected, so one rules out many."""
+        largest_rival = max(other for other, estimate in enumerate(self._estimates) if estimate.cost < cost)
+        larger = min((other for other in self._sized_caches if other >= index), default=largest_rival)
+        while larger > index:
+            if self._bound_exceeds(index, self._sized_at(larger), cost):
+                return True
+            larger = min((index + larger) // 2, largest_rival)
+        return False
+
+    def _bound_exceeds(self, index: int, larger: SizedCache, cost: float) -> bool:
+        """Return whether a rival exceeds a cost even with the nodes of a larger cache, which are a lower bound."""
+        fix = larger.search.recommended or larger.search.over_budget
+        if fix is None or not larger.lasts_horizon:
+            return False
+        design = replace(fix.model.design, cache=self.cache_of(self._estimates[index].objects))
+        return any((fix.model.having(bound).cost or 0.0) > cost for bound in (with_included_speeds(design), design))
+
+    @cached_property
+    def best_cache(self) -> SizedCache:
+        """The cheapest cache with the planner's search for its nodes."""
+        return self._sized_at(self._rivals.best)
+
+    @cached_property
+    def no_cache(self) -> SizedCache:
+        """The same without any cache."""
+        return self.sized(CacheOption(objects=0.0, nodes=math.inf, cost=math.inf, hit_ratio=0.0))
+
+    def _comparable(self, cache: SizedCache) -> CacheOption:
+        """Return the figures of a cache size. One that runs out before the horizon is infeasible if another lasts."""
+        return _infeasible(cache.option) if self.best_cache.lasts_horizon and not cache.lasts_horizon else cache.option
+
+    @cached_property
+    def curve(self) -> list[CacheOption]:
+        """The result for each cache size. No estimate is cheaper than the best cache."""
+        exact_options = {index: self._comparable(self._sized_at(index)) for index in self._rivals.indices}
+        return [exact_options.get(index, estimate) for index, estimate in enumerate(self._estimates)]
+
+    @cached_property
+    def around(self) -> list[CacheOption]:
+        """The cheapest cache, and the smallest and largest of its rivals."""
+        smallest, largest = (self._comparable(self._sized_at(self._rivals.indices[end])) for end in (0, -1))
+        return list(dict.fromkeys([smallest, self.best, largest]))
+
+    @property
+    def best(self) -> CacheOption:
+        """The cheapest cache with which the targets can be met."""
+        return self.best_cache.option
+
+    @property
+    def cache(self) -> Cache:
+        """The settings of the best cache."""
+        return self.cache_of(self.best.objects)
+
+    @property
+    def caches(self) -> tuple[Cache | None, ...]:
+        """The best cache."""
+        return (self.cache,)
+
+    @property
+    def without_cache(self) -> CacheOption | None:
+        """The fewest nodes without a cache, and their cost. None if no number of nodes is enough."""
+        option = self._comparable(self.no_cache)
+        return option if math.isfinite(option.cost) else None

@@ -1,0 +1,217 @@
+"""The sentences on the size of the cache."""
+
+import math
+
+from ....display import format_share
+from ...cluster_model.state.cache_hits import observed_hits
+from ...evaluation.figures import amount
+from ...values.note import Note, NoteKind
+from ...values.shape import Detail, Essential
+from ...values.text import counted, joined
+from ..advice import AnswerWording, horizon_clause, node_count_text, resize_clause, verdict_gist
+from ..answer_estimates import Gist
+from .analysis import ALPHA_ERROR, SMALL_CACHE_SHARE, CacheAnalysis
+from .search import MAX_COST_RATIO, CacheOption
+
+MIN_SIZE_SPREAD = 1.5
+"""The ratio between the best sizes for two key popularities from which the popularity is worth measuring."""
+
+
+def headline(sizing: CacheAnalysis) -> str:
+    """State the recommended cache size with its hit ratio, or that no cache is worth its cost."""
+    no_gain = f"no cache size lowers the total cost by more than {format_share(1 - MAX_COST_RATIO)}"
+    has_cache = sizing.plan.design.cache is not None
+    holds = sizing.decision.holds
+    if sizing.advises_cache:
+        return _sentences(*_steps(sizing), _fewer_hits_text(sizing))
+    if sizing.own_fix is not None:
+        return f"Run without a cache{resize_clause(sizing)}: {no_gain}"
+    if sizing.needs_measurement:
+        return f"Measure the hit ratio before you shrink or remove the current cache, which has {_current_hits(sizing)}"
+    if has_cache and holds:
+        return f"Keep the current cache, with {_current_hits(sizing)}: no other size is significantly cheaper"
+    if sizing.cheaper_fix is None and holds:
+        return _sentences(f"Do not add a cache: {no_gain}", _best_hits_text(sizing))
+    if sizing.cheaper_fix is None and (sizing.pays or sizing.without_cache is None):
+        return "No cache size meets the targets"
+    alternative = f"adding {sizing.backend_units}" if sizing.cheaper_fix is None else sizing.cheaper_fix.label
+    if has_cache:
+        return f"The cache has {_current_hits(sizing)}. Another size does not pay off compared with {alternative}"
+    return _sentences(f"A cache does not pay off compared with {alternative}", _best_hits_text(sizing))
+
+
+def _sentences(*texts: str) -> str:
+    return ". ".join(filter(None, texts))
+
+
+def _current_hits(sizing: CacheAnalysis) -> str:
+    article = "an estimated" if sizing.has_assumed_hits else "a"
+    return f"{article} hit ratio of {format_share(sizing.peak.hit_ratio)}"
+
+
+def _best_hits_text(sizing: CacheAnalysis) -> str:
+    best = sizing.best
+    if math.isinf(best.cost):
+        return ""
+    return f"The best one ({sizing.size_label(best.objects)}) has a hit ratio of about {format_share(best.hit_ratio)}"
+
+
+def _steps(sizing: CacheAnalysis) -> list[str]:
+    """Say how to reach the best cache. Nodes are removed last if its hit ratio may be too low for fewer."""
+    cache_step = _cache_step(sizing)
+    node_count = node_count_text(sizing)
+    if sizing.measures_first:
+        return [cache_step, f"Measure it before you resize to {node_count}"]
+    if sizing.own_fix_is_recommended:
+        return [cache_step + resize_clause(sizing)]
+    return [cache_step, node_count and f"It needs {node_count}"]
+
+
+def _cache_step(sizing: CacheAnalysis) -> str:
+    best = sizing.best
+    size = sizing.size_label(best.objects)
+    hits = f"a hit ratio of about {format_share(best.hit_ratio)}"
+    if sizing.current_objects:
+        hits += f" (now {format_share(sizing.peak.hit_ratio)})"
+    if not sizing.own_fix_is_recommended:
+        return f"The best cache ({size}) has {hits}"
+    if not sizing.current_objects:
+        return f"Add a cache of {size} for {hits}"
+    if size == sizing.size_label(sizing.current_objects):
+        return f"Leave the cache at {size}, with {_current_hits(sizing)}"
+    if best.objects > sizing.current_objects:
+        return f"Enlarge the cache to {size} for {hits}"
+    return f"Shrink the cache {'in steps ' if sizing.failure_with_fewer_hits else ''}to {size} for {hits}"
+
+
+def _fewer_hits_text(sizing: CacheAnalysis) -> str:
+    if (failure := sizing.failure_with_fewer_hits) is None:
+        return ""
+    outcome = failure.missed_target
+    if failure.node_is_too_busy:
+        utilisation = format_share(failure.state.utilisation.median)
+        outcome = joined(f"the busiest node would reach {utilisation} utilisation", failure.situation.when)
+    return f"If the hit ratio is only {format_share(failure.state.hit_ratio)}, {outcome}"
+
+
+def findings(sizing: CacheAnalysis) -> tuple[str, ...]:
+    """Compare the total costs, state the effect of other sizes, and name the next step."""
+    if sizing.needs_measurement and sizing.has_unknown_load:
+        return (
+            "The observed nodes served only the misses, so the cost without a cache may be far too low. "
+            'Add the hit ratio to [observed], such as hits = "87%".',
+            _resize_text(sizing),
+        )
+    texts = [_total_cost_text(sizing), _resize_text(sizing)]
+    if sizing.pays:
+        texts.append(_next_step(sizing))
+    elif sizing.cheaper_fix is not None:
+        texts.append(f"The recommended option costs {amount(sizing.cheaper_fix.model.cost or 0.0, sizing.evaluation)}.")
+    return tuple(filter(None, texts))
+
+
+def _cost_text(sizing: CacheAnalysis, option: CacheOption) -> str:
+    nodes = "" if sizing.plan.design.placing.partition else f"({counted(option.nodes, 'node')})"
+    return joined(amount(option.cost, sizing.evaluation), nodes)
+
+
+def _total_cost_text(sizing: CacheAnalysis) -> str:
+    """Compare the total cost with the best cache and without one. The advice has the cost of its own change."""
+    best = sizing.best
+    if math.isinf(best.cost):
+        return ""
+    uncached = None if sizing.has_unknown_load else sizing.without_cache
+    need = _need_without_cache(sizing) if uncached is None else f"the plan costs {_cost_text(sizing, uncached)}"
+    with_cache = f"A cache of {sizing.size_label(best.objects)} brings the total to {_cost_text(sizing, best)}."
+    text = joined("" if sizing.advises_cache else with_cache, f"Without a cache, {need}.", _horizon_text(sizing))
+    return Detail(text) if sizing.advises_cache and uncached is not None else text  # the table has both costs
+
+
+def _need_without_cache(sizing: CacheAnalysis) -> str:
+    """Name the resize that replaces a cache where nodes alone do not."""
+    if sizing.has_unknown_load:
+        return "the load is unknown, and the cost in the table may be far too low"
+    decision = sizing.decision_without_cache
+    if decision.best_resize is None:
+        return f"no number of {sizing.backend_units} is enough"
+    return joined(f"the plan needs {decision.best_resize.label}", horizon_clause(decision, decision.best_resize))
+
+
+def _horizon_text(sizing: CacheAnalysis) -> str:
+    """Name the later load that the nodes are sized for. Empty if nothing grows."""
+    fix = sizing.best_cache.search.recommended
+    clause = "" if fix is None else horizon_clause(sizing.decision, fix)
+    return clause and f"The {sizing.backend_units} are sized {clause}, and costs are at today's load."
+
+
+def _resize_text(sizing: CacheAnalysis) -> str:
+    """State the current cache's hit ratio and, if that is observed, what half and twice the memory do to it."""
+    if not sizing.current_objects:
+        return ""
+    hits_now = format_share(sizing.peak.hit_ratio)
+    if not sizing.has_observed_hits:
+        return f"At peak, the current cache has an estimated hit ratio of {hits_now}."
+    half, twice = map(sizing.peak_with_resized_cache, (0.5, 2.0))
+    utilisations = f"{format_share(half.utilisation.median)} and {format_share(twice.utilisation.median)}"
+    node_text = f"With no failure, today's nodes then reach {utilisations} utilisation."
+    return joined(
+        f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
+        f"half the memory and {format_share(twice.hit_ratio)} with twice as much.",
+        "" if sizing.plan.design.placing.partition else node_text,
+    )
+
+
+def _next_step(sizing: CacheAnalysis) -> str:
+    """Describe a further saving, or the sensitivity of the size to key popularity."""
+    if sizing.write_through_pays:
+        cost = amount(sizing.write_through_option.cost, sizing.evaluation)
+        return Detail(f'With cache.writes = "write-through", the total cost would be about {cost}.')
+    sizes = [option.objects for option in (sizing.best, *sizing.options_by_skew.values())]
+    if max(sizes) < MIN_SIZE_SPREAD * min(sizes):
+        return ""
+    size_range = f"{sizing.size_label(min(sizes))} to {sizing.size_label(max(sizes))}"
+    return Essential(f"Measure workload.alpha first: within ±{ALPHA_ERROR}, the best size is {size_range}.")
+
+
+def gist(sizing: CacheAnalysis) -> Gist:
+    """Return what to do with the cache. Without a change, the hits of a small cache show how close the call is."""
+    holds = sizing.decision.holds
+    if sizing.needs_measurement:
+        return Gist("measure", "the cache should stay until its hit ratio is measured")
+    if sizing.advises_cache:
+        objects = sizing.best.objects
+        return Gist("cache", f"a cache of {sizing.size_label(objects)} costs less", objects * sizing.object_bytes)
+    if sizing.own_fix is not None:
+        return Gist("remove", "the plan is cheaper without its cache")
+    if sizing.has_observed_hits:
+        return Gist("keep", "another cache size does not pay off") if holds else verdict_gist(sizing)
+    hit_ratio = sizing.small_cache_hit_ratio
+    clause = (
+        f"a cache of {format_share(SMALL_CACHE_SHARE)} of the objects serves {format_share(hit_ratio)} of the reads"
+    )
+    if holds:
+        return Gist("keep", clause, hit_ratio)
+    return Gist(("fails", sizing.pays or sizing.without_cache is None), f"the plan fails, and {clause}", hit_ratio)
+
+
+def assumptions(sizing: CacheAnalysis) -> list[Note]:
+    """Note if a cache of the table is too far above the observed one. For the best cache, that is a warning."""
+    observed = observed_hits(sizing.plan.design)
+    if observed is None:
+        return []
+    largest = max(sizing.around, key=lambda option: option.objects)
+    for option in (sizing.best, largest):
+        if (use := sizing.use_of(option)) is not None and (text := observed.cap_warning(use)):
+            kind: NoteKind = "warning" if option is sizing.best else "other"
+            return [Note(f"A cache of {sizing.size_label(option.objects)}: {text}", kind)]
+    return []
+
+
+WORDING = AnswerWording(
+    headline,
+    findings,
+    gist,
+    assumptions,
+    change_heading=lambda sizing: "Final change" if sizing.measures_first else "Change",
+    names_verdict_fix=lambda _: False,
+)

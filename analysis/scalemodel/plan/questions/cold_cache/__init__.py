@@ -1,0 +1,169 @@
+"""Can the nodes handle a cold cache?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property, partial
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....cache import WarmUp
+from ....display import Shown
+from ...cluster_model.design.design import Design
+from ...cluster_model.state.cache_refill import refill
+from ...cluster_model.state.state import Model
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..cache_size import CacheSize, cache_size
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import ExtraTable, TitledTable
+from .analysis import WarmUpAnalysis
+from .chart import draw_warm_and_cold
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class ColdCache(Result):
+    """The load on the nodes after the cache loses its contents.
+
+    Attributes
+    ----------
+    plan : Plan
+    design : Design
+        The plan's design, or the design with the cheapest cache if the plan has none.
+    lost : float
+        Share of the cache that is lost at once.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    design: Design = field(repr=False)
+    lost: float
+
+    _wording = WORDING
+    _taught = ("survives", "worst")
+    nodes = Figure[int]("The nodes behind the cache.")
+    hit_ratio = Figure[float]("The hit ratio of the warm cache.")
+    busiest_utilisation = Figure[float]("The utilisation of the busiest node with a warm cache.")
+    busiest_utilisation_without_cache = Figure[float]("The same with an empty cache.")
+    most_lost = Figure[float]("The share of the cache that can be lost without overload.")
+    overloaded_seconds = Figure[float]("How long the nodes are overloaded, until their queue is empty.")
+    longest_wait = Figure[float]("The longest wait of a request meanwhile, in seconds.")
+    advised = from_analysis(WarmUpAnalysis.is_for_advised_cache)
+    loads = from_analysis(WarmUpAnalysis.warm_and_cold)
+    busiest = from_analysis(WarmUpAnalysis.highest_load)
+    worst = from_analysis(WarmUpAnalysis.warm_up)
+    patience = from_analysis(WarmUpAnalysis.timeout)
+    survives = from_analysis(WarmUpAnalysis.survives)
+    expiry = from_analysis(WarmUpAnalysis.expiry)
+
+    @cached_property
+    def _analysis(self) -> WarmUpAnalysis:
+        return WarmUpAnalysis(self.plan, self._question, self.design, self.lost)
+
+    def refill(self, load: str) -> WarmUp:
+        """Return the warm-up of the cache in one region, at a load."""
+        return refill(*self.loads[load], self.lost)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Utilisations, shares and durations in seconds, at the highest load."""
+        warm, cold = self.loads[self.busiest]
+        return {
+            "survives": self.survives,
+            "nodes": self.design.nodes,
+            "hit_ratio": warm.hit_ratio,
+            "busiest_utilisation": warm.utilisation.median,
+            "busiest_utilisation_without_cache": cold.utilisation.median,
+            "most_lost": self.worst.most_lost,
+            "overloaded_seconds": self.worst.overloaded_for,
+            "longest_wait": self.worst.longest_wait,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the utilisation with a warm and a cold cache, and the tolerable cache loss, for each load."""
+        rows = []
+        for name, (warm, cold) in self.loads.items():
+            utilisations = {"full": warm.utilisation.median, "empty": cold.utilisation.median}
+            row: dict[str, Any] = {"load": name, "requests_per_s": warm.rate}
+            row |= {f"busiest_node_if_{contents}_percent": 100 * share for contents, share in utilisations.items()}
+            rows.append(row | {"may_be_lost_percent": 100 * self.refill(name).most_lost})
+        return pd.DataFrame(rows)
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The cache warm-up, and the stampede when the hottest key expires."""
+        return {"refill": Refill(self), "expiry": TitledTable("When the hottest key expires", self.expiry)}
+
+    @property
+    def heads(self) -> Mapping[str, str]:
+        """The columns that `table` renames."""
+        return {
+            "busiest_node_if_full_percent": "busiest_node,_warm_cache_percent",
+            "busiest_node_if_empty_percent": "busiest_node,_cold_cache_percent",
+            "may_be_lost_percent": "loss_without_overload_percent",
+        }
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the utilisation of the busiest node with a warm and a cold cache, at each load."""
+        return draw_warm_and_cold(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Refill(ExtraTable):
+    """The reads that reach the nodes while the cache warms up, at the highest load."""
+
+    answer: ColdCache = field(repr=False)
+
+    @property
+    def title(self) -> str:
+        """The title, which names the load."""
+        return f"Cache misses during warm-up ({self.answer.busiest})"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the hit ratio and the misses over time."""
+        frame = self.answer.worst.to_frame()
+        return pd.DataFrame(
+            {
+                "after_seconds": frame["time_s"],
+                "hit_ratio_percent": 100 * frame["hit_ratio"],
+                "misses_per_s": frame["origin_rate"],
+            }
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the misses over time, and the capacity of the nodes."""
+        return self.answer.worst.plot(ax)
+
+
+@question("cold-cache")
+def cold_cache(plan: ClusterDescription, lost: float) -> Result:
+    """Find whether the nodes can handle the loss of the cache."""
+    _check.positive(_check.share(lost, "lost"), "lost")
+    if plan.design.cache is not None:
+        if plan.workload.popularity is None:
+            return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", "headroom")
+        if Model(plan.design, plan.workload).hits(plan.workload.load.mean()) is None:
+            return DoesNotApply(plan, "no reads reach the cache", "headroom")
+        return ColdCache(plan, plan.design, lost)
+    sizing = cache_size(plan, None)
+    answer = _with_advised_cache(sizing, lost)
+    if isinstance(sizing, CacheSize):
+        object.__setattr__(answer, "_ask", partial(_with_checked_cache, sizing, lost))
+    return answer
+
+
+def _with_checked_cache(sizing: CacheSize, lost: float, plan: ClusterDescription) -> Result:
+    return _with_advised_cache(sizing._checked_for(plan), lost)
+
+
+def _with_advised_cache(sizing: Result, lost: float) -> Result:
+    """Answer for a plan without a cache, given its answer on the cache size."""
+    plan = sizing.plan
+    if not isinstance(sizing, CacheSize):
+        return DoesNotApply(plan, "the plan has no cache", "headroom")
+    if (fix := sizing._analysis.own_fix) is None:
+        return DoesNotApply(
+            plan, "the plan has no cache, and none is worth its cost", "cache-size", _rests_on_guess=True
+        )
+    return ColdCache(plan, fix.model.design, lost)

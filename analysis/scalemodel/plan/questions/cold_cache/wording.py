@@ -1,0 +1,90 @@
+"""The sentences on a cold cache."""
+
+import math
+
+from ....display import format_count, format_share, format_time
+from ...cluster_model.moves.sizes import size_text
+from ...cluster_model.wording.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
+from ...values.shape import Essential
+from ...values.text import joined
+from ..advice import AnswerWording
+from ..answer_estimates import Gist
+from .analysis import WarmUpAnalysis
+
+
+def headline(analysis: WarmUpAnalysis) -> str:
+    """Say whether the whole cache can be restarted at once, or else how much of it."""
+    when = analysis.situation.when
+    warm_utilisation = analysis.warm.utilisation.median
+    if warm_utilisation > 1:
+        return joined(
+            f"Even with a warm cache, the busiest node is overloaded ({format_share(warm_utilisation)})", when
+        )
+    share = analysis.lost_share
+    loss = joined("a cold cache" if share == 1 else f"the loss of {format_share(share)} of the cache", when)
+    if analysis.warm_up.overloaded_for == 0:
+        return _text_without_overload(analysis, loss)
+    return _overload_text(analysis, loss)
+
+
+def _text_without_overload(analysis: WarmUpAnalysis, loss: str) -> str:
+    effect = f"the busiest node reaches {format_share(analysis.utilisation_after_loss)} utilisation"
+    if analysis.stays_within_limit:
+        return f"The nodes can handle {loss}: {effect}"
+    limit = analysis.plan.targets.utilisation
+    if limit is not None and limit < 1:
+        effect += f", above its {format_share(limit)} limit"
+    return f"The nodes can barely handle {loss}: {effect}"
+
+
+def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
+    warm_up = analysis.warm_up
+    if analysis.survives and warm_up.longest_wait <= NEGLIGIBLE_WAIT:
+        return (
+            f"There is a risk of overload with {loss}: the nodes keep up only if the hottest "
+            "keys are cached again within milliseconds"
+        )
+    ends = math.isfinite(warm_up.overloaded_for)
+    duration = f"for {format_time(warm_up.overloaded_for)}" if ends else "permanently"
+    if analysis.survives:
+        wait = format_time(warm_up.longest_wait)
+        return f"The nodes can barely handle {loss}: they are overloaded {duration}, and reads wait up to {wait}"
+    safe_share = format_share(math.floor(100 * warm_up.most_lost) / 100)
+    effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if ends else ''}"
+    return f"Restart well under {safe_share} of the cache at once, because more saturates the nodes: {effect}"
+
+
+def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
+    """Name the cache that is assumed, and warn of timeouts and of a stampede."""
+    cache = analysis.design.cache
+    assert cache is not None
+    texts = []
+    if analysis.is_for_advised_cache:
+        cheapest_cache = f"{format_count(cache.size)} {cache.by} in front of {size_text(analysis.design)}"
+        texts.append(f"The plan has no cache, so this answer assumes the cheapest one: {cheapest_cache}.")
+    if (wait := analysis.warm_up.longest_wait) > analysis.timeout:
+        duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"
+        texts.append(Essential(f"Reads queue {duration}. Clients time out and retry, which prolongs the overload."))
+    if (refreshes := analysis.refreshes_without_coalescing) > MAX_HARMLESS_REFRESHES:
+        texts.append(Essential(f"When {stampede_text(refreshes)}"))
+    return tuple(texts)
+
+
+def gist(analysis: WarmUpAnalysis) -> Gist:
+    """Return the outcome that the headline states, with its figure."""
+    if (warm_utilisation := analysis.warm.utilisation.median) > 1:
+        return Gist("overloaded", "the nodes are overloaded even with a warm cache", warm_utilisation)
+    warm_up = analysis.warm_up
+    if warm_up.overloaded_for == 0:
+        utilisation = analysis.utilisation_after_loss
+        return Gist(analysis.stays_within_limit, f"the busiest node reaches {format_share(utilisation)}", utilisation)
+    if not analysis.survives:
+        return Gist(
+            "overload", f"at most {format_share(warm_up.most_lost)} of the cache may be cold", warm_up.most_lost
+        )
+    if warm_up.longest_wait <= NEGLIGIBLE_WAIT:
+        return Gist("risk", "the nodes keep up if the hottest keys are cached again at once")
+    return Gist("brief overload", f"reads wait up to {format_time(warm_up.longest_wait)}", warm_up.longest_wait)
+
+
+WORDING = AnswerWording(headline, findings, gist)

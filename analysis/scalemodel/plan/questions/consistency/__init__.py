@@ -1,0 +1,111 @@
+"""How many replicas should a request wait for?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from ...._lazy import Axes, pd
+from ....errors import InputError
+from ...cluster_model.state.consistency import consistencies
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from .analysis import LevelAnalysis
+from .chart import draw_levels
+from .levels import ConsistencyOption
+from .wording import WORDING, drawbacks_text, given_up_text, other_level_text, price_clause, stale_reads_clause
+
+ConsistencyOption.__module__ = __name__  # stored sweeps name this module
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class ConsistencyChoice(Result):
+    """The consistency levels that the store offers, and the fastest one that keeps the plan's guarantees.
+
+    Attributes
+    ----------
+    plan : Plan
+    choices : tuple of ConsistencyOption
+        The levels that are compared, starting with the plan's.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    choices: tuple[ConsistencyOption, ...]
+
+    _wording = WORDING
+    consistency = Figure[str]("The recommended consistency level.")
+    consistency_now = Figure[str]("The plan's consistency level.")
+    read_p99 = Figure[float]("Seconds, at the recommended level.")
+    write_p99 = Figure[float]("Seconds, at the recommended level.")
+    stale_reads = Figure[float]("The share of stale reads at the recommended level.")
+    today = from_analysis(LevelAnalysis.current)
+    ranked = from_analysis(LevelAnalysis.ranked)
+    best = from_analysis(LevelAnalysis.best)
+
+    @cached_property
+    def _analysis(self) -> LevelAnalysis:
+        return LevelAnalysis(self.plan, self._question, self.choices)
+
+    def given_up(self, choice: ConsistencyOption) -> str:
+        """Describe the guarantee that a choice gives up. The text is empty if it keeps all guarantees."""
+        return given_up_text(self._analysis, choice)
+
+    def misses(self, choice: ConsistencyOption) -> str:
+        """Describe the share of stale reads."""
+        return stale_reads_clause(choice)
+
+    @property
+    def other(self) -> str:
+        """Describe an alternative: one that meets all targets, or else a safer one, or else the fastest."""
+        return other_level_text(self._analysis)
+
+    def price_of(self, choice: ConsistencyOption) -> str:
+        """Describe the price of a stronger level: a missed target, a higher cost or a higher latency."""
+        return price_clause(choice, self.best)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The recommended consistency level, its latencies in seconds, and its share of stale reads."""
+        return {
+            "consistency": self.best.name,
+            "consistency_now": self.today.name,
+            "read_p99": self.best.p99[0],
+            "write_p99": self.best.p99[1],
+            "stale_reads": self.best.stale,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each choice, the best first."""
+        return pd.DataFrame(
+            {
+                "consistency": f"{choice.name}{' (now)' if choice is self.today else ''}",
+                "read_p99_ms": 1e3 * choice.p99[0],
+                "write_p99_ms": 1e3 * choice.p99[1],
+                "stale_reads_percent": 100 * choice.stale,
+                "replicas_of_a_new_write": choice.stored,
+                "drawback": drawbacks_text(self._analysis, choice),
+            }
+            for choice in self.ranked
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the read and write p99 of each choice."""
+        return draw_levels(self._analysis, ax)
+
+
+@question("consistency")
+def consistency(plan: ClusterDescription) -> Result:
+    """Compare the consistency levels that a plan's store offers."""
+    design = plan.design
+    if design.replicas == 1 or design.placing.successors:
+        return DoesNotApply(plan, "each key has a single replica", "replicas-and-zones")
+    if design.latency.read is None:
+        raise InputError("the node latency is unknown: set latency.read in the plan")
+    designs = consistencies(design)
+    if len(designs) == 1:
+        return DoesNotApply(plan, "the store has no configurable consistency level", "tail-latency")
+    return ConsistencyChoice(
+        plan, tuple(ConsistencyOption(name, level_design, plan) for name, level_design in designs.items())
+    )

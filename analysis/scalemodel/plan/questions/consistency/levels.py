@@ -1,0 +1,114 @@
+"""One consistency level with its latencies and guarantees."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from ....display import format_share, format_time
+from ...cluster_model.design.design import Design
+from ...cluster_model.design.failures import Lost
+from ...cluster_model.state.guarantees import Guarantees, freshness_of, guarantees_of
+from ...cluster_model.state.state import Model, State
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import first_missed_target
+
+
+@dataclass(frozen=True, eq=False)
+class ConsistencyOption:
+    """A consistency level, and its behaviour at peak.
+
+    Attributes
+    ----------
+    name : str
+    design : Design
+    plan : Plan
+    """
+
+    name: str
+    design: Design
+    plan: ClusterDescription = field(repr=False)
+
+    @cached_property
+    def state(self) -> State:
+        """The cluster at its peak."""
+        return Model(self.design, self.plan.workload).under(self.plan.workload.load.peak())
+
+    @cached_property
+    def p99(self) -> tuple[float, float]:
+        """The read p99 and the write p99, in seconds."""
+        latencies = self.state.reads, self.state.writes
+        read, write = (math.nan if latency is None else float(latency.quantile(0.99)) for latency in latencies)
+        return read, write
+
+    @property
+    def wait(self) -> float:
+        """The p99 of reads and writes, weighted by their shares of the requests."""
+        read_fraction = self.plan.workload.read_fraction
+        read, write = self.p99
+        return (read_fraction * read if read_fraction else 0.0) + (
+            (1 - read_fraction) * write if read_fraction < 1 else 0.0
+        )
+
+    @cached_property
+    def stale(self) -> float:
+        """The share of reads that are stale shortly after a write."""
+        return self.state.stale_reads(self.plan.targets.stale_after) or 0.0
+
+    @property
+    def stored(self) -> int:
+        """The number of replicas that store a write when it is acknowledged.
+
+        A log counts its minimum in sync. In a store without one, a write is on all replicas that are kept in sync.
+        """
+        guarantees = own_guarantees(self)
+        has_minimum = self.design.placing.sequential or guarantees.min_write_copies > 1
+        return guarantees.min_write_copies if has_minimum else guarantees.write_copies
+
+    @property
+    def fresh(self) -> int:
+        """Which writes every read sees: 2 for all, 1 for those made in its own region, 0 for none."""
+        return freshness_of(self.design)
+
+    @cached_property
+    def served(self) -> Mapping[Lost, float]:
+        """Share of the keys that can be read and written, with the loss that the plan tolerates and the largest one."""
+        model = Model(self.design, self.plan.workload)
+        design = self.design
+        largest_failure: Lost
+        if len(design.held) > 1:
+            largest_failure = "region"
+        elif design.zones > 1:
+            largest_failure = "zone"
+        else:
+            largest_failure = "node"
+        losses = dict.fromkeys((self.plan.targets.survive or "node", largest_failure))
+        peak = self.plan.workload.load.peak()
+        return {lost: 1 - model.under(peak, lost).without_quorum for lost in losses}
+
+    @cached_property
+    def missed(self) -> str:
+        """A description of the first missed target. It is empty if all targets are met."""
+        return first_missed_target(self.plan, self.design)
+
+
+def replicas_at_risk(plan: ClusterDescription) -> int:
+    """Return the number of replicas of a key that the largest tolerated failure takes down."""
+    replicas = max(plan.design.held.values())
+    tolerated_failures = plan.targets.lost
+    if "region" in tolerated_failures:
+        return replicas
+    if "zone" in tolerated_failures:
+        return math.ceil(replicas / plan.design.zones)
+    return 1
+
+
+def stale_reads_clause(level: ConsistencyOption) -> str:
+    """Write the trade-off of a level whose reads can be stale."""
+    share = format_share(level.stale) if level.stale >= 1e-5 else f"fewer than {format_share(1e-5)}"
+    return f"reads can be stale ({share} of reads, {format_time(level.plan.targets.stale_after)} after a write)"
+
+
+def own_guarantees(level: ConsistencyOption) -> Guarantees:
+    """Return the guarantees of a level, without those of other tables on the same nodes."""
+    return guarantees_of(replace(level.design, others=()))

@@ -1,0 +1,114 @@
+"""What is most likely to cause data loss, and what prevents it?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property, partial
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import format_count, format_frequency
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import TitledTable
+from .analysis import FASTER_REPAIR, LossAnalysis
+from .analysis import Countermeasure as Countermeasure  # pickles name this module
+from .chart import draw_times_to_loss
+from .wording import WORDING, measure_label
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class DataLoss(Result):
+    """The expected frequency of data loss by cause, as planned and with each countermeasure.
+
+    Attributes
+    ----------
+    plan : Plan
+    mistakes : float
+        The number of times per year that people, programs or attackers delete or corrupt data.
+    outages : float
+        The number of outages per year that destroy the data on many nodes at once.
+    restore_fails : float
+        Share of the restores from a backup that fail.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    mistakes: float
+    outages: float
+    restore_fails: float
+
+    _wording = WORDING
+    losses_per_year = Figure[float]("The expected number of data losses per year.")
+    main_cause = Figure[str]("The most likely cause.")
+    best_measure = Figure[str | None]("The countermeasure that helps most.")
+    losses_per_year_with_it = Figure[float]("The expected losses per year with that measure.")
+    replica_sets = Figure[int]("The number of distinct sets of nodes that hold a key's replicas.")
+    provided = from_analysis(LossAnalysis.provider_keeps_replicas)
+    volatile = from_analysis(LossAnalysis.power_cut_loses_all)
+    repair = from_analysis(LossAnalysis.repair_seconds)
+    now = from_analysis(LossAnalysis.planned_loss)
+    measures = from_analysis(LossAnalysis.measures)
+    ranked = from_analysis(LossAnalysis.helpful_measures)
+
+    @cached_property
+    def _analysis(self) -> LossAnalysis:
+        return LossAnalysis(
+            self.plan, self._question, mistakes=self.mistakes, outages=self.outages, restore_fails=self.restore_fails
+        )
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The expected losses per year, as planned and with the best countermeasure."""
+        best = self.ranked[0] if self.ranked else None
+        return {
+            "losses_per_year": self.now.total,
+            "main_cause": self.now.largest,
+            "best_measure": best,
+            "losses_per_year_with_it": self.now.total if best is None else self._analysis.losses_by_measure[best].total,
+            "replica_sets": self.now.sets,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the expected losses per year for each countermeasure, by cause and in total."""
+        losses = {"as planned": self.now} | self._analysis.losses_by_measure
+        return pd.DataFrame({"with": name, **loss.per_year, "anything": loss.total} for name, loss in losses.items())
+
+    @property
+    def _shown_frame(self) -> "pd.DataFrame":
+        """The rows that apply, with their labels."""
+        frame = self.to_frame()
+        if self._analysis.has_single_copy:
+            frame = frame[frame["with"] != FASTER_REPAIR]
+        return frame.assign(**{"with": frame["with"].map(partial(measure_label, self._analysis))})
+
+    @property
+    def table(self) -> TitledTable:
+        """The frequency of data loss for each countermeasure, formatted for display."""
+        frame = self._shown_frame.rename(columns={"with": "design", "anything": "any cause"})
+        return TitledTable(
+            "", frame.assign(**{cause: frame[cause].map(_frequency_text) for cause in frame.columns[1:]})
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the mean time between losses, with each measure and by cause."""
+        return draw_times_to_loss(self._shown_frame.set_index("with"), ax)
+
+
+def _frequency_text(per_year: float) -> str:
+    """Format a frequency briefly enough for a table cell: "every 18 years"."""
+    if not 1e-9 <= per_year <= 0.5:
+        return format_frequency(per_year)
+    return f"every {format_count(float(f'{1 / per_year:.2g}'))} years"
+
+
+@question("data-loss")
+def data_loss(plan: ClusterDescription, mistakes: float, outages: float, restore_fails: float) -> Result:
+    """Estimate the frequency of data loss. The options are those of `Plan.data_loss`."""
+    _check.number(mistakes, "mistakes", hint=" of mistakes per year")
+    _check.number(outages, "outages", hint=" of outages per year")
+    _check.share(restore_fails, "restore_fails")
+    if plan.design.placing.successors:
+        return DoesNotApply(plan, "the nodes are a cache, so lost data is reloaded", "cold-cache")
+    return DataLoss(plan, mistakes, outages, restore_fails)

@@ -1,0 +1,144 @@
+"""The sentences on data loss."""
+
+from collections.abc import Iterator
+
+from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
+from ....display import format_frequency, format_share, format_time
+from ....units import MB, TB
+from ...cluster_model.design.design import Design
+from ...cluster_model.moves.sizes import size_text
+from ...values.note import Note, assumed
+from ...values.shape import Detail, Essential, paragraph
+from ...values.text import counted
+from ..advice import AnswerWording, change_gist, resize_clause
+from ..answer_estimates import Gist
+from ..moving_data.analysis import DEFAULT_BANDWIDTH, DEFAULT_DATA_BYTES
+from ..tables import row_label
+from .analysis import DEFAULT_FAILURES_PER_YEAR, NEGLIGIBLE_LOSSES, OUTAGE_SHARE, LossAnalysis, loss_by_design
+
+CAUSES = {
+    DISKS: "further node failures during re-replication",
+    SIMULTANEOUS_FAILURES: "outages that destroy the data on several nodes at once",
+    MISTAKES: "human error or an attack, which affects all replicas",
+}
+
+
+def headline(analysis: LossAnalysis) -> str:
+    """State the loss that the design decides, and then the most effective countermeasure."""
+    sentences = [
+        _design_loss_text(analysis),
+        "" if _is_about_mistakes(analysis) else _better_design_text(analysis),
+        _measure_text(analysis),
+    ]
+    return ". ".join(filter(None, sentences))
+
+
+def _is_about_mistakes(analysis: LossAnalysis) -> bool:
+    """Return whether mistakes are the main cause and no other design is advised, so that backups are the answer."""
+    return analysis.planned_loss.largest == MISTAKES and analysis.own_fix is None
+
+
+def _design_loss_text(analysis: LossAnalysis) -> str:
+    if analysis.provider_keeps_replicas:
+        return "The provider replaces failed disks and nodes"
+    replicas = counted(analysis.fewest_replicas, "replica")
+    frequency = format_frequency(loss_by_design(analysis.planned_loss))
+    return f"With {replicas}, data loss from node failures and outages is expected {frequency}"
+
+
+def _better_design_text(analysis: LossAnalysis) -> str:
+    if (name := analysis.best_design_measure) is None:
+        return ""
+    frequency = format_frequency(loss_by_design(analysis.losses_by_measure[name]))
+    return f"With {measure_label(analysis, name)}, that loss is expected {frequency}"
+
+
+def _measure_text(analysis: LossAnalysis) -> str:
+    loss = analysis.planned_loss
+    if analysis.advised_measure is None:
+        return "No measure clearly lowers the loss from all causes" if loss.total >= NEGLIGIBLE_LOSSES else ""
+    text = analysis.checked_measures[analysis.advised_measure].measure.do + resize_clause(analysis)
+    if loss.largest == MISTAKES:
+        text += f", because a mistake or attack is assumed {format_frequency(loss.per_year[MISTAKES])}"
+    return text
+
+
+def measure_label(analysis: LossAnalysis, name: str) -> str:
+    """Name a row of the table, with its nodes if it needs other ones than today's."""
+    checked = analysis.checked_measures.get(name)
+    fix = checked and checked.fix
+    design = analysis.plan.design
+    if fix is None or fix.model.design.nodes == design.nodes or design.placing.everywhere:
+        return row_label(name)
+    return f"{row_label(name)} on {size_text(fix.model.design)}"
+
+
+def findings(analysis: LossAnalysis) -> tuple[str, ...]:
+    """State the main cause and the loss from all causes, and warn of asynchronous replication."""
+    if not analysis.planned_loss.total:
+        return ()
+    frequency = f"From all causes, data loss is expected {format_frequency(analysis.planned_loss.total)}"
+    if (name := analysis.advised_measure) is not None:
+        frequency += f", or {format_frequency(analysis.losses_by_measure[name].total)} with {row_label(name)}"
+    causes = f"The main cause is {_main_cause(analysis)}. {frequency}."
+    if _is_about_mistakes(analysis):  # the headline has this cause, and no other design
+        better_design = _better_design_text(analysis)
+        causes = paragraph(better_design and f"{better_design}.", Detail(causes))
+    return causes, Essential(_asynchronous_text(analysis.plan.design))
+
+
+def _main_cause(analysis: LossAnalysis) -> str:
+    cause = analysis.planned_loss.largest
+    if analysis.power_cut_loses_all and cause == SIMULTANEOUS_FAILURES:
+        return "a power failure, because all nodes are in one zone and keep their data in memory"
+    if analysis.has_single_copy and cause == DISKS:
+        return "the failure of any one node, because its data has no other copy"
+    return CAUSES[cause]
+
+
+def _asynchronous_text(design: Design) -> str:
+    """Warn if a failover loses writes that no replica has yet."""
+    is_asynchronous = sum(design.needed("writes").values()) == 1 and design.placing.storage is None
+    if not (design.placing.led and is_asynchronous and design.replicas > 1):
+        return ""
+    return "A failover can also lose the latest writes, because replication is asynchronous."
+
+
+def assumptions(analysis: LossAnalysis) -> list[Note]:
+    """Note the rates behind the figures."""
+    notes = [
+        Note("Assumed: no backups today.", "assumed", "no backups"),
+        assumed(f"{format_share(analysis.restore_fails)} of restores fail", "option restore_fails"),
+    ]
+    if not analysis.provider_keeps_replicas:
+        notes += _node_assumptions(analysis)
+    if analysis.mistakes:
+        frequency = format_frequency(analysis.mistakes)
+        notes.append(assumed(f"a destructive mistake or attack {frequency}", "option mistakes"))
+    if analysis.outages and not analysis.provider_keeps_replicas:
+        nodes = "all nodes" if analysis.power_cut_loses_all else f"{format_share(OUTAGE_SHARE)} of the nodes"
+        notes.append(assumed(f"an outage that wipes {nodes} {format_frequency(analysis.outages)}", "option outages"))
+    return notes
+
+
+def _node_assumptions(analysis: LossAnalysis) -> Iterator[Note]:
+    """Yield the defaults for how often a node loses its data, and for how long that takes to copy again."""
+    design = analysis.plan.design
+    if design.risks.failures_per_year is None:
+        frequency = format_frequency(DEFAULT_FAILURES_PER_YEAR)
+        repair = "" if analysis.has_single_copy else f"re-replication takes {format_time(analysis.repair_seconds)}"
+        yield assumed(f"a node loses its data {frequency}", "risks.failures_per_year", repair)
+    if design.risks.repair is not None or analysis.has_single_copy:
+        return
+    if design.bandwidth is None:
+        yield assumed("copying speed", "cluster.rebalance_bandwidth", f"{DEFAULT_BANDWIDTH / MB:g} MB/s")
+    if analysis.stated_bytes is None:
+        yield assumed("data size", "workload.data", f"{DEFAULT_DATA_BYTES / TB:g} TB")
+
+
+def gist(analysis: LossAnalysis) -> Gist:
+    """Return the advised change of the design, if there is one."""
+    return change_gist(analysis) or Gist("no change", "no change is advised")
+
+
+WORDING = AnswerWording(headline, findings, gist, assumptions)

@@ -1,0 +1,145 @@
+"""How long does a failover take?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown
+from ....errors import InputError
+from ...cluster_model.state.key_availability import has_failovers
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import NotApplicable, PlottedTable
+from .analysis import FailoverAnalysis
+from .chart import draw_downtime
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Failover(Result):
+    """The time from the failure of a leader to the first write on its successor.
+
+    Attributes
+    ----------
+    plan : Plan
+    restarts : float
+        The number of failures and restarts per node per year.
+    pauses : float
+        The number of times per day that a node pauses and misses heartbeats.
+    pause : float
+        The median duration of a pause, in seconds.
+    disruption : float
+        The seconds for which a false failover disrupts the clients.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    restarts: float
+    pauses: float
+    pause: float
+    disruption: float = 1.0
+
+    _wording = WORDING
+    _taught = ("takeover", "timers")
+    downtime_per_year = Figure[float]("Seconds without a leader per year.")
+    share_of_target = Figure[float | None]("The share of the error budget that failovers use.")
+    retry_seconds = Figure[float]("The time for which clients should retry, which covers the p99 of failovers.")
+    best_heartbeat = Figure[float | None]("The recommended heartbeat interval, in seconds.")
+    best_timeout = Figure[float | None]("The recommended election timeout, in seconds.")
+    unavailability = Figure[float | None]("The yearly unavailability, including failovers.")
+    head = from_analysis(FailoverAnalysis.leader_term)
+    election = from_analysis(FailoverAnalysis.election)
+    timeline = from_analysis(FailoverAnalysis.timeline)
+    timers = from_analysis(FailoverAnalysis.timers)
+    takeover = from_analysis(FailoverAnalysis.takeover)
+    downtime = from_analysis(FailoverAnalysis.leaderless_seconds)
+    used = from_analysis(FailoverAnalysis.share_of_error_budget)
+    reading = from_analysis(FailoverAnalysis.leader_read_fraction)
+    losses = from_analysis(FailoverAnalysis.effects)
+    better = from_analysis(FailoverAnalysis.fastest_election)
+
+    @cached_property
+    def _analysis(self) -> FailoverAnalysis:
+        return FailoverAnalysis(
+            self.plan,
+            self._question,
+            restarts=self.restarts,
+            pauses=self.pauses,
+            pause=self.pause,
+            disruption=self.disruption,
+        )
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The failover time, the time without a leader per year, and the best timers, all in seconds."""
+        best = self._analysis.advised_election or self.election
+        return {
+            "takeover": self.takeover,
+            "retry_seconds": self._analysis.retry_seconds,
+            "downtime_per_year": self.downtime,
+            "share_of_target": self.used,
+            "best_heartbeat": None if best is None else best.heartbeat,
+            "best_timeout": None if best is None else best.low[0],
+            "unavailability": self._analysis.model.yearly_unavailability,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for the failure of a node, a zone and a region."""
+        return self.losses
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The steps of an election, and its timers."""
+        steps = self.timeline
+        timers = self.timers
+        return {
+            "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),
+            "timers": NotApplicable()
+            if timers is None
+            else PlottedTable("", _best_timers_table(timers.to_frame()), timers),
+        }
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the yearly time without a leader beside the downtime that availability targets allow."""
+        return draw_downtime(self._analysis, ax)
+
+
+def _best_timers_table(timers: "pd.DataFrame") -> "pd.DataFrame":
+    """Return the eight best pairs of timers, with the columns of the answer."""
+    columns = ["heartbeat_ms", "timeout_low_ms", "downtime_per_loss_ms", "needless_per_year", "downtime_per_year_s"]
+    new_column_names = {
+        "timeout_low_ms": "timeout_ms",
+        "needless_per_year": "needless_elections_per_year",
+        "downtime_per_year_s": "downtime_per_year_seconds",
+    }
+    return timers.sort_values("downtime_per_year_s", kind="stable")[columns].rename(columns=new_column_names).head(8)
+
+
+@question("failover")
+def failover(
+    plan: ClusterDescription, restarts: float | None, pauses: float, pause: float, disruption: float
+) -> Result:
+    """Find how long a failover takes; the options are those of `Plan.failover`."""
+    restarts = plan.design.risks.failovers_per_year if restarts is None else restarts
+    _check.number(restarts, "restarts")
+    _check.number(pauses, "pauses")
+    _check.number(disruption, "disruption")
+    _check.positive(pause, "pause", " in seconds")
+    design = plan.design
+    if not design.placing.led:
+        return DoesNotApply(plan, "any replica accepts writes, so there is no failover", "replicas-and-zones")
+    if design.replicas > 1 and design.placing.promotable == 1:
+        return DoesNotApply(
+            plan, "there is no standby, and an operator must promote a read replica", "replicas-and-zones"
+        )
+    if not has_failovers(design):
+        return DoesNotApply(plan, "each key has a single replica, so there is no failover", "data-loss")
+    if design.takeover is None:
+        if design.placing.partition or design.placing.hosted:
+            return DoesNotApply(plan, "the provider handles failover and does not publish its duration", "headroom")
+        raise InputError("the failover time is unknown: set placement.takeover in the plan, such as 10 s")
+    return Failover(plan, restarts, pauses, pause, disruption)

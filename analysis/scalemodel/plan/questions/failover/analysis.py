@@ -1,0 +1,242 @@
+"""The time of a failover, the requests that it fails, and the election timers that shorten it."""
+
+import math
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+import numpy as np
+
+from ...._arrays import Ints
+from ...._lazy import pd
+from ...._planner.fix import Fix
+from ...._planner.moves import ELECTION_TIMERS, KeyChange
+from ....cluster.operations import work
+from ....cluster.tables import Cluster, Shards
+from ....display import format_time
+from ....failures import write_stalls_per_year
+from ....latency import LogNormal
+from ....services.components import Level
+from ...cluster_model.checks.situations import domains
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.state.key_availability import counted_failovers, replicas_that_stall_writes
+from ...cluster_model.state.state import Model
+from ..analysis import SubjectAnalysis
+
+if TYPE_CHECKING:
+    from ....consensus import ElectionTuning, FailoverTimeline, RaftElection
+
+HEARTBEATS = (0.02, 0.05)
+TIMEOUTS = (0.1, 0.15, 0.2, 0.3, 0.5, 0.7, 1.0, 2.0)
+"""The heartbeat intervals and election timeouts that are tried besides the plan's, in seconds."""
+
+MIN_TIMEOUT_ROUND_TRIPS = 10
+"""The minimum election timeout, in round trips. The minimum heartbeat is one: https://etcd.io/docs/v3.5/tuning/."""
+
+ELECTIONS_SIMULATED = 4_000
+"""Elections simulated for each pair of timers: the mean then has a standard error below 1%."""
+
+SLOW_FAILOVER_FACTOR = 2.0
+"""The assumed p99 of a failover over its mean. A timeout that is drawn evenly from any range stays below it."""
+
+MAX_DOWNTIME_RATIO = 0.95
+"""Other timers are recommended if they reduce the time without a leader to at most this share."""
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class FailoverAnalysis(SubjectAnalysis):
+    """The figures of `Failover`, which documents the options."""
+
+    restarts: float
+    pauses: float
+    pause: float
+    disruption: float
+
+    subject_moves = (ELECTION_TIMERS,)
+
+    @property
+    def leader_term(self) -> str:
+        """The store's term for the replica that accepts writes."""
+        return self.plan.design.placing.head
+
+    @cached_property
+    def takeover(self) -> float:
+        """Mean seconds until a failed leader is replaced."""
+        seconds = self.plan.design.takeover
+        assert seconds is not None
+        return seconds
+
+    @property
+    def retry_seconds(self) -> float:
+        """The time for which clients should retry, which covers the p99 of failovers."""
+        return SLOW_FAILOVER_FACTOR * self.takeover if self.timeline is None else self.timeline.at(0.99)[-1]
+
+    # ---- over one year
+
+    @property
+    def leaderless_seconds(self) -> float:
+        """The seconds per year for which a key has no leader."""
+        return self.restarts * self.takeover
+
+    @property
+    def followers_stall_writes(self) -> bool:
+        """Whether a write also waits for a failed follower, as with Kafka's acks=all."""
+        return replicas_that_stall_writes(self.plan.design) > 1
+
+    @property
+    def stalled_seconds(self) -> float:
+        """The seconds per year for which the writes of a key wait for a failover."""
+        return self.takeover * write_stalls_per_year(self.restarts, replicas_that_stall_writes(self.plan.design))
+
+    @cached_property
+    def model(self) -> Model:
+        """The plan with this number of failovers."""
+        design = self.plan.design
+        return Model(replace(design, risks=replace(design.risks, failovers_per_year=self.restarts)), self.plan.workload)
+
+    @property
+    def share_of_error_budget(self) -> float | None:
+        """The share of the error budget that failovers use, or None without an availability target."""
+        target = self.plan.targets.availability
+        if not target or target == 1:
+            return None
+        return counted_failovers(self.model.design, self.plan.workload.read_fraction) / (1 - target)
+
+    @property
+    def exceeds_error_budget(self) -> bool:
+        """Whether failovers alone cause more downtime than the availability target allows."""
+        return self.share_of_error_budget is not None and self.share_of_error_budget > 1
+
+    # ---- one failure at peak
+
+    @property
+    def leader_read_fraction(self) -> float:
+        """Share of the requests that are reads which need the leader."""
+        reads_need_leader = self.plan.design.placing.reads_need_leader
+        return self.plan.workload.read_fraction * (1 - self.peak.hit_ratio) if reads_need_leader else 0.0
+
+    @cached_property
+    def effects(self) -> "pd.DataFrame":
+        """The effect of the worst node, zone and region failure."""
+        rows = [self._effect_of(level) for level, count in domains(self.plan.design).items() if count > 1]
+        columns = ["lost", "keys_without_leader_percent", "failing_requests_per_s", "failed_requests", "replaced"]
+        if self.followers_stall_writes:
+            columns.append("stalled_writes_percent")
+        return pd.DataFrame(rows, columns=columns)
+
+    def _effect_of(self, level: Level) -> dict[str, Any]:
+        tables = self.plan.design.tables
+        workload = self.plan.workload
+        nodes = tables.nodes
+        domain_of_node: Ints = {"node": np.arange(len(nodes)), "zone": nodes.zone, "region": nodes.region}[level]
+        leaderless_share = _largest_leaderless_share(tables, domain_of_node, is_single_node=level == "node")
+        stalled_share = leaderless_share
+        if self.followers_stall_writes:
+            stalled_share = max(stalled_share, _largest_share_in_a_domain(tables.shards, domain_of_node))
+        failing_share = leaderless_share * self.leader_read_fraction + stalled_share * (1 - workload.read_fraction)
+        failing_rate = workload.load.peak() * failing_share
+        after_failover = Model(self.plan.design, workload).under(workload.load.peak(), level)
+        return {
+            "lost": f"one {level}",
+            "keys_without_leader_percent": 100 * leaderless_share,
+            "failing_requests_per_s": failing_rate,
+            "failed_requests": failing_rate * self.takeover,
+            "replaced": after_failover.without_quorum < 1e-6,
+            "stalled_writes_percent": 100 * stalled_share,
+        }
+
+    # ---- the election
+
+    @cached_property
+    def election(self) -> "RaftElection | None":
+        """The election that the plan describes, with timers in seconds."""
+        election = self.plan.design.election
+        if election is None or not election.tick:
+            return election
+        return replace(election, tick=0.0, timeout=tuple(zip(*(span.tolist() for span in election.spans), strict=True)))
+
+    @cached_property
+    def timeline(self) -> "FailoverTimeline | None":
+        """The steps of an election; None where the plan does not describe one."""
+        from ....consensus import failover_timeline
+
+        election = self.plan.design.election
+        return None if election is None else failover_timeline(election)
+
+    @cached_property
+    def timers(self) -> "ElectionTuning | None":
+        """The time without a leader for other timers; None where the plan does not describe any."""
+        from ....consensus import tune_election
+
+        if self.election is None:
+            return None
+        round_trip = self.election.round_trip()
+        heartbeats = [seconds for seconds in HEARTBEATS if seconds >= round_trip] or [math.ceil(20 * round_trip) / 20]
+        timeouts = [seconds for seconds in TIMEOUTS if seconds >= MIN_TIMEOUT_ROUND_TRIPS * round_trip] or [
+            MIN_TIMEOUT_ROUND_TRIPS * heartbeats[0]
+        ]
+        return tune_election(
+            self.election,
+            self.restarts,
+            heartbeats=sorted({*heartbeats, self.election.heartbeat}),
+            timeouts=sorted({*timeouts, self.election.low[0]}),
+            stalls_per_day=self.pauses,
+            stall=LogNormal(self.pause, 1.0),
+            trials=ELECTIONS_SIMULATED,
+            disruption=self.disruption,
+        )
+
+    def yearly_downtime_with(self, election: "RaftElection") -> float:
+        """Return the seconds of downtime per year with the timers of an election, counting false failovers."""
+        assert self.timers is not None
+        return self.timers.downtime(election.heartbeat, election.low[0])
+
+    @property
+    def advised_election(self) -> "RaftElection | None":
+        """The election with timers that cause clearly less downtime, counting false failovers."""
+        if self.timers is None or self.election is None:
+            return None
+        best = self.timers.best
+        is_better = self.yearly_downtime_with(best) < MAX_DOWNTIME_RATIO * self.yearly_downtime_with(self.election)
+        return best if is_better else None
+
+    @cached_property
+    def fastest_election(self) -> "RaftElection | None":
+        """The election with timers that leave clearly less time without a leader.
+
+        It ignores `disruption`, so it need not be recommended. The recommended timers are in `change`.
+        """
+        return replace(self, disruption=0.0).advised_election
+
+    @cached_property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The change to the advised timers."""
+        current = self.election
+        best = self.advised_election
+        if current is None or best is None:
+            return None
+        change = {"risks.election.heartbeat": best.heartbeat, "risks.election.timeout": best.low[0]}
+        is_shorter = best.low[0] < current.low[0]
+        tradeoff = "pauses cause more false failovers" if is_shorter else "a failover takes longer"
+        label = f"a heartbeat of {format_time(best.heartbeat)}, an election timeout of {format_time(best.low[0])}"
+        return self.checked_fix(KeyChange(ELECTION_TIMERS, label, change, tradeoff))
+
+
+def _largest_leaderless_share(tables: Cluster, domain_of_node: Ints, *, is_single_node: bool) -> float:
+    """Return the largest share of the keys that have no leader when one node, zone or region fails."""
+    shards = tables.shards
+    domain_of_leader = domain_of_node[shards.members[:, 0]]
+    share = float(np.bincount(domain_of_leader, shards.share).max())
+    if is_single_node:
+        return share
+    for domain in np.unique(domain_of_node):  # keys that lose their majority cannot elect a leader either
+        _, unserved_writes = work(tables.without(domain_of_node == domain)).unserved
+        share = max(share, float(shards.share @ ((unserved_writes > 0) | (domain_of_leader == domain))))
+    return share
+
+
+def _largest_share_in_a_domain(shards: Shards, domain_of_node: Ints) -> float:
+    """Return the largest share of the keys that have a replica in one node, zone or region."""
+    domains_of_shard = np.sort(domain_of_node[shards.members], axis=1)
+    is_first_in_domain = np.diff(domains_of_shard, axis=1, prepend=-1) > 0
+    return float(np.bincount(domains_of_shard.ravel(), (shards.share[:, None] * is_first_in_domain).ravel()).max())

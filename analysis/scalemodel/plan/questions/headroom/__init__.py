@@ -1,0 +1,154 @@
+"""How much more load can the cluster take, and at which load should it alert?"""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+import numpy as np
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown, html_table
+from ....units import minutes
+from ...cluster_model.checks.situations import down
+from ...cluster_model.design.failures import Lost
+from ...file.descriptions.cluster_description import ClusterDescription
+from ...forecasting.data_alert import data_alert
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import question
+from ..tables import NotApplicable, in_words
+from .analysis import HeadroomAnalysis
+from .analysis import HeadroomRow as HeadroomRow  # pickles name this module
+from .chart import draw_latency_by_load, draw_limits
+from .wording import WORDING, beyond_clause
+
+CURVE_POINTS = 40
+"""Loads at which the latency is drawn."""
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Headroom(Result):
+    """The maximum load that meets all targets in each situation, and the effect of a spike above it.
+
+    Attributes
+    ----------
+    plan : Plan
+    spike : float
+        The load of the spike, as a multiple of the peak.
+    duration : float
+        The duration of the spike, in seconds.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    spike: float
+    duration: float
+
+    _wording = WORDING
+    _taught = ("capacity",)
+    headroom = Figure[float | None]("The share by which the load can grow before a target is missed.")
+    situation = Figure[str | None]("The situation in which a target is missed first.")
+    first_missed = Figure[str | None]("The target that is missed first.")
+    alert_rate = Figure[float | None]("The lowest requests per second at which a target is missed.")
+    alert_data = Figure[float | None]("The multiple of today's data to alert at, if the data ends the plan.")
+    spike_overloaded = Figure[float]("Seconds for which the spike overloads the nodes.")
+    spike_longest_wait = Figure[float]("The longest wait of a request in the spike, in seconds.")
+    model = from_analysis(HeadroomAnalysis.model)
+    limits = from_analysis(HeadroomAnalysis.limits)
+    lowest = from_analysis(HeadroomAnalysis.lowest_limit)
+    capacity = from_analysis(HeadroomAnalysis.capacity)
+    queue = from_analysis(HeadroomAnalysis.spike_queue)
+
+    @cached_property
+    def _analysis(self) -> HeadroomAnalysis:
+        return HeadroomAnalysis(self.plan, self._question, self.spike, self.duration)
+
+    @property
+    def beyond(self) -> str:
+        """A description of what happens above the lowest limit."""
+        return "" if self.lowest is None else beyond_clause(self.lowest)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Loads in requests per second, and the durations of the spike's effects in seconds."""
+        tightest = min(self.limits, key=lambda limit: limit.room, default=None)
+        return {
+            "headroom": None if tightest is None else tightest.room - 1,
+            "situation": None if tightest is None else tightest.situation.name,
+            "first_missed": None if tightest is None else tightest.promise,
+            "alert_rate": None if self.lowest is None else self.lowest.rate,
+            "alert_data": alert.multiple if (alert := data_alert(self.evaluation.outlook)) else None,
+            "capacity": self.capacity,
+            "spike_overloaded": 0.0 if self.queue is None else self.queue.overloaded,
+            "spike_longest_wait": 0.0 if self.queue is None else self.queue.longest_wait,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the load, the maximum load and the limiting target of each situation."""
+        return pd.DataFrame(
+            {
+                "situation": limit.situation.label,
+                "requests_per_s": limit.situation.rate,
+                "highest_requests_per_s": limit.rate,
+                "headroom_percent": 100 * (limit.room - 1),
+                "above it": limit.above,
+            }
+            for limit in self.limits
+        )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The latency up to saturation, and the effect of the spike."""
+        has_read_latency = self.limits and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
+        return {
+            "latency": LatencyByLoad(self) if has_read_latency else NotApplicable(),
+            "spike": NotApplicable() if self.queue is None else self.queue,
+        }
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes | None":
+        """Draw the share of the highest load that each situation uses."""
+        return draw_limits(self.limits, ax) if self.limits else None
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LatencyByLoad(Shown):
+    """The read p99 against the load, with all nodes up and with each tolerated failure."""
+
+    headroom: Headroom = field(repr=False)
+
+    @property
+    def title(self) -> str:
+        """The title of the table."""
+        return "Read p99 by load"
+
+    @cached_property
+    def losses(self) -> tuple[Lost | None, ...]:
+        """The failures that are compared."""
+        return tuple(dict.fromkeys(limit.situation.lost for limit in self.headroom.limits))
+
+    def to_frame(self, loads: int = 10) -> "pd.DataFrame":
+        """Return the read p99 in milliseconds up to saturation. It is infinite where a node is overloaded."""
+        rates = np.linspace(1 / loads, 1.0, loads) * self.headroom.capacity
+        table = {"requests_per_s": rates}
+        for lost in self.losses:
+            latencies = [self.headroom.model.under(rate, lost).reads for rate in rates]
+            name = "all nodes up" if lost is None else down(lost)
+            table[f"{name}_ms"] = np.array(
+                [math.nan if latency is None else 1e3 * latency.quantile(0.99) for latency in latencies]
+            )
+        return pd.DataFrame(table)
+
+    def _repr_html_(self) -> str:
+        return html_table(in_words(self.to_frame()), self.title)
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the read p99 against the load, with the target and the peak load."""
+        return draw_latency_by_load(self.to_frame(CURVE_POINTS), self.headroom.plan, self.title, ax)
+
+
+@question("headroom")
+def headroom_of(plan: ClusterDescription, spike: float = 3.0, duration: float = 10 * minutes) -> Headroom:
+    """Find how much more load the cluster can take; the options are those of `Plan.headroom`."""
+    return Headroom(plan, _check.number(spike, "spike", 1.0), _check.positive(duration, "duration", " of seconds"))

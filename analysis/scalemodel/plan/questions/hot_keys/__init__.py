@@ -1,0 +1,139 @@
+"""Are some keys too hot for the nodes that hold them, and what helps?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+import numpy as np
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown
+from ....workload import Uniform
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import ExtraTable
+from .analysis import AS_PLANNED, HotKeyAnalysis
+from .chart import draw_key_loads, draw_remedies
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class HotKeys(Result):
+    """The load that the hottest keys put on their nodes, and the remedies that reduce it.
+
+    Attributes
+    ----------
+    plan : Plan
+    cached : int
+        The number of hot keys that a cache would hold.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    cached: int
+
+    _wording = WORDING
+    _taught = ("pieces", "ways")
+    hottest_key_rate = Figure[float]("Requests per second for the hottest key.")
+    hottest_key_utilisation = Figure[float]("The share of a node's capacity that the hottest key needs.")
+    busiest_utilisation = Figure[float]("The utilisation of the busiest node.")
+    remedy = Figure[str | None]("The remedy that helps most.")
+    busiest_utilisation_with_it = Figure[float | None]("The utilisation of the busiest node with the remedy.")
+    unit = from_analysis(HotKeyAnalysis.unit)
+    limit = from_analysis(HotKeyAnalysis.limit)
+    keys = from_analysis(HotKeyAnalysis.key_utilisations)
+    names = from_analysis(HotKeyAnalysis.key_names)
+    worst = from_analysis(HotKeyAnalysis.worst)
+    ways = from_analysis(HotKeyAnalysis.states_by_remedy)
+    best = from_analysis(HotKeyAnalysis.best_remedy)
+    pieces = from_analysis(HotKeyAnalysis.sub_keys_needed)
+
+    @cached_property
+    def _analysis(self) -> HotKeyAnalysis:
+        return HotKeyAnalysis(self.plan, self._question, self.cached)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Utilisations as shares of a node's capacity, and rates in requests per second."""
+        utilisation_with_remedy = None if self.best is None else self.ways[self.best].utilisation.median
+        return {
+            "hottest_key_rate": self._analysis.key_rates[0],
+            "hottest_key_utilisation": self.keys[0],
+            "pieces": self.pieces,
+            "busiest_utilisation": self.ways[AS_PLANNED].utilisation.median,
+            "remedy": self.best,
+            "busiest_utilisation_with_it": utilisation_with_remedy,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the peak load of each hot key, and the number of sub-keys that it needs."""
+        shares_of_limit = self.keys / (self.keys[0] or 1.0) * self._analysis.hottest_key.share_of_limit
+        return pd.DataFrame(
+            {
+                "key": self.names,
+                "requests_per_s": self._analysis.key_rates,
+                f"{self.unit}_percent": 100 * self.keys,
+                "pieces": np.maximum(np.ceil(shares_of_limit - 1e-9), 1).astype(int),
+            }
+        )
+
+    @property
+    def heads(self) -> Mapping[str, str]:
+        """The columns that `table` renames."""
+        return {
+            f"{self.unit}_percent": f"needs_of_each_{self.unit}_that_holds_it_percent",
+            "pieces": "split into (1: no split needed)",
+        }
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The effect of each remedy."""
+        return {"remedies": Remedies(self)}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the share of a node's capacity that each hot key uses."""
+        return draw_key_loads(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Remedies(ExtraTable):
+    """The utilisation of the busiest node with each remedy, over random hot key placements."""
+
+    answer: HotKeys = field(repr=False)
+
+    @property
+    def title(self) -> str:
+        """The title, which names the situation."""
+        return f"Busiest {self.answer.unit}: {self.answer.worst[0].label}"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return one row for each remedy."""
+        bands = [state.utilisation for state in self.answer.ways.values()]
+        return pd.DataFrame(
+            {
+                "with": self.answer.ways.keys(),
+                "busiest_percent": [100 * band.median for band in bands],
+                "5th_percentile_percent": [100 * band.low for band in bands],
+                "95th_percentile_percent": [100 * band.high for band in bands],
+            }
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the median and the 90% interval over hot key placements."""
+        return draw_remedies(self.answer._analysis, self.title, ax)
+
+
+@question("hot-keys")
+def hot_keys(plan: ClusterDescription, cached: int) -> Result:
+    """Find whether some keys are too hot."""
+    _check.whole(cached, "cached", 1)
+    popularity = plan.workload.popularity
+    if plan.design.placing.everywhere:
+        return DoesNotApply(plan, "every node holds all keys, so hot keys cause no imbalance", "headroom")
+    if (popularity is None or isinstance(popularity, Uniform)) and not plan.design.hot_keys:
+        reason = "all keys are equally popular in this plan (set workload.alpha if they are not)"
+        return DoesNotApply(plan, reason, "load-balance", _rests_on_guess=True)
+    return HotKeys(plan, cached)

@@ -1,0 +1,82 @@
+"""The sentences on hot keys."""
+
+from ...._planner.fix import Fix
+from ....display import format_count, format_share
+from ...cluster_model.model import ClusterModel
+from ...evaluation.estimates.confidence import DEFAULT_CONFIDENCE
+from ...values.text import joined
+from ..advice import AnswerWording, change_gist, node_count_text, resize_clause
+from ..answer_estimates import Gist
+from .analysis import HotKeyAnalysis
+
+
+def headline(hot: HotKeyAnalysis) -> str:
+    """Say whether to split the hottest key, to cache some keys, or neither."""
+    if hot.own_fix is not None:
+        return _remedy_text(hot, hot.own_fix)
+    demand = joined(_demand_clause(hot), hot.hottest_key.when)
+    if hot.sub_keys_needed > 1 and hot.fix is None:
+        return f"Split the hottest key into {hot.sub_keys_needed:,} sub-keys: it {demand}"
+    if hot.sub_keys_needed > 1 or hot.key_overloads_node:
+        return f"The hottest key {demand}"
+    return f"No key is too hot: the hottest key {demand}"
+
+
+def _demand_clause(hot: HotKeyAnalysis) -> str:
+    return f"uses {format_share(hot.hottest_key_utilisation)} of a {hot.unit}'s capacity"
+
+
+def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
+    """Advise the best remedy, or name it as the alternative to the verdict's recommendation."""
+    situation, state = hot.worst
+    before = format_share(state.utilisation.median)
+    after = format_share(situation.of(fix.model.model).utilisation.median)
+    if hot.own_fix_is_recommended:
+        effect = f"the busiest {hot.unit} drops from {before} to {after} utilisation"
+        is_new_cache = hot.caches != (hot.plan.design.cache,)
+        condition = " in each client, if their reads may be stale" if is_new_cache else ""
+        return joined(f"Use {hot.best_remedy}{condition}{resize_clause(hot)}: {effect}", situation.when)
+    alternative = " and ".join(filter(None, (hot.best_remedy, node_count_text(hot))))
+    load = joined(f"hot keys take the busiest {hot.unit} to {before} utilisation", situation.when)
+    return (
+        f"Use {hot.ranked_fixes[0].label}{_chance_clause(hot.options[0].chance)}: without a change, {load}. "
+        f"The alternative is {alternative}, which lowers that to {after}"
+    )
+
+
+def _chance_clause(chance: float | None) -> str:
+    """State the chance of an option, where it can fail because of the nodes that hold the hot keys."""
+    is_sure = chance is None or chance >= DEFAULT_CONFIDENCE
+    return "" if is_sure else f", with a chance of {chance:.0%} to meet the targets"
+
+
+def findings(hot: HotKeyAnalysis) -> tuple[str, ...]:
+    """State the rate of the hottest key, and what a remedy would do if none is advised."""
+    rate = hot.key_rates[0]
+    share = format_share(rate / hot.peak.rate)
+    rate_text = f"The hottest key gets {format_count(rate)} requests/s at peak, {share} of all requests."
+    if hot.best_remedy is None:
+        return rate_text, f"Caching the hottest keys would barely reduce the load on the busiest {hot.unit}."
+    if hot.own_fix is not None:
+        return (rate_text,)
+    situation, state = hot.worst
+    before = format_share(state.utilisation.median)
+    after = format_share(hot.states_by_remedy[hot.best_remedy].utilisation.median)
+    effect = joined(f"the busiest {hot.unit} would run at {after} utilisation instead of {before}", situation.when)
+    return rate_text, f"With {hot.best_remedy}, {effect}."
+
+
+def gist(hot: HotKeyAnalysis) -> Gist:
+    """Return the advised remedy, or else how hot the hottest key is."""
+    if change := change_gist(hot):
+        return change
+    choice = hot.sub_keys_needed > 1, hot.key_overloads_node
+    return Gist(choice, f"the hottest key {_demand_clause(hot)}", hot.hottest_key_utilisation)
+
+
+def change_heading(hot: HotKeyAnalysis) -> str:
+    """Return the word before the keys of the remedy."""
+    return "Change" if hot.own_fix_is_recommended else "Alternative"
+
+
+WORDING = AnswerWording(headline, findings, gist, change_heading=change_heading)

@@ -1,0 +1,96 @@
+"""Where should the leader be?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from ...._lazy import Axes, pd
+from ....errors import InputError
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import TitledTable
+from .analysis import LeaderAnalysis, LeaderRegion
+from .chart import draw_write_latencies
+from .wording import WORDING
+
+LeaderRegion.__module__ = __name__  # stored sweeps name this module
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LeaderPlacement(Result):
+    """A comparison of the regions in which the leader can run.
+
+    Attributes
+    ----------
+    plan : Plan
+    homes : tuple of LeaderRegion
+        The region where the leader is now comes first.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    homes: tuple[LeaderRegion, ...]
+
+    _wording = WORDING
+    _taught = ("homes", "reading")
+    region = Figure[str]("The recommended region of the leader.")
+    region_now = Figure[str]("The plan's region of the leader.")
+    mean_p50 = Figure[float]("The clients' mean p50 with the recommended region, in seconds.")
+    mean_p50_now = Figure[float]("The same with the plan's region.")
+    reading = from_analysis(LeaderAnalysis.read_fraction)
+    ranked = from_analysis(LeaderAnalysis.ranked)
+    best = from_analysis(LeaderAnalysis.best)
+
+    @cached_property
+    def _analysis(self) -> LeaderAnalysis:
+        return LeaderAnalysis(self.plan, self._question, self.homes)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The recommended and the current region, each with its median latency in seconds."""
+        return {
+            "region": self.best.region,
+            "region_now": self.homes[0].region,
+            "mean_p50": self.best.mean(self.reading),
+            "mean_p50_now": self.homes[0].mean(self.reading),
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each region of the leader, the best first."""
+        return pd.DataFrame(
+            {
+                "leader_in": candidate.region,
+                "read_p50_ms": 1e3 * candidate.mean(1.0),
+                "write_p50_ms": 1e3 * candidate.mean(0.0),
+                "request_p50_ms": 1e3 * candidate.mean(self.reading),
+                "targets": "missed" if candidate.missed else "met",
+            }
+            for candidate in self.ranked
+        )
+
+    @property
+    def table(self) -> TitledTable:
+        """The regions for display. Each latency is the mean of the client regions' medians, weighted by requests."""
+        labels = {f"{side}_p50_ms": f"mean_of_{side}_medians_ms" for side in ("read", "write", "request")}
+        return TitledTable("", self.to_frame(), _labels=labels)
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the median write latency by leader region and client region."""
+        return draw_write_latencies(self._analysis, ax)
+
+
+@question("leader-placement")
+def leader_placement(plan: ClusterDescription) -> Result:
+    """Compare the regions in which the leader may be."""
+    design = plan.design
+    if not design.placing.led:
+        return DoesNotApply(plan, "any replica accepts writes, so there is no leader to place", "consistency")
+    if design.placing.successors:
+        return DoesNotApply(plan, "each region has independent replicas and no leader", "cold-cache")
+    if len(design.regions) < 2:
+        return DoesNotApply(plan, "the cluster runs in a single region", "failover")
+    if design.latency.read is None:
+        raise InputError("the node latency is unknown: set latency.read in the plan")
+    return LeaderPlacement(plan, tuple(LeaderRegion(region, plan) for region in design.regions))

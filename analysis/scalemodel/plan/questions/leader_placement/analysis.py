@@ -1,0 +1,121 @@
+"""The latencies of the clients with the leader in each region, and the region to choose."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from ...._planner.fix import Fix
+from ...._planner.moves import LEADER_REGION, KeyChange
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.layouts import with_leader_in
+from ...cluster_model.state.state import Model
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import SubjectAnalysis, first_missed_target
+
+MAX_LATENCY_RATIO = 0.98
+"""Another region is recommended if it reduces the median latency to at most this share."""
+
+
+@dataclass(frozen=True, eq=False)
+class LeaderRegion:
+    """A candidate region for the leader, and the resulting latencies.
+
+    Attributes
+    ----------
+    region : str
+    plan : Plan
+    """
+
+    region: str
+    plan: ClusterDescription = field(repr=False)
+
+    @cached_property
+    def design(self) -> Design:
+        """The plan's design with this region listed first, which makes it the leader's region."""
+        return with_leader_in(self.plan.design, self.region)
+
+    @cached_property
+    def seconds(self) -> Mapping[str, tuple[float, float]]:
+        """The median read and write of the clients in each region, at the peak."""
+        loaded_cluster = Model(self.design, self.plan.workload).under(self.plan.workload.load.peak()).loaded
+        medians = {}
+        for i, region in enumerate(self.design.regions):
+            latencies = loaded_cluster.reads_from(i), loaded_cluster.writes_from(i)
+            read, write = (math.nan if latency is None else float(latency.quantile(0.5)) for latency in latencies)
+            medians[region] = read, write
+        return {region: medians[region] for region in self.plan.design.regions}
+
+    def mean(self, reading: float) -> float:
+        """Return the traffic-weighted mean of the regions' median latencies, for a read fraction."""
+        return math.fsum(
+            share * ((reading * read if reading else 0.0) + ((1 - reading) * write if reading < 1 else 0.0))
+            for share, (read, write) in zip(request_shares(self.plan.design), self.seconds.values(), strict=True)
+            if share
+        )
+
+    @cached_property
+    def missed(self) -> str:
+        """A description of the first missed target. It is empty if all targets are met."""
+        return first_missed_target(self.plan, self.design)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LeaderAnalysis(SubjectAnalysis):
+    """The figures of `LeaderPlacement`. The first of the `candidates` is the region where the leader is now."""
+
+    candidates: tuple[LeaderRegion, ...]
+
+    subject_moves = (LEADER_REGION,)
+
+    @property
+    def current(self) -> LeaderRegion:
+        """The region of the plan."""
+        return self.candidates[0]
+
+    @property
+    def read_fraction(self) -> float:
+        """Share of the requests that are reads."""
+        return self.plan.workload.read_fraction
+
+    def mean_p50(self, candidate: LeaderRegion) -> float:
+        """Return the median latency of a request in seconds, averaged over the clients."""
+        return candidate.mean(self.read_fraction)
+
+    @cached_property
+    def ranked(self) -> tuple[LeaderRegion, ...]:
+        """The regions, the one with the fastest requests first."""
+        return tuple(sorted(self.candidates, key=self.mean_p50))
+
+    def _is_worth_moving_to(self, candidate: LeaderRegion) -> bool:
+        """Return whether a region is clearly faster than today's, or meets targets that no other change meets."""
+        if self.mean_p50(candidate) < MAX_LATENCY_RATIO * self.mean_p50(self.current):
+            return True
+        return bool(self.current.missed) and not candidate.missed and self.verdict_fix is None
+
+    @cached_property
+    def _choice_and_fix(self) -> tuple[LeaderRegion, Fix[ClusterModel] | None]:
+        """The fastest region that is worth the move and passes the checks, or else today's."""
+        for candidate in self.ranked:
+            if candidate is not self.current and self._is_worth_moving_to(candidate):
+                tradeoff = f"requests from {self.current.region} take longer"
+                label = f"the {self.plan.design.placing.head} in {candidate.region}"
+                if fix := self.checked_fix(KeyChange(LEADER_REGION, label, self.keys_of(candidate.design), tradeoff)):
+                    return candidate, fix
+        return self.current, None
+
+    @property
+    def best(self) -> LeaderRegion:
+        """The recommended region."""
+        return self._choice_and_fix[0]
+
+    @property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The move to the recommended region."""
+        return self._choice_and_fix[1]
+
+
+def request_shares(design: Design) -> tuple[float, ...]:
+    """Return the share of the requests that each region sends."""
+    return design.sent_from or (1 / len(design.regions),) * len(design.regions)

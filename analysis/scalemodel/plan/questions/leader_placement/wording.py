@@ -1,0 +1,65 @@
+"""The sentences on the region of the leader."""
+
+import math
+
+from ....display import format_time
+from ...values.note import Note, assumed
+from ..advice import AnswerWording, change_gist, resize_clause, verdict_gist
+from ..answer_estimates import Gist
+from .analysis import LeaderAnalysis, LeaderRegion
+
+
+def headline(leader: LeaderAnalysis) -> str:
+    """Say where to put the leader."""
+    current_region = leader.current.region
+    leader_term = leader.plan.design.placing.head
+    if leader.own_fix is not None:
+        return f"Move the {leader_term} to {leader.best.region} (now {current_region}){resize_clause(leader)}"
+    fastest = leader.ranked[0]
+    if leader.misses_only_other_targets and math.isfinite(leader.mean_p50(fastest)):
+        return f"Requests are fastest with the {leader_term} in {fastest.region}"
+    if not leader.decision.holds:
+        return f"Moving the {leader_term} out of {current_region} would not meet the targets"
+    return f"Keep the {leader_term} in {current_region}"
+
+
+def findings(leader: LeaderAnalysis) -> tuple[str, ...]:
+    """State the range of the write latency with the recommended region, and compare it with another."""
+    if not math.isfinite(leader.mean_p50(leader.best)):
+        return ()
+    return _write_range_text(leader.best), _comparison_text(leader)
+
+
+def _write_range_text(candidate: LeaderRegion) -> str:
+    write_p50 = {region: write for region, (_, write) in candidate.seconds.items()}
+    nearest = min(write_p50, key=write_p50.__getitem__)
+    farthest = max(write_p50, key=write_p50.__getitem__)
+    return (
+        f"The median write takes {format_time(write_p50[nearest])} from {nearest} "
+        f"and {format_time(write_p50[farthest])} from {farthest}."
+    )
+
+
+def _comparison_text(leader: LeaderAnalysis) -> str:
+    """Compare the recommended region with today's, or with the next best if it is today's."""
+    best = leader.best
+    other = next(candidate for candidate in (leader.current, *leader.ranked) if candidate is not best)
+    other_p50 = leader.mean_p50(other)
+    outcome = f"it is {format_time(other_p50)}" if math.isfinite(other_p50) else "most requests fail"
+    return (
+        f"Median latency, averaged over all clients, is {format_time(leader.mean_p50(best))}. "
+        f"With the leader in {other.region}, {outcome}."
+    )
+
+
+def gist(leader: LeaderAnalysis) -> Gist:
+    """Return the advised move, or else whether the plan passes."""
+    return change_gist(leader) or verdict_gist(leader)
+
+
+def assumptions(leader: LeaderAnalysis) -> list[Note]:
+    """Note if the plan does not say where its requests come from."""
+    return [] if leader.plan.design.sent_from else [assumed("equal load from each region", "workload.regions")]
+
+
+WORDING = AnswerWording(headline, findings, gist, assumptions)

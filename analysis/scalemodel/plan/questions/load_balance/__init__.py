@@ -1,0 +1,154 @@
+"""How evenly is the load spread over the nodes, and would other tokens, slots or partitions help?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from ...._arrays import Floats
+from ...._lazy import Axes, pd
+from ....display import Shown, band
+from ...file.descriptions.cluster_description import ClusterDescription
+from ...values.taught import forwarded
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import ExtraTable, NotApplicable
+from .analysis import BalanceAnalysis
+from .chart import draw_token_choices, draw_utilisations
+from .token_choices import TokenChoices
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LoadBalance(Result):
+    """The utilisation of each node at peak, and the cause of any imbalance.
+
+    Attributes
+    ----------
+    plan : Plan
+    """
+
+    plan: ClusterDescription = field(repr=False)
+
+    _wording = WORDING
+    _taught = ("unit", "busy")
+    busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak.")
+    mean_utilisation = Figure[float]("The mean utilisation of the nodes at peak.")
+    busiest_utilisation_if_keys_were_alike = Figure[float]("The same for equally popular keys.")
+    fullest_to_mean = Figure[float]("The data on the fullest node, as a multiple of the mean.")
+    better_tokens = Figure[str | None]("A token setting that balances the data better.")
+    unit = from_analysis(BalanceAnalysis.unit)
+    busy = from_analysis(BalanceAnalysis.utilisations)
+    busy_if_alike = from_analysis(BalanceAnalysis.utilisations_with_uniform_keys)
+    over = from_analysis(BalanceAnalysis.excess)
+
+    @cached_property
+    def _analysis(self) -> BalanceAnalysis:
+        return BalanceAnalysis(self.plan, self._question)
+
+    @cached_property
+    def tokens(self) -> "Tokens | None":
+        """Alternative token assignments, or None if the store has no choice of tokens."""
+        choices = self._analysis.token_choices
+        return None if choices is None else Tokens(self, choices.options_by_name, choices.current)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Utilisations at peak, and the data on the fullest node as a multiple of the mean."""
+        tokens = self.tokens
+        data_per_node = self.plan.design.tables.held
+        return {
+            "busiest_utilisation": self.busy[0],
+            "mean_utilisation": self.busy.mean(),
+            "busiest_utilisation_if_keys_were_alike": self.busy_if_alike[0],
+            "fullest_to_mean": data_per_node.max() / data_per_node.mean() if tokens is None else tokens.fullest,
+            "better_tokens": None if tokens is None else tokens.better,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the utilisation of the two busiest nodes, the median node and the least busy node, in percent."""
+        node_count = len(self.busy)
+        ranks = {"busiest": 0, "second busiest": 1, "median": node_count // 2, "least busy": node_count - 1}
+        # In a small cluster, several names have the same rank. Keep the first.
+        ranks = {
+            name: rank
+            for name, rank in ranks.items()
+            if rank < node_count and list(ranks.values()).index(rank) == list(ranks).index(name)
+        }
+        positions = list(ranks.values())
+        return pd.DataFrame(
+            {
+                self.unit: ranks.keys(),
+                "utilisation_percent": 100 * self.busy[positions],
+                "if_all_keys_were_equally_popular_percent": 100 * self.busy_if_alike[positions],
+            }
+        )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """Alternative token assignments."""
+        return {"tokens": NotApplicable() if self.tokens is None else self.tokens}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the utilisation of each node, in descending order."""
+        return draw_utilisations(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Tokens(ExtraTable):
+    """Token assignments of a ring, each with its fullest and its busiest node.
+
+    Attributes
+    ----------
+    answer : LoadBalance
+    ways : mapping of str to mapping
+        Options of the placement, by name.
+    now : str
+        The name of the plan's token assignment.
+    """
+
+    answer: LoadBalance = field(repr=False)
+    ways: Mapping[str, Mapping[str, Any]]
+    now: str
+
+    title = "Data imbalance by token assignment"
+    data = forwarded("_choices", TokenChoices.fullest_by_name)
+    busiest = forwarded("_choices", TokenChoices.busiest_by_name)
+    fullest = forwarded("_choices", TokenChoices.fullest)
+    better = forwarded("_choices", TokenChoices.better)
+
+    @property
+    def _choices(self) -> TokenChoices:
+        choices = self.answer._analysis.token_choices
+        assert choices is not None
+        return choices
+
+    def fullest_with(self, way: str) -> Floats:
+        """Return the data on the fullest node as a multiple of the mean, for one entry of `ways`."""
+        return self._choices.fullest_with(way)
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return one row for each token assignment."""
+        low, middle, high = zip(*(band(values) for values in self.data.values()), strict=True)
+        return pd.DataFrame(
+            {
+                "each_node_has": self.ways.keys(),
+                "fullest_node_to_mean": middle,
+                "5_percent_of_rings_below": low,
+                "5_percent_of_rings_above": high,
+                "busiest_node_percent": [100 * share for share in self.busiest.values()],
+            }
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the excess data on the fullest node, over random token assignments."""
+        return draw_token_choices(self._choices, self.title, ax)
+
+
+@question("load-balance")
+def load_balance(plan: ClusterDescription) -> Result:
+    """Find how evenly the nodes share the load."""
+    if plan.design.placing.everywhere:
+        return DoesNotApply(plan, "every node holds all keys", "headroom")
+    return LoadBalance(plan)

@@ -1,0 +1,173 @@
+"""The utilisation of each node, the cause of an imbalance, and the change that evens it."""
+
+from dataclasses import replace
+from functools import cached_property
+
+import numpy as np
+
+from ...._arrays import Floats
+from ...._planner.fix import Fix
+from ...._planner.moves import PARTITIONS, REBALANCING, TOKENS, KeyChange
+from ....cluster.load import limits_used
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.moves import evening_partitions
+from ...cluster_model.moves.relayouts import relayouts
+from ...cluster_model.moves.sizes import resized
+from ...cluster_model.state.state import Model, State
+from ..analysis import SubjectAnalysis
+from .token_choices import MAX_LOAD_RATIO, TokenChoices, token_choices
+
+MAX_EVEN_EXCESS = 0.1
+"""The load counts as even if the busiest node exceeds the mean by at most this share."""
+
+
+class BalanceAnalysis(SubjectAnalysis):
+    """The figures of `LoadBalance`. Lists of utilisations are at peak, and start with the busiest node."""
+
+    subject_moves = (TOKENS, REBALANCING, PARTITIONS)
+
+    @property
+    def unit(self) -> str:
+        """The unit that serves the load: "node", "primary" or "partition"."""
+        placing = self.plan.design.placing
+        if placing.partition:
+            return "partition"
+        return "primary" if self.reads_from_primaries else "node"
+
+    @property
+    def reads_from_primaries(self) -> bool:
+        """Whether only the primaries serve reads, while the other nodes only apply writes."""
+        placing = self.plan.design.placing
+        return placing.shards and placing.reads_from == "first" and not placing.partition
+
+    @property
+    def empty_primaries(self) -> int:
+        """The primaries of the plan's listing that have no slots."""
+        return _empty_primaries(self.plan.design)
+
+    def utilisations_in(self, state: State) -> Floats:
+        """Return the utilisation of each node in a state, as the median over the placements of the hot keys."""
+        profile = state.loaded.profile
+        design = state.model.design
+        tables = design.tables
+        if tables.limits:
+            by_placement = limits_used(tables, profile.hot, profile.others, profile.where) * state.rate
+        else:
+            by_placement = profile.loads * state.rate / design.speed
+            if self.reads_from_primaries:
+                by_placement = np.pad(by_placement[:, tables.leaders], ((0, 0), (0, _empty_primaries(design))))
+        busiest_first = -np.sort(-by_placement, axis=1)
+        median_row = round(0.5 * (len(busiest_first) - 1))  # as in `Profile.busiest`
+        return np.sort(busiest_first, axis=0)[median_row]
+
+    @cached_property
+    def utilisations(self) -> Floats:
+        """The utilisation of each node or partition at peak, in descending order. Medians over hot key placements."""
+        return self.utilisations_in(self.peak)
+
+    @cached_property
+    def utilisations_with_many_keys(self) -> Floats:
+        """The same total load, spread over countless equally popular keys."""
+        workload = replace(self.plan.workload, popularity=None)
+        design = replace(self.plan.design, cache=None, hot_keys={})
+        utilisations = self.utilisations_in(Model(design, workload).under(self.peak.rate))
+        return utilisations * self.utilisations.sum() / utilisations.sum()
+
+    @property
+    def utilisations_with_uniform_keys(self) -> Floats:
+        """The utilisations with uniform key popularity. Any remaining imbalance is due to placement and chance."""
+        return self.utilisations if self.has_uniform_keys else self.utilisations_with_many_keys
+
+    @property
+    def excess(self) -> float:
+        """Share by which the busiest node exceeds the mean."""
+        return excess_of(self.utilisations)
+
+    # ---- the cause
+
+    @property
+    def has_uniform_keys(self) -> bool:
+        """Whether the plan has a number of keys that are equally popular."""
+        popularity = self.plan.workload.popularity
+        if popularity is None or self.plan.design.hot_keys:
+            return False
+        return bool(popularity.pmf(0) * popularity.n < 1 + 1e-6)
+
+    @property
+    def is_even(self) -> bool:
+        """Whether the busiest node is close to the mean."""
+        return self.excess <= MAX_EVEN_EXCESS
+
+    @property
+    def is_due_to_hot_keys(self) -> bool:
+        """Whether equally popular keys would remove over half of the excess."""
+        return excess_of(self.utilisations_with_uniform_keys) < self.excess / 2
+
+    @property
+    def hot_keys_add_to_it(self) -> bool:
+        """Whether equally popular keys would clearly relieve the busiest node."""
+        return bool(self.utilisations[0] > (1 + MAX_EVEN_EXCESS) * self.utilisations_with_uniform_keys[0])
+
+    @property
+    def is_due_to_chance(self) -> bool:
+        """Whether the keys are equally popular, and so few that their numbers per node differ."""
+        return self.has_uniform_keys and excess_of(self.utilisations_with_many_keys) < self.excess / 2
+
+    @property
+    def is_only_assumed_even(self) -> bool:
+        """Whether the plan lists a running ring without its ranges, and the assumed ones are even."""
+        design = self.plan.design
+        has_unknown_ring = design.listed is not None and design.listed.tokens_per_node > 0 and not design._listed_ring
+        return has_unknown_ring and design.nodes > design.replicas and self.is_even
+
+    @property
+    def misses_own_target(self) -> bool:
+        """Whether a node is too busy or too full, and the placement is uneven."""
+        is_too_full = any(check.target.metric.name in ("utilisation", "disk") for check in self.decision.missed)
+        return is_too_full and not self.is_even and not self.is_due_to_hot_keys
+
+    # ---- the change
+
+    @cached_property
+    def token_choices(self) -> TokenChoices | None:
+        """Other token assignments, or None if the store has no choice of tokens."""
+        return token_choices(self.peak)
+
+    @cached_property
+    def cure(self) -> KeyChange | None:
+        """The change that clearly reduces the load of the busiest node, on the same nodes."""
+        if self.token_choices is not None and (new_tokens := self.token_choices.better_change) is not None:
+            return new_tokens
+        design = self.plan.design
+        for remedy in (*relayouts(design), *evening_partitions(design)):
+            changed = remedy.apply(design)
+            state = Model(changed, self.plan.workload).under(self.peak.rate)
+            if state.utilisation.median < MAX_LOAD_RATIO * self.peak.utilisation.median:
+                change = {**remedy.change, **resized(design, changed)}
+                return KeyChange(remedy.move, remedy.summary, change, remedy.tradeoff)
+        return None
+
+    @cached_property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The cure, if the plan meets its targets with it."""
+        return None if self.cure is None else self.checked_fix(self.cure)
+
+    @property
+    def fixed_peak(self) -> State | None:
+        """The cluster at its peak with that change."""
+        return None if self.own_fix is None else self.own_fix.model.model.under(self.peak.rate)
+
+    @property
+    def own_fix_is_optional(self) -> bool:
+        """Whether the change is to the partitions. Their keys move, which a plan that passes need not risk."""
+        return self.cure is not None and self.cure.move.name == PARTITIONS.name
+
+
+def excess_of(utilisations: Floats) -> float:
+    """Return the share by which the first of some utilisations exceeds their mean."""
+    return float(utilisations[0] / utilisations.mean() - 1)
+
+
+def _empty_primaries(design: Design) -> int:
+    return 0 if design.listed is None else design.listed._empty_primaries

@@ -1,0 +1,133 @@
+"""The token assignments that a ring can have, each with its fullest and its busiest node."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any
+
+import numpy as np
+
+from ...._arrays import Floats
+from ...._planner.moves import TOKENS, KeyChange
+from ...._progress import Watched
+from ....placement.schemes.cassandra import MAX_TOKENS
+from ...cluster_model.design.design import Design
+from ...cluster_model.moves.sizes import resized
+from ...cluster_model.state.state import State
+from ..ring import fullest_node_ratios, fullest_region, with_options
+
+MAX_LOAD_RATIO = 0.95
+"""A change is recommended if it reduces the busiest node's load to below this share."""
+
+EVEN_TOKENS = 16
+"""Cassandra's default number of tokens, with which its allocator balances a ring."""
+
+LISTED_TOKENS = "the listed tokens"
+
+MORE_TOKENS_FACTOR = 16
+"""One alternative has this many times the random tokens, or as many times fewer if the store allows no more."""
+
+
+@dataclass(frozen=True, eq=False)
+class TokenChoices(Watched):
+    """Some token assignments for a cluster.
+
+    Attributes
+    ----------
+    peak : State
+        The cluster as planned.
+    options_by_name : mapping of str to mapping
+        The options of the placement: ``{"16 random tokens": {"num_tokens": 16, "allocation": "random"}}``.
+    current : str
+        The name of the plan's assignment.
+    """
+
+    peak: State
+    options_by_name: Mapping[str, Mapping[str, Any]]
+    current: str
+
+    def _with_tokens(self, design: Design, name: str) -> Design:
+        return with_options(replace(design, listing=None), self.options_by_name[name])
+
+    def fullest_with(self, name: str) -> Floats:
+        """Return the data on the fullest node as a multiple of the mean, for each random draw of an assignment."""
+        region = fullest_region(self.peak.model.design)
+        return fullest_node_ratios(region if name == self.current else self._with_tokens(region, name))
+
+    @cached_property
+    def fullest_by_name(self) -> Mapping[str, Floats]:
+        """The data on the fullest node as a multiple of the mean, for each random token assignment."""
+        return {name: self.fullest_with(name) for name in self.options_by_name}
+
+    @property
+    def fullest(self) -> float:
+        """The data on the fullest node as planned, as a multiple of the mean."""
+        return float(np.median(self.fullest_with(self.current)))
+
+    def _peak_with(self, name: str) -> State:
+        if name == self.current:
+            return self.peak
+        return replace(self.peak, layout=self._with_tokens(self.peak.model.design, name).tables)
+
+    @cached_property
+    def busiest_by_name(self) -> Mapping[str, float]:
+        """Utilisation of the busiest node at the peak."""
+        return {name: self._peak_with(name).utilisation.median for name in self.options_by_name}
+
+    @property
+    def better(self) -> str | None:
+        """The token assignment that clearly reduces the load of the busiest node, or None."""
+        utilisations = self.busiest_by_name
+        best = min(utilisations, key=utilisations.__getitem__)
+        return best if utilisations[best] < MAX_LOAD_RATIO * utilisations[self.current] else None
+
+    @property
+    def better_change(self) -> KeyChange | None:
+        """The move to that assignment."""
+        if self.better is None:
+            return None
+        design = self.peak.model.design
+        options = self.options_by_name[self.better]
+        change = {f"placement.{name}": value for name, value in options.items()}
+        ring = design._listed_ring
+        if ring and ring._with_num_tokens(options.get("num_tokens")) is ring:  # the listing would keep its tokens
+            change |= resized(design, replace(design, listing=None))
+        return KeyChange(TOKENS, f"{self.better} per node", change, "new tokens move data between all nodes")
+
+
+def token_choices(peak: State) -> TokenChoices | None:
+    """Return the assignments to compare, or None if the store has no choice of tokens."""
+    placing = peak.model.design.placing
+    if placing.scheme == "cassandra":
+        return _cassandra_choices(peak)
+    if placing.scheme != "ring":
+        return None
+    counts = int(placing.tokens), MORE_TOKENS_FACTOR * int(placing.tokens)
+    options_by_name = {f"{count:,} points": {"vnodes": count} for count in counts}
+    return TokenChoices(peak, options_by_name, current=next(iter(options_by_name)))
+
+
+def _cassandra_choices(peak: State) -> TokenChoices:
+    """Return allocated tokens if the allocator works for the plan's racks, and random tokens in two numbers."""
+    design = peak.model.design
+    placing = design.placing
+    is_listed = design._listed_ring is not None
+    count = EVEN_TOKENS if is_listed else int(placing.options.get("num_tokens", EVEN_TOKENS))
+    other_count = MORE_TOKENS_FACTOR * count
+    if other_count > MAX_TOKENS:
+        other_count = count // MORE_TOKENS_FACTOR
+    settings = [(count, "random"), (other_count, "random")]
+    allocation = placing.options.get("allocation", "random")
+    has_allocator = allocation == "replicas" or placing.system != "scylladb"
+    if has_allocator and placing.allocates(design.zones, next(iter(design.held.values()))):
+        settings = [(max(count, EVEN_TOKENS), "replicas"), (count, "replicas"), *settings]
+    else:
+        allocation = "random"
+    options_by_name = {_name(tokens, way): {"num_tokens": tokens, "allocation": way} for tokens, way in settings}
+    if is_listed:
+        return TokenChoices(peak, {LISTED_TOKENS: {}, **options_by_name}, current=LISTED_TOKENS)
+    return TokenChoices(peak, options_by_name, current=_name(count, allocation))
+
+
+def _name(count: int, allocation: str) -> str:
+    return f"{count} {'allocated' if allocation == 'replicas' else 'random'} tokens"

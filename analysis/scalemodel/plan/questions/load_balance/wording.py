@@ -1,0 +1,101 @@
+"""The sentences on the balance of the load."""
+
+import numpy as np
+
+from ....display import format_share
+from ...cluster_model.moves.moves import evening_partitions
+from ...values.shape import Detail
+from ..advice import AnswerWording, change_gist, resize_clause
+from ..answer_estimates import Gist
+from .analysis import BalanceAnalysis, excess_of
+from .token_choices import LISTED_TOKENS, TokenChoices
+
+MIN_EXCESS_SHOWN = 0.005
+"""A smaller excess over the mean load is below the precision of the model."""
+
+
+def headline(balance: BalanceAnalysis) -> str:
+    """State the recommended change, or the cause of the imbalance."""
+    if balance.is_only_assumed_even:
+        return "The balance is unknown, because the listing has no ownership: use nodetool status KEYSPACE"
+    if balance.cure is not None and (fixed_peak := balance.fixed_peak) is not None:
+        before, after = (format_share(state.utilisation.median) for state in (balance.peak, fixed_peak))
+        effect = f"peak utilisation of the busiest node drops from {before} to {after}"
+        return f"Use {balance.cure.label}{resize_clause(balance)}: {effect}"
+    excess = _excess_clause(balance)
+    if balance.is_even:
+        return f"The load is even: {excess}"
+    if balance.is_due_to_hot_keys:
+        return f"The imbalance comes from hot keys, not from data placement: {excess}"
+    if balance.is_due_to_chance:
+        return f"The imbalance comes from chance, because there are few keys per {balance.unit}: {excess}"
+    if balance.hot_keys_add_to_it:
+        return f"The imbalance comes from both hot keys and data placement: {excess}"
+    return f"The load is uneven: {excess}"
+
+
+def _excess_clause(balance: BalanceAnalysis) -> str:
+    if balance.excess < MIN_EXCESS_SHOWN:
+        return f"the busiest {balance.unit} has about the average load"
+    return f"the busiest {balance.unit} has {format_share(balance.excess)} more load than the average"
+
+
+def findings(balance: BalanceAnalysis) -> tuple[str, ...]:
+    """Explain the imbalance by the tokens, or else by the layout and the keys."""
+    primaries_note = ""
+    if balance.reads_from_primaries:
+        primaries_note = "Only the primaries serve reads. The replicas only apply writes."
+    if balance.token_choices is not None:
+        return _tokens_text(balance.token_choices), primaries_note
+    return _layout_text(balance), _even_keys_text(balance), primaries_note
+
+
+def _tokens_text(choices: TokenChoices) -> str:
+    """Compare the data on the fullest node with the plan's tokens and with the first alternative."""
+    other = next(name for name in choices.options_by_name if name != choices.current)
+    excess_now, other_excess = (
+        format_share(np.median(choices.fullest_with(name)) - 1) for name in (choices.current, other)
+    )
+    current = LISTED_TOKENS if choices.current == LISTED_TOKENS else f"{choices.current} per node"
+    return (
+        f"With {current}, the fullest node holds {excess_now} more data than the average. "
+        f"With {other}, it would hold {other_excess} more."
+    )
+
+
+def _layout_text(balance: BalanceAnalysis) -> str:
+    """Name empty primaries, uneven partitions or leaders in one region. Otherwise empty."""
+    design = balance.plan.design
+    placing = design.placing
+    if empty := balance.empty_primaries:
+        return f"{empty:,} of the {len(balance.utilisations):,} primaries {'has' if empty == 1 else 'have'} no slots."
+    if evening_partitions(design):
+        owners = "shards" if design.in_groups else "nodes"
+        return f"The number of partitions, {placing.partitions:,}, is not a multiple of the {owners}."
+    if len(design.regions) > 1 and placing.led and not (placing.everywhere or placing.hosted or placing.partition):
+        return f"Every {placing.head} is in {design.regions[0]}."
+    return ""
+
+
+def _even_keys_text(balance: BalanceAnalysis) -> str:
+    """State the load of the busiest node if the keys played no part."""
+    excess = excess_of(balance.utilisations_with_many_keys)
+    condition = "With many more keys" if balance.is_due_to_chance else "If all keys were equally popular"
+    load = "the average load" if excess < MIN_EXCESS_SHOWN else f"{format_share(excess)} more load than the average"
+    text = f"{condition}, the busiest {balance.unit} would have {load}."
+    repeats_headline = balance.has_uniform_keys and not balance.is_due_to_chance
+    return Detail(text) if repeats_headline else text
+
+
+def gist(balance: BalanceAnalysis) -> Gist:
+    """Return the advised change, or else the kind of imbalance."""
+    if change := change_gist(balance):
+        return change
+    if balance.is_only_assumed_even:
+        return Gist("unknown", "the listing has no ownership")
+    if balance.is_even:
+        return Gist("even", _excess_clause(balance))
+    return Gist("hot keys" if balance.is_due_to_hot_keys else "uneven", _excess_clause(balance), balance.excess)
+
+
+WORDING = AnswerWording(headline, findings, gist)

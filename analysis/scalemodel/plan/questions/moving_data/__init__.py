@@ -1,0 +1,137 @@
+"""How much data moves when a node fails or joins, and how long does it take?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown
+from ....placement import DiskUse
+from ....units import GiB, minutes
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import ExtraTable, NotApplicable
+from .analysis import DEFAULT_BANDWIDTH, CopyingAnalysis
+from .analysis import Copying as Copying  # pickles name this module
+from .chart import draw_copying_times, draw_disk_use
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class MovingData(Result):
+    """The data that is copied when a node fails permanently, and when the cluster grows.
+
+    Attributes
+    ----------
+    plan : Plan
+    bandwidth : float
+        The streaming bandwidth of a node, in bytes per second. In Cassandra, it limits only what a node sends.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    bandwidth: float
+
+    _wording = WORDING
+    _taught = ("bandwidth",)
+    data_bytes = Figure[float | None]("The size of the data, if the plan states it.")
+    failure_seconds = Figure[float]("The time to copy the data of a failed node.")
+    growth_seconds = Figure[float]("The time to copy data to new nodes.")
+    fullest_disk = Figure[float | None]("The share of the fullest disk that is used.")
+    fullest_disk_after_a_failure = Figure[float | None]("The same after a failed node's data has been copied.")
+    disks_may_fill = Figure[float | None](
+        "The highest mean disk usage that meets the disk target after a node failure."
+    )
+    known = from_analysis(CopyingAnalysis.has_data_size)
+    data = from_analysis(CopyingAnalysis.data)
+    disks = from_analysis(CopyingAnalysis.disks)
+    failure = from_analysis(CopyingAnalysis.failure)
+    growth = from_analysis(CopyingAnalysis.growth)
+    disk_now = from_analysis(CopyingAnalysis.disk_now)
+    disk_after = from_analysis(CopyingAnalysis.disk_after)
+
+    @cached_property
+    def _analysis(self) -> CopyingAnalysis:
+        return CopyingAnalysis(self.plan, self._question, self.bandwidth)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Sizes in bytes, durations in seconds, and disk usage as shares. The default data size is 1 TB."""
+        return {
+            "data_bytes": self.data if self.known else None,
+            "bandwidth": self.bandwidth,
+            "failure_seconds": self.failure.longest,
+            "growth_seconds": self.growth.longest,
+            "fullest_disk": self.disk_now,
+            "fullest_disk_after_a_failure": self.disk_after,
+            "disks_may_fill": self._analysis.max_mean_disk_use,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the amount of data copied and the duration for each change."""
+        changes = self._analysis.copying_by_event
+        return pd.DataFrame(
+            {
+                "change": changes.keys(),
+                "copied_gib": [copying.moved / GiB for copying in changes.values()],
+                "done_after_minutes": [copying.longest / minutes for copying in changes.values()],
+                "nodes_that_copy": [int((copying.seconds > 0).sum()) for copying in changes.values()],
+            }
+        )
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The disk usage before and after a node failure."""
+        return {"disks": NotApplicable() if self.disks is None else Disks(self, self.disks)}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw how long each node copies after each change."""
+        return draw_copying_times(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class Disks(ExtraTable):
+    """The disk usage before and after the node failure that fills another disk the most."""
+
+    answer: MovingData = field(repr=False)
+    use: DiskUse = field(repr=False)
+
+    @property
+    def _unit(self) -> str:
+        return "percent" if self.answer.disk_now is not None else "percent_of_the_mean_node"
+
+    @property
+    def title(self) -> str:
+        """The title, which names the failed node."""
+        return f"The fullest nodes after the failure of {self.use.worst_failure}"
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each node that is left, the fullest first."""
+        frame = self.use.to_frame()
+        usage_before = 100 * frame["now"]
+        usage_after = 100 * frame["after_the_death"]
+        return pd.DataFrame(
+            {"node": frame["node"], f"now_{self._unit}": usage_before, f"after_{self._unit}": usage_after}
+        )
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the disk usage of each node before and after the failure."""
+        return draw_disk_use(self.use, ax, is_share_of_disk=self.answer.disk_now is not None)
+
+
+@question("moving-data")
+def moving_data(plan: ClusterDescription, bandwidth: float | None) -> Result:
+    """Estimate the data that moves when a node fails or joins."""
+    placing = plan.design.placing
+    rate = bandwidth if bandwidth is not None else plan.design.bandwidth or DEFAULT_BANDWIDTH
+    _check.positive(rate, "bandwidth", " of bytes per second")
+    if placing.everywhere:
+        return DoesNotApply(plan, "every node holds all data, so nothing is rebalanced", "failover")
+    if placing.hosted or placing.partition:
+        return DoesNotApply(plan, "the provider rebalances the data", "headroom")
+    if placing.successors:
+        return DoesNotApply(plan, "replacement nodes start empty, so no data moves", "headroom")
+    return MovingData(plan, rate)

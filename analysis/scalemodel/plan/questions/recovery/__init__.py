@@ -1,0 +1,113 @@
+"""Does the cluster recover by itself after an outage, or do retries keep it down?"""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown, format_time
+from ...cluster_model.design.clients import MAX_RECOVERY_TIME
+from ...cluster_model.state.state import Model
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from .analysis import AS_PLANNED, RecoveryAnalysis
+from .analysis import Change as Change  # pickles name this module
+from .chart import draw_recoveries
+from .wording import WORDING
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class RecoveryByClients(Result):
+    """Recovery from an outage at the highest planned load, with the current and with alternative client settings.
+
+    Attributes
+    ----------
+    plan : Plan
+    outage : float
+        The duration of the outage, in seconds.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    outage: float
+
+    _wording = WORDING
+    recovery = Figure[float]("Seconds until the cluster recovers. Infinite if it does not.")
+    utilisation = Figure[float]("The utilisation before the outage.")
+    highest_utilisation = Figure[float]("The highest utilisation at which the cluster recovers.")
+    recovery_with_change = Figure[float]("Seconds until it recovers with the best client settings.")
+    highest_utilisation_with_change = Figure[float]("The highest utilisation for a recovery with these settings.")
+    clients = from_analysis(RecoveryAnalysis.clients)
+    loads = from_analysis(RecoveryAnalysis.loads)
+    changes = from_analysis(RecoveryAnalysis.policies_by_setting)
+    compared = from_analysis(RecoveryAnalysis.comparison)
+    seconds = from_analysis(RecoveryAnalysis.recovery_seconds)
+    enough = from_analysis(RecoveryAnalysis.max_recovery_seconds)
+    best = from_analysis(RecoveryAnalysis.best_setting)
+    overloaded = from_analysis(RecoveryAnalysis.is_overloaded)
+
+    @cached_property
+    def _analysis(self) -> RecoveryAnalysis:
+        return RecoveryAnalysis(self.plan, self._question, self.outage)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The recovery time in seconds, and the highest utilisation at which the cluster recovers."""
+        best = AS_PLANNED if self.best is None else self.best.words
+        return {
+            "recovery": self.seconds,
+            "utilisation": self.compared.load,
+            "highest_utilisation": self.compared.highest_loads[AS_PLANNED],
+            "change": {} if self.best is None else self.change,
+            "recovery_with_change": self.compared.recoveries[best].seconds,
+            "highest_utilisation_with_change": self.compared.highest_loads[best],
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the recovery time, the failed requests and the highest recoverable utilisation of each setting."""
+        settings = {AS_PLANNED: ("", "")} | {
+            change.words: (change.typed, change.drawback or "none") for change in self.changes
+        }
+        return pd.DataFrame(
+            {
+                "clients": name,
+                "setting": settings[name][0],
+                "recovery_seconds": outcome.seconds,
+                "failed_requests": outcome.failed,
+                "recovers_up_to_percent": 100 * self.compared.highest_loads[name],
+                "drawback": settings[name][1],
+            }
+            for name, outcome in self.compared.recoveries.items()
+        )
+
+    @property
+    def heads(self) -> Mapping[str, str]:
+        """The columns that `table` renames."""
+        return {
+            "failed_requests": f"failed requests from the outage to {format_time(MAX_RECOVERY_TIME)} after it",
+            "recovers_up_to_percent": "recovers_up_to_utilisation_percent",
+        }
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The calls that reach the nodes with the current client settings."""
+        return {"calls": self._analysis.planned_recovery}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the share of the requests that is served, with each setting."""
+        return draw_recoveries(self._analysis, ax)
+
+
+@question("recovery")
+def recovery(plan: ClusterDescription, outage: float) -> Result:
+    """Find whether a cluster recovers from an outage; the option is that of `Plan.recovery`."""
+    _check.positive(outage, "outage", " of seconds")
+    if plan.design.placing.partition:
+        return DoesNotApply(plan, "the provider throttles excess calls, so no backlog builds up", "headroom")
+    if math.isinf(Model(plan.design, plan.workload).at_peak[1]):
+        return DoesNotApply(plan, "the cache serves every request at peak", "cold-cache")
+    return RecoveryByClients(plan, outage)

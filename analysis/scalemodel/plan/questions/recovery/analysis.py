@@ -1,0 +1,176 @@
+"""The recovery from an outage with the plan's clients, and with other settings."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property, lru_cache
+from typing import NamedTuple
+
+from ...._planner.fix import Fix
+from ...._planner.moves import CLIENT_SETTINGS, KeyChange
+from ....resilience import Policy, PolicyComparison, Recovery, Resilience4j, TokenBudget, after_stall, compare_policies
+from ...cluster_model.checks.situations import ClusterSituation
+from ...cluster_model.design.clients import (
+    DEFAULT_ATTEMPTS,
+    DEFAULT_TIMEOUT,
+    MAX_RECOVERY_TIME,
+    Clients,
+    default_clients,
+    rounded_arguments,
+)
+from ...cluster_model.model import ClusterModel
+from ..analysis import SubjectAnalysis
+
+AS_PLANNED = "as planned"
+
+BREAKER_DRAWBACK = "an open breaker also rejects requests that the nodes could serve"
+LIMIT_DRAWBACK = "the limit depends on the number of client processes"
+NO_RETRY_DRAWBACK = "users see every transient failure"
+"""The drawbacks of the settings."""
+
+_simulated_outage = lru_cache(maxsize=8)(after_stall)
+"""Most guesses leave the inputs of the simulation as they are."""
+
+
+class Change(NamedTuple):
+    """A client setting: its description, its plan key and value, and its drawback."""
+
+    words: str
+    key: str
+    value: int | str
+    drawback: str = ""
+
+    @property
+    def typed(self) -> str:
+        """The setting in TOML syntax."""
+        return f'{self.key} = "{self.value}"' if isinstance(self.value, str) else f"{self.key} = {self.value}"
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class RecoveryAnalysis(SubjectAnalysis):
+    """The figures of `RecoveryByClients`, for an outage of some seconds."""
+
+    outage: float
+
+    subject_moves = (CLIENT_SETTINGS,)
+
+    # ---- the plan as it is
+
+    @property
+    def clients(self) -> Clients:
+        """The clients of the plan, or the default ones."""
+        return self.plan.design.clients or default_clients()
+
+    @cached_property
+    def situation(self) -> ClusterSituation:
+        """The highest load with all nodes up: the peak, or an event."""
+        all_up_situations = [situation for situation in self.states if situation.asked and situation.lost is None]
+        return max(all_up_situations, key=lambda situation: self.states[situation].utilisation.median)
+
+    @cached_property
+    def loads(self) -> tuple[float, float, float]:
+        """The capacity in calls per second, the highest load in requests per second, and the response time."""
+        state = self.states[self.situation]
+        state = replace(state, model=state.model._with_call_load())  # the simulation adds the hedges and retries
+        return rounded_arguments(state.rate / state.utilisation.median, state.rate, state.model.at_peak[2])
+
+    @property
+    def is_overloaded(self) -> bool:
+        """Whether the busiest node is overloaded without any outage."""
+        capacity, rate, _ = self.loads
+        return rate >= capacity
+
+    @cached_property
+    def planned_recovery(self) -> Recovery:
+        """The course of the outage with the plan's clients."""
+        clients = self.clients
+        return _simulated_outage(
+            *self.loads, clients.policy, stall=self.outage, clients=clients.processes, within=MAX_RECOVERY_TIME
+        )
+
+    @property
+    def recovery_seconds(self) -> float:
+        """Seconds after the outage until requests are served again; infinite if retries keep the nodes down."""
+        return self.planned_recovery.seconds
+
+    @property
+    def max_recovery_seconds(self) -> float:
+        """The maximum acceptable recovery time, in seconds."""
+        target = self.plan.targets.recovery
+        return MAX_RECOVERY_TIME if target is None else target
+
+    @property
+    def recovers_in_time(self) -> bool:
+        """Whether the plan's clients let the cluster recover within that time."""
+        return self.recovery_seconds <= self.max_recovery_seconds
+
+    @property
+    def stays_down(self) -> bool:
+        """Whether retries still overload the nodes when the simulation ends. Otherwise the backlog is shrinking."""
+        return self.planned_recovery.calls_when_down >= self.planned_recovery.capacity
+
+    # ---- other settings
+
+    @cached_property
+    def policies_by_setting(self) -> Mapping[Change, Policy]:
+        """Other settings, those without a drawback first."""
+        policy_now = self.clients.policy
+        capacity, _, _ = self.loads
+        processes = self.clients.processes or max(1, round(capacity / 100))
+        # Half of the calls of one process that the nodes serve within a timeout.
+        max_concurrent = max(1, round(capacity / processes * policy_now.timeout / 2))
+        alternatives = {
+            Change("a retry budget", "clients.budget", "tokens"): replace(policy_now, budget=TokenBudget()),
+            Change("a circuit breaker", "clients.breaker", "resilience4j", BREAKER_DRAWBACK): replace(
+                policy_now, breaker=Resilience4j()
+            ),
+            Change("a concurrency limit", "clients.max_concurrent", max_concurrent, LIMIT_DRAWBACK): replace(
+                policy_now, at_once=max_concurrent
+            ),
+            Change("no retries", "clients.attempts", 1, NO_RETRY_DRAWBACK): replace(policy_now, retries=None),
+        }
+        return {change: policy for change, policy in alternatives.items() if policy != policy_now}
+
+    @cached_property
+    def comparison(self) -> PolicyComparison:
+        """The recovery of each setting from the same outage."""
+        policies = {AS_PLANNED: self.clients.policy} | {
+            change.words: policy for change, policy in self.policies_by_setting.items()
+        }
+        capacity, rate, service_time = self.loads
+        processes = self.clients.processes
+        return compare_policies(
+            policies, capacity, rate, service_time, stall=self.outage, clients=processes, within=MAX_RECOVERY_TIME
+        )
+
+    def recovery_seconds_with(self, setting: Change) -> float:
+        """Return the recovery time with another setting."""
+        return self.comparison.recoveries[setting.words].seconds
+
+    @cached_property
+    def helpful_settings(self) -> list[Change]:
+        """The settings with which the cluster recovers in time. Empty if it needs none."""
+        if self.is_overloaded or self.recovers_in_time:
+            return []
+        settings = self.policies_by_setting
+        return [setting for setting in settings if self.recovery_seconds_with(setting) <= self.max_recovery_seconds]
+
+    @cached_property
+    def _choice_and_fix(self) -> tuple[Change | None, Fix[ClusterModel] | None]:
+        """The first helpful setting that passes the checks."""
+        # A new table [clients] has other defaults than a plan without one, so the change states those.
+        assumed_keys = {"clients.timeout": DEFAULT_TIMEOUT, "clients.attempts": DEFAULT_ATTEMPTS}
+        for setting in self.helpful_settings:
+            keys = ({} if self.plan.design.clients else assumed_keys) | {setting.key: setting.value}
+            if fix := self.checked_fix(KeyChange(CLIENT_SETTINGS, setting.words, keys, setting.drawback)):
+                return setting, fix
+        return None, None
+
+    @property
+    def best_setting(self) -> Change | None:
+        """The recommended setting. None if none is needed, or if the plan misses a target with each of them."""
+        return self._choice_and_fix[0]
+
+    @property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The change to the recommended setting."""
+        return self._choice_and_fix[1]

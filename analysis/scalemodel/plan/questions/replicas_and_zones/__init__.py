@@ -1,0 +1,140 @@
+"""How many replicas and zones are needed?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from ...._lazy import Axes, pd
+from ....display import Shown
+from ....errors import InputError
+from ....units import minutes, years
+from ...cluster_model.checks import targets
+from ...cluster_model.state.guarantees import guarantees_of
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import DoesNotApply, question
+from ..tables import NotApplicable, TitledTable
+from .analysis import LayoutAnalysis
+from .chart import draw_causes, draw_downtimes
+from .layouts import Layout, layouts_to_compare
+from .wording import WORDING, availability_text, digits_of
+
+Layout.__module__ = __name__  # stored sweeps name this module
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class ReplicasAndZones(Result):
+    """The availability of a key, by the number of replicas and zones.
+
+    Attributes
+    ----------
+    plan : Plan
+    layouts : tuple of Layout
+        The layouts that are compared, starting with the plan's.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    layouts: tuple[Layout, ...]
+
+    _wording = WORDING
+    _taught = ("nodes", "allowed")
+    replicas = Figure[int | None]("The recommended number of replicas.")
+    zones = Figure[int | None]("The recommended number of zones.")
+    unavailability = Figure[float | None]("The unavailability of a key with these.")
+    unavailability_now = Figure[float]("The unavailability of a key as planned.")
+    allowed = from_analysis(LayoutAnalysis.allowed_unavailability)
+    best = from_analysis(LayoutAnalysis.best)
+    sized = from_analysis(LayoutAnalysis.sized_design)
+    causes = from_analysis(LayoutAnalysis.causes)
+    losses = from_analysis(LayoutAnalysis.unavailability_by_failure)
+
+    @cached_property
+    def _analysis(self) -> LayoutAnalysis:
+        return LayoutAnalysis(self.plan, self._question, self.layouts)
+
+    def meets(self, layout: Layout) -> bool:
+        """Return whether a layout meets the availability target, or the default target if the plan has none."""
+        return self._analysis.meets(layout)
+
+    @property
+    def nodes(self) -> int | None:
+        """The node count of `sized`."""
+        return None if self.sized is None else self.sized.nodes
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """The recommended replica and zone counts, and the unavailability of a key."""
+        best = self.best
+        return {
+            "replicas": None if best is None else best.replicas,
+            "zones": None if best is None else best.zones,
+            "nodes": None if best is None else self.nodes,
+            "unavailability": None if best is None else best.down,
+            "unavailability_now": self.layouts[0].down,
+            "allowed": self.allowed,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return a row for each layout."""
+        return pd.DataFrame(
+            {
+                "replicas": layout.held,
+                "zones": layout.zones,
+                "availability": targets.availability_text(
+                    1 - layout.down, digits_of(self._analysis, layout), 1 - self.allowed
+                ),
+                "downtime_minutes": layout.down * years / minutes,
+                "target": "met" if self.meets(layout) else "missed",
+                "writes_lost_with": guarantees_of(layout.design).lost_writes_text,
+            }
+            for layout in self._analysis.layouts_by_size
+        )
+
+    @property
+    def heads(self) -> Mapping[str, str]:
+        """The columns that `table` renames."""
+        return {"target": f"target of {availability_text(self.allowed)}", "downtime_minutes": "yearly_downtime_minutes"}
+
+    @property
+    def table(self) -> TitledTable:
+        """The main table, formatted for display."""
+        heading = self.heads["target"]
+        former_names = {heading.replace("%", " %"): heading} if heading.endswith("%") else {}
+        return TitledTable("", self.to_frame().rename(columns=dict(self.heads)), _former_names=former_names)
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The causes of downtime, and the availability during a failure."""
+        rows = [(failure, availability_text(unavailability)) for failure, unavailability in self.losses]
+        losses = pd.DataFrame(rows, columns=["down", "availability_meanwhile"])
+        return {
+            "causes": Causes("", self.causes) if len(self.causes) else NotApplicable(),
+            "losses": TitledTable("", losses),
+        }
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the downtime per year for each number of replicas and zones."""
+        return draw_downtimes(self._analysis, ax)
+
+
+class Causes(TitledTable):
+    """The causes of a key's downtime."""
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes":
+        """Draw the avoidable downtime for each kind of failure."""
+        return draw_causes(self.to_frame(), ax)
+
+
+@question("replicas-and-zones")
+def replicas_and_zones(plan: ClusterDescription) -> Result:
+    """Compare numbers of replicas and zones."""
+    placing = plan.design.placing
+    if placing.hosted or placing.partition:
+        return DoesNotApply(plan, "the provider chooses the replicas and their zones", "headroom")
+    if placing.successors:
+        return DoesNotApply(plan, "each key has a single replica, which is not recovered after a failure", "cold-cache")
+    if plan.design.risks.failures is None:
+        raise InputError("the downtime of a node is unknown: set risks.down in the plan")
+    return ReplicasAndZones(plan, tuple(layouts_to_compare(plan.design, plan.workload)))

@@ -1,0 +1,213 @@
+"""The layout that meets the availability target, and the causes of today's downtime."""
+
+from dataclasses import dataclass
+from functools import cached_property
+
+from ...._lazy import pd
+from ...._planner.fix import Fix
+from ...._planner.moves import NODES, REPLICAS, ZONES, KeyChange
+from ....units import minutes, years
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.changes import OTHER_ZONES, replicas_move
+from ...cluster_model.state.key_availability import (
+    counted_failovers,
+    coverage_refusals,
+    system_unavailability,
+    unavailable,
+    yearly_unavailability,
+)
+from ..analysis import SubjectAnalysis
+from .layouts import Layout, layout_of
+
+DEFAULT_AVAILABILITY = 0.9999
+"""The target of plans that have none."""
+
+OUTAGE = 1 - 1e-9
+"""The unavailability above which some keys are not served at all."""
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LayoutAnalysis(SubjectAnalysis):
+    """The figures of `ReplicasAndZones`. The first of the `layouts` is the plan's."""
+
+    layouts: tuple[Layout, ...]
+
+    subject_moves = (REPLICAS, ZONES)
+
+    @property
+    def current(self) -> Layout:
+        """The layout of the plan."""
+        return self.layouts[0]
+
+    @property
+    def layouts_by_size(self) -> list[Layout]:
+        """The layouts by their replicas, and then by their zones."""
+        return sorted(self.layouts, key=lambda layout: (sum(layout.design.held.values()), layout.zones))
+
+    @property
+    def has_target(self) -> bool:
+        """Whether the plan states an availability."""
+        return bool(self.plan.targets.availability)
+
+    @property
+    def allowed_unavailability(self) -> float:
+        """The unavailability that the target allows."""
+        return 1 - (self.plan.targets.availability or DEFAULT_AVAILABILITY)
+
+    def meets(self, layout: Layout) -> bool:
+        """Return whether a layout meets the availability target, or the default target if the plan has none."""
+        return layout.down <= self.allowed_unavailability * (1 + 1e-9)
+
+    @property
+    def misses_own_target(self) -> bool:
+        """Whether the plan fails by an outage, or is too busy where more replicas would share the load."""
+        design = self.plan.design
+        replicas_add_capacity = design.placing.everywhere or design.in_groups
+        is_too_busy = any(check.target.metric.name == "utilisation" for check in self.decision.missed)
+        return (replicas_add_capacity and is_too_busy) or super().misses_own_target
+
+    # ---- the choice
+
+    @cached_property
+    def _layouts_within_target(self) -> list[Layout]:
+        """The layouts that meet the availability target and are no smaller than the plan's, the smallest first."""
+        current = self.current
+        candidates = [
+            layout
+            for layout in self.layouts
+            if layout.design.replicas >= current.design.replicas and layout.zones >= current.zones
+        ]
+        candidates.sort(key=lambda layout: (layout is not current, layout.design.replicas, layout.zones))
+        return list(filter(self.meets, candidates))
+
+    def _suggestion(self, layout: Layout) -> KeyChange:
+        current = self.current
+        change = self.keys_of(layout.design)
+        zones_tradeoff = "" if layout.zones == current.zones else OTHER_ZONES.tradeoff
+        if layout.held != current.held and not layout.design.placing.everywhere:
+            move, tradeoff = replicas_move(current.design, layout.design.replicas)
+            if zones_tradeoff and move.disruption == "resize":  # the zones are the more disruptive part
+                move = ZONES
+            return KeyChange(move, str(layout), change, "; ".join(filter(None, [tradeoff, zones_tradeoff])))
+        if zones_tradeoff:
+            return KeyChange(ZONES, f"{layout.zones} zones", change, zones_tradeoff)
+        return KeyChange(NODES, "", change)
+
+    @property
+    def fix_at_same_level(self) -> Fix[ClusterModel] | None:
+        """The verdict's fix, unless it needs another consistency level."""
+        fix = self.verdict_fix if self.misses_own_target else None
+        if fix is None:
+            return None
+        recommended = self.decision.recommended_fix
+        if recommended is not None and "cluster.zones" in recommended.change:
+            fix = recommended  # more nodes in today's zones can be enough, and still be the worse layout
+        return fix if fix.model.design.consistency == self.plan.design.consistency else None
+
+    @cached_property
+    def _choice_and_fix(self) -> tuple[Layout | None, Fix[ClusterModel] | None]:
+        """The layout of the verdict's fix, or else the smallest one that passes the checks."""
+        current = self.current
+        fix = self.fix_at_same_level
+        if fix is not None:
+            design = fix.model.design
+            if (design.replicas, design.zones) != (current.design.replicas, current.zones):
+                return layout_of(design, self.plan.workload), fix
+        elif self.misses_own_target:
+            for layout in self._layouts_within_target:
+                if layout is not current and (fix := self.checked_fix(self._suggestion(layout))):
+                    return layout, fix
+        return next(iter(self._layouts_within_target), None), None
+
+    @property
+    def best(self) -> Layout | None:
+        """The recommended layout, or else the smallest one with enough availability. None if there is neither."""
+        return self._choice_and_fix[0]
+
+    @property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The change to the recommended layout."""
+        return self._choice_and_fix[1]
+
+    @property
+    def other_layout(self) -> Layout | None:
+        """The best layout, unless it is the plan's."""
+        return None if self.best is self.current else self.best
+
+    @cached_property
+    def sized_design(self) -> Design | None:
+        """The recommended layout at the node count that meets all targets, or None if there is no such count."""
+        if self.own_fix is None and self.other_layout is not None:
+            fix = self.checked_fix(self._suggestion(self.other_layout), add_nodes=True)
+        elif self.decision.holds:
+            return self.plan.design
+        else:
+            fix = self.fix
+        return None if fix is None else fix.model.design
+
+    # ---- today's downtime
+
+    @cached_property
+    def causes(self) -> "pd.DataFrame":
+        """The share of today's downtime that each kind of failure causes, the largest first."""
+        downtime = system_unavailability(self.plan.design, can_leave=self.current.can_leave)
+        if downtime is None:
+            return pd.DataFrame({"cause": [], "gone_percent": [], "downtime_without_minutes": []})
+        side = "write" if downtime.write >= downtime.read else "read"
+        total = self.current.down
+        quorum_loss = getattr(downtime, side)
+        rows = downtime.contributions
+        avoidable_by_cause = dict(zip(rows["cause"], rows[f"{side}_share"] * quorum_loss, strict=True))
+        if self.failover_unavailability:
+            avoidable_by_cause["failovers"] = self.failover_unavailability * (1 - quorum_loss)
+        if 0 < (refusals := coverage_refusals(self.plan.design)) < 1:
+            avoidable_by_cause["other shards"] = refusals * (1 - total) / (1 - refusals)
+        avoidable = pd.Series(avoidable_by_cause, dtype=float).sort_values(ascending=False, kind="stable")
+        return pd.DataFrame(
+            {
+                "cause": avoidable.index,
+                "gone_percent": 100 * avoidable.to_numpy() / (total or 1.0),
+                "downtime_without_minutes": (total - avoidable.to_numpy()).clip(0) * years / minutes,
+            }
+        )
+
+    @property
+    def failover_unavailability(self) -> float:
+        """The share of the time in which requests wait for a new leader."""
+        return counted_failovers(self.plan.design, self.plan.workload.read_fraction)
+
+    @cached_property
+    def unavailability_by_failure(self) -> list[tuple[str, float]]:
+        """Each failure, with the unavailability of a key during that failure."""
+        current = self.current
+        losses = []
+        for level in ("node", "zone"):
+            if level == "node" or self.plan.design.zones > 1:
+                unavailability = yearly_unavailability(
+                    current.design, current.read_fraction, level, can_leave=current.can_leave
+                )
+                assert unavailability is not None
+                losses.append((f"one {level}", unavailability))
+        return losses
+
+    @property
+    def surprising_layout(self) -> Layout | None:
+        """The first layout with less downtime because one replica may acknowledge, or with more on more replicas."""
+        current = self.current
+        for layout in self.layouts:
+            has_more_replicas = layout.zones == current.zones > 1 and layout.replicas > current.replicas
+            if self.gains_by_single_copies(layout) or (has_more_replicas and layout.down > current.down):
+                return layout
+        return None
+
+    def gains_by_single_copies(self, layout: Layout) -> bool:
+        """Return whether a layout has less downtime than the plan's, and needs only one replica for a write."""
+        needs_one_copy = layout.design.tables.writes.least == 1 < self.current.design.tables.writes.least
+        return needs_one_copy and layout.down < self.current.down
+
+    def newly_fails_with_zone(self, layout: Layout) -> bool:
+        """Return whether one zone takes the quorum of some keys in a layout, but not in the plan's."""
+        _, unavailability_now = self.unavailability_by_failure[-1]
+        unavailabilities = unavailable(layout.design, "zone", can_leave=layout.can_leave) or (0.0,)
+        return max(unavailabilities) > OUTAGE > unavailability_now

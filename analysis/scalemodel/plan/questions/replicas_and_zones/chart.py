@@ -1,0 +1,61 @@
+"""The charts of the downtime by layout and by cause."""
+
+import math
+from functools import partial
+
+import numpy as np
+
+from ...._lazy import Axes, pd
+from ....display import axes, format_share
+from ...values.text import joined
+from ..charts import coloured_table
+from .analysis import LayoutAnalysis
+from .layouts import Layout
+from .wording import availability_text, yearly_downtime_text
+
+MIN_UNAVAILABILITY = 1e-18
+"""Stands for none on a logarithmic scale."""
+
+MAX_NINES_SHOWN = 2
+"""The distance from the target at which a colour is strongest."""
+
+
+def draw_downtimes(analysis: LayoutAnalysis, ax: "Axes | None") -> "Axes":
+    """Draw a table of the yearly downtime, with a column for each replica count and a row for each zone count."""
+    rows = [(layout.held, layout.zones, layout) for layout in analysis.layouts]
+    frame = pd.DataFrame(rows, columns=["replicas", "zones", "layout"])
+    grid = frame.pivot(index="zones", columns="replicas", values="layout")
+    grid = grid[list(dict.fromkeys(layout.held for layout in analysis.layouts_by_size))]
+    texts = grid.map(partial(_cell_text, analysis), na_action="ignore").fillna("")
+    margins = grid.map(partial(_margin, analysis), na_action="ignore").astype(float)
+    ax = axes(ax, height=1.7 + 0.6 * len(grid))
+    coloured_table(ax, margins, texts, cmap="RdBu", vmin=-4, vmax=4, edgecolors="white")
+    title = f"Downtime per key per year (✓ meets {availability_text(analysis.allowed_unavailability)})"
+    per_region = " per region" if len(analysis.current.design.held) > 1 else ""
+    ax.set(xlabel=f"replicas{per_region}", ylabel=f"zones{per_region}", title=title)
+    return ax
+
+
+def _cell_text(analysis: LayoutAnalysis, layout: Layout) -> str:
+    downtime = joined(yearly_downtime_text(layout.down), "✓" if analysis.meets(layout) else "")
+    return f"{downtime}\n(now)" if layout is analysis.current else downtime
+
+
+def _margin(analysis: LayoutAnalysis, layout: Layout) -> float:
+    """Return the nines above or below the target, plus or minus 1, so that a near miss and a near pass look apart."""
+    allowed = max(analysis.allowed_unavailability, MIN_UNAVAILABILITY)
+    extra_nines = math.log10(allowed) - math.log10(max(layout.down, MIN_UNAVAILABILITY))
+    return float(np.clip(extra_nines, -MAX_NINES_SHOWN, MAX_NINES_SHOWN)) + (1 if analysis.meets(layout) else -1)
+
+
+def draw_causes(causes: "pd.DataFrame", ax: "Axes | None") -> "Axes":
+    """Draw a bar for each kind of failure, with the share of the downtime that it causes."""
+    import seaborn as sns
+
+    ax = axes(ax, height=1.4 + 0.35 * len(causes))
+    sns.barplot(causes, x="gone_percent", y="cause", ax=ax)
+    percent_labels = [format_share(percent / 100) for percent in causes["gone_percent"]]
+    ax.bar_label(ax.containers[0], percent_labels, padding=3)  # type: ignore[arg-type]
+    ax.set(xlabel="avoidable downtime (%)", ylabel="", xlim=(0, 115), title="Downtime by cause")
+    ax.grid(visible=False, axis="y")
+    return ax

@@ -1,0 +1,137 @@
+"""The sentences on replicas, zones and availability."""
+
+from ...._lazy import pd
+from ....display import format_share, format_time
+from ....units import years
+from ...cluster_model.checks import targets
+from ...cluster_model.wording.availability_wording import downtime_inputs_text, replica_setting_cause
+from ...values.shape import Essential
+from ...values.text import digits_near, joined, sentence
+from ..advice import AnswerWording, resize_clause
+from ..answer_estimates import Gist
+from .analysis import OUTAGE, LayoutAnalysis
+from .layouts import Layout
+
+CAUSES = {
+    "common cause": ("common-cause failures", "To reduce downtime, roll out changes one zone at a time."),
+    "nodes": ("node failures", "To reduce downtime, replace failed nodes faster."),
+    "zones": ("zone failures", ""),
+    "regions": ("region failures", ""),
+    "failovers": ("failovers", "More replicas do not shorten them: see `scalemodel ask failover`."),
+    "other shards": (
+        "refusals while another shard is down",
+        "To keep serving the remaining keys, set placement.full_coverage = false.",
+    ),
+}
+"""The label and the remedy of each cause of downtime."""
+
+
+def headline(analysis: LayoutAnalysis) -> str:
+    """State the recommended number of replicas and zones."""
+    current = analysis.current
+    best = analysis.best
+    if best is not None and analysis.own_fix is not None:
+        effect = f"availability per key becomes {availability_text(best.down)}"
+        return f"Use {best} (now {current}){resize_clause(analysis)}: {effect}"
+    availability = _availability_clause(analysis)
+    if (clients := analysis.plan.design.clients) is not None and clients._timeout:
+        availability += " without timeouts"
+    target = availability_text(analysis.allowed_unavailability)
+    suggestion = "" if analysis.other_layout is None else f". For {target}, use {analysis.other_layout}"
+    if analysis.decision.holds:
+        return f"Keep {current}: {availability}{'' if analysis.has_target else ' (no target is set)'}{suggestion}"
+    if analysis.has_target and best is None and analysis.fix_at_same_level is None:
+        failovers_decide = analysis.failover_unavailability > analysis.allowed_unavailability
+        action = "Shorten or avoid failovers" if failovers_decide else "Reduce the failure rates"
+        return f"{action}: no number of replicas or zones reaches {target}"
+    if not suggestion and (analysis.misses_only_other_targets or analysis.fix_at_same_level is not None):
+        return f"Stay with {current}: {availability}"
+    return f"With {current}, {availability}{suggestion}"
+
+
+def _availability_clause(analysis: LayoutAnalysis) -> str:
+    return f"availability per key is {availability_text(analysis.current.down, analysis.allowed_unavailability)}"
+
+
+def findings(analysis: LayoutAnalysis) -> tuple[str, ...]:
+    """State today's downtime, its main cause, and the availability during the largest failure."""
+    causes = joined(downtime_inputs_text(analysis.current.design), _main_cause_text(analysis.causes))
+    return _downtime_and_target_text(analysis), causes, _risks_text(analysis)
+
+
+def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
+    current = analysis.current
+    allowed = analysis.allowed_unavailability
+    target = "The target" if analysis.has_target else "A typical target"
+    digits = max(digits_of(analysis, current), 3) if current.down < 1.01 * allowed else 3
+    return (
+        f"Today's downtime per key is {yearly_downtime_text(current.down, digits)} per year. "
+        f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
+    )
+
+
+def _main_cause_text(causes: "pd.DataFrame") -> str:
+    if causes.empty or (percent := causes["gone_percent"].iloc[0]) < 1:
+        return ""
+    name = causes["cause"].iloc[0]
+    cause, remedy = CAUSES.get(name, (name, ""))
+    return joined(sentence(f"{format_share(percent / 100)} of the downtime involves {cause}"), remedy)
+
+
+def _risks_text(analysis: LayoutAnalysis) -> str:
+    failure, unavailability = analysis.unavailability_by_failure[-1]
+    is_outage = unavailability > OUTAGE
+    effect = (
+        "some keys are unavailable" if is_outage else f"availability per key is {availability_text(unavailability)}"
+    )
+    surprise = _surprise_text(analysis)
+    text = joined(f"While {failure} is down, {effect}.", replica_setting_cause(analysis.current.design), surprise)
+    return Essential(text) if is_outage or isinstance(surprise, Essential) else text
+
+
+def _surprise_text(analysis: LayoutAnalysis) -> str:
+    """Explain the first row of the table in which fewer replicas have less downtime, or more have more."""
+    layout = analysis.surprising_layout
+    if layout is None:
+        return ""
+    if analysis.gains_by_single_copies(layout):
+        count = layout.design.replicas
+        return Essential(f"{count} replicas have less downtime only because one alone may acknowledge a write.")
+    if not analysis.newly_fails_with_zone(layout):
+        return ""
+    cause = "they would lose their quorum when a single zone fails"
+    if layout.design.tables.majority == "leaders":
+        cause = "one zone would hold at least half of the primaries, and a failover needs a majority"
+    return f"With {layout}, the worst-placed keys would have more downtime, because {cause}."
+
+
+def gist(analysis: LayoutAnalysis) -> Gist:
+    """Return today's availability, with the layout that the plan needs or is offered."""
+    best = analysis.best
+    clause = _availability_clause(analysis)
+    if best is not None and analysis.own_fix is not None:
+        return Gist(str(best), f"{clause} and the plan needs {best}")
+    if analysis.has_target and analysis.current.down > analysis.allowed_unavailability:
+        clause += " and misses its target"
+    is_out_of_reach = best is None and analysis.has_target
+    choice = analysis.misses_own_target, is_out_of_reach, str(analysis.other_layout or "")
+    return Gist(choice, clause, analysis.current.down)
+
+
+def digits_of(analysis: LayoutAnalysis, layout: Layout) -> int:
+    """Return enough digits that a narrowly missed target is not rounded to the target."""
+    allowed = analysis.allowed_unavailability
+    return 2 if analysis.meets(layout) or not allowed else min(1 + digits_near(layout.down / allowed), 5)
+
+
+def availability_text(unavailability: float, allowed: float = 0.0) -> str:
+    """Format an availability with all its nines, given the unavailability and the most that its target allows."""
+    return targets.availability_text(1 - unavailability, target=1 - allowed)
+
+
+def yearly_downtime_text(unavailability: float, digits: int = 3) -> str:
+    """Write an unavailability as the downtime in one year."""
+    return format_time(unavailability * years, digits=digits) if unavailability * years >= 1 else "under 1 s"
+
+
+WORDING = AnswerWording(headline, findings, gist)

@@ -1,0 +1,113 @@
+"""What is the tail latency, at which load does it miss its target, and what lowers it?"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+from .... import _check
+from ...._lazy import Axes, pd
+from ....display import Shown, format_share
+from ....errors import InputError
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..base_result import Result
+from ..figure import Figure, from_analysis
+from ..result import question
+from ..tables import TitledTable
+from .analysis import TailAnalysis, percentile, plan_with_correlation
+from .chart import draw_latencies
+from .wording import WORDING
+
+PERCENTILES = {"p50": 0.5, "p99": 0.99, "p99.9": 0.999}
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class TailLatency(Result):
+    """The latency percentiles in each situation, and the effect of speculative (hedged) reads.
+
+    Attributes
+    ----------
+    plan : Plan
+    page_reads : int
+        The number of parallel reads that a page waits for.
+    correlation : float
+        The correlation between the latencies of replicas.
+    budget : float
+        The maximum extra load from speculative reads, as a share.
+    """
+
+    plan: ClusterDescription = field(repr=False)
+    page_reads: int
+    correlation: float
+    budget: float
+
+    _wording = WORDING
+    _taught = ("read_p99", "page_p50", "speculative")
+    busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak.")
+    ask_one_more_after = Figure[float | None]("Seconds until a speculative read, if that helps.")
+    read_p99_with_one_more = Figure[float | None]("The read p99 with speculative reads, in seconds.")
+    worst_read_p99 = Figure[float]("The highest read p99 of the situations to which the targets apply, in seconds.")
+    worst_write_p99 = Figure[float]("The same for writes.")
+    max_rate = Figure[float | None]("Requests per second at which a p99 misses its target. None without a target.")
+    speculative = from_analysis(TailAnalysis.speculative)
+    read_p99 = from_analysis(TailAnalysis.read_p99)
+    page_p50 = from_analysis(TailAnalysis.page_p50)
+    faster = from_analysis(TailAnalysis.hedge_is_faster)
+
+    @cached_property
+    def _analysis(self) -> TailAnalysis:
+        plan = plan_with_correlation(self.plan, self.correlation)
+        return TailAnalysis(plan, self._question, self.page_reads, self.correlation, self.budget)
+
+    @property
+    def numbers(self) -> Mapping[str, Any]:
+        """Latencies and the recommended delay of a speculative read, in seconds."""
+        tail = self._analysis
+        delay = 0.0 if tail.hedges_every_read else tail.hedge_delay
+        return {
+            "read_p99": tail.read_p99,
+            "page_p50": tail.page_p50,
+            "busiest_utilisation": tail.peak.utilisation.median,
+            "ask_one_more_after": delay if tail.hedge_is_faster else None,
+            "read_p99_with_one_more": tail.hedged_read_p99 if tail.hedge_is_faster else None,
+            "worst_read_p99": tail.worst_p99("read"),
+            "worst_write_p99": tail.worst_p99("write"),
+            "max_rate": tail.max_rate,
+        }
+
+    def to_frame(self) -> "pd.DataFrame":
+        """Return the percentiles of reads and writes in each situation, in milliseconds."""
+        rows = []
+        for situation, state in self.states.items():
+            row: dict[str, Any] = {"situation": situation.label}
+            for side in ("read", "write"):
+                latency = getattr(state, f"{side}s")
+                row |= {f"{side}_{name}_ms": 1e3 * percentile(latency, share) for name, share in PERCENTILES.items()}
+            rows.append(row)
+        return pd.DataFrame(rows)
+
+    @property
+    def parts(self) -> Mapping[str, Shown]:
+        """The effect of each delay before a speculative read."""
+        speculative_reads = self.speculative
+        table = TitledTable("No spare replica can serve a speculative read")
+        if speculative_reads is not None:
+            correlation = f"{format_share(self.correlation)} correlation between replicas"
+            heading = f"Speculative reads, assuming {correlation} and all nodes as loaded as the busiest"
+            table = TitledTable(
+                heading, speculative_reads.to_frame().rename(columns={"busy_percent": "node_utilisation_percent"})
+            )
+        return {"one more replica": table}
+
+    def plot(self, ax: "Axes | None" = None) -> "Axes | None":
+        """Draw the latency of a read and of a page at peak, also with speculative reads if they are recommended."""
+        return draw_latencies(self._analysis, ax)
+
+
+@question("tail-latency")
+def tail_latency(plan: ClusterDescription, page_reads: int, correlation: float, budget: float) -> TailLatency:
+    """Find the tail latency; the options are those of `Plan.tail_latency`."""
+    _check.whole(page_reads, "page_reads", 1)
+    if plan.design.latency.read is None:
+        raise InputError("the node latency is unknown: set latency.read in the plan")
+    return TailLatency(plan, page_reads, correlation, budget)

@@ -1,0 +1,315 @@
+"""The p99 in each situation, the load at which it misses its target, and the effect of a hedge and of more capacity."""
+
+import math
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from typing import NamedTuple
+
+import numpy as np
+
+from ...._planner.checks import holds
+from ...._planner.fix import Fix
+from ...._planner.moves import HEDGE, KeyChange
+from ...._planner.situations import Situation
+from ....capacity.load_curve import LoadCurve
+from ....cluster.hedged_reads import CORRELATION
+from ....cluster.loaded import MANAGED_SERVERS
+from ....cluster.responses import coordinator_hop
+from ....latency import Histogram, Latency, fan_out
+from ....resilience import SpeculativeReads
+from ...cluster_model.checks.highest_rates import highest_rates
+from ...cluster_model.checks.targets import Targets
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.hedges import (
+    MIN_HEDGE_DELAY,
+    assumed_gain,
+    can_hedge,
+    clients_of,
+    hedge_delay,
+    hedges,
+    is_forwarded,
+    needs_retry_budget,
+    read_latency_targets,
+    with_hedge,
+)
+from ...cluster_model.state.split_partitions import split_further
+from ...cluster_model.state.state import Model, State
+from ...cluster_model.state.uncertain_defaults import with_speed
+from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import SubjectAnalysis
+from ..answer_estimates import varied_cluster
+from ..measured_node import LATENCY_TOLERANCE
+from ..subject_search import cached_by_identity, nodes_alone
+
+IDLE_SHARE = 1e-6
+"""The share of the peak load at which no read waits."""
+
+MAX_P99_SHARE_OVER_BUDGET = 2 / 3
+"""A delay that exceeds the budget is named if its p99 is at most this share of the best one within it."""
+
+MAX_CURVE_UTILISATION = 0.998
+"""Just below the utilisation from which a `LoadCurve` answers no request."""
+
+LATENCY_BUCKETS = 400
+NEGLIGIBLE_SHARE = 1e-6
+"""The histogram of a node's latency has this many buckets, and omits this share at each end."""
+
+
+class OverBudgetHedge(NamedTuple):
+    """A hedge that adds more load than the budget allows: that share of load, and the read p99 at peak in seconds."""
+
+    extra_load: float
+    read_p99: float
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class TailAnalysis(SubjectAnalysis):
+    """The figures of `TailLatency`, which documents the options. Times are in seconds."""
+
+    page_reads: int
+    correlation: float
+    budget: float
+
+    subject_moves = (HEDGE,)
+
+    # ---- the plan as it is
+
+    @cached_property
+    def read_p99(self) -> float:
+        """The read p99 at peak, in seconds. It is infinite if the nodes are overloaded."""
+        return p99_of(self.peak, "read")
+
+    @cached_property
+    def page_p50(self) -> float:
+        """The median latency of a page that waits for `page_reads` reads, in seconds."""
+        reads = self.peak.reads
+        return percentile(None if reads is None else fan_out(reads, self.page_reads), 0.5)
+
+    def worst_p99(self, side: str) -> float:
+        """Return the highest p99 of a side, "read" or "write", in the situations to which the targets apply."""
+        return max(p99_of(state, side) for _, state in self.decision.planned.binding_states)
+
+    @cached_property
+    def side(self) -> str:
+        """The requests that the answer is about, "read" or "write": those whose p99 is closest to its target."""
+        targets = {side: limit for side in ("read", "write") if (limit := getattr(self.plan.targets, f"{side}_p99"))}
+        default = "read" if self.plan.workload.read_fraction else "write"
+        return max(targets, key=lambda side: self.worst_p99(side) / targets[side], default=default)
+
+    def p99(self, state: State) -> float:
+        """Return the p99 of the requests that the answer is about."""
+        return p99_of(state, self.side)
+
+    @property
+    def target(self) -> float | None:
+        """The target for that p99."""
+        return self.plan.targets.read_p99 if self.side == "read" else self.plan.targets.write_p99
+
+    @cached_property
+    def worst(self) -> tuple[Situation, State]:
+        """The situation with the highest p99 among those to which the targets apply; of equal ones, the hardest."""
+        return _slowest_situation(self.decision.planned, self.side)
+
+    @cached_property
+    def max_rate(self) -> float | None:
+        """The requests per second at which the p99 reaches its target in the worst situation. None without a target."""
+        if self.target is None:
+            return None
+        _, state = self.worst
+        model = Model(split_further(state.model.design), state.model.workload)
+        targets = Targets(read_p99=self.target) if self.side == "read" else Targets(write_p99=self.target)
+        return highest_rates(model, targets, state.lost)[f"{self.side}_p99"]
+
+    @property
+    def idle_p99(self) -> float:
+        """The p99 without load, which no capacity removes."""
+        return self.p99(self.peak.model.under(IDLE_SHARE * self.peak.rate))
+
+    @property
+    def latency_is_guessed(self) -> bool:
+        """Whether the p99 rests on the default latency of a node."""
+        return any(
+            guess.name == "latency" and guess.value and (guess.affects_reads or self.side == "write")
+            for guess in self.own_variations
+        )
+
+    # ---- more capacity
+
+    @cached_property
+    def p99_with_twice_the_cpu(self) -> float | None:
+        """The p99 at peak on nodes that are twice as fast. None where that is no choice."""
+        placing = self.plan.design.placing
+        if placing.partition or placing.hosted or placing.one_core:
+            return None
+        return self.p99(with_speed(self.peak.model, 2).under(self.peak.rate))
+
+    @cached_property
+    def p99_with_twice_the_nodes(self) -> float | None:
+        """The p99 at peak on twice as many nodes. None where they would not share the load."""
+        design = self.plan.design
+        if design.placing.partition or design.placing.everywhere:
+            return None
+        return self.p99(Model(replace(design, nodes=2 * design.nodes), self.plan.workload).under(self.peak.rate))
+
+    # ---- hedges
+
+    @property
+    def planned_delay(self) -> float | None:
+        """The delay of the hedge that the plan already has."""
+        hedge = clients_of(self.plan.design)._hedge()
+        return None if hedge is None else hedge.delay
+
+    def _peak_with_hedge(self, delay: float | None, *, adds_budget: bool = False) -> State:
+        design = with_correlation(with_hedge(self.plan.design, delay, adds_budget=adds_budget), self.correlation)
+        return Model(design, self.plan.workload).under(self.peak.rate)
+
+    @cached_property
+    def unhedged(self) -> State:
+        """The cluster at peak without any hedge."""
+        return self._peak_with_hedge(None) if self.planned_delay else self.peak
+
+    @cached_property
+    def speculative(self) -> SpeculativeReads | None:
+        """The model of speculative reads, or None if they are not possible."""
+        design = self.plan.design
+        utilisation = self.unhedged.utilisation.median
+        idle_latency = design.latency.read
+        if idle_latency is None or not can_hedge(design) or not 0 < utilisation < 1:
+            return None
+        contention = design.latency.contention
+        servers = MANAGED_SERVERS if contention else design.speed * idle_latency.mean()
+        return SpeculativeReads(
+            node=partial(_node_latency, LoadCurve(servers, idle_latency, contention=contention)),
+            busy=utilisation,
+            read_fraction=self.plan.workload.read_fraction,
+            replicas=next(iter(design.held.values())),
+            waits_for=max(design.needed("reads").values()),
+            correlation=self.correlation,
+            budget=self.budget,
+            _hop=coordinator_hop(idle_latency) if is_forwarded(design) else None,
+        )
+
+    @cached_property
+    def own_fix(self) -> Fix[ClusterModel] | None:
+        """The hedge that meets a missed target for reads, if it needs fewer nodes than more nodes alone."""
+        decision = self.decision
+        read_targets = read_latency_targets(decision.planned)
+        if not any(check.target in read_targets for check in decision.missed):
+            return None
+        hedge = next(hedges(decision.at_horizon, self.budget), None)
+        if hedge is None:
+            return None
+        fix = self.checked_fix(KeyChange(hedge.move, hedge.label, hedge.change, assumed_gain(self.correlation)))
+        plain_fix = nodes_alone(decision)
+        return fix if fix is not None and (plain_fix is None or fix.nodes < plain_fix.nodes) else None
+
+    @cached_property
+    def hedge_delay(self) -> float | None:
+        """The delay of the advised hedge, which spends the budget. None if reads cannot be hedged."""
+        if self.own_fix is not None:
+            return clients_of(self.own_fix.model.design).policy.hedge
+        return hedge_delay(self.unhedged, self.budget) if self.speculative else None
+
+    @property
+    def hedges_every_read(self) -> bool:
+        """Whether the budget is so large that the advised hedge needs no delay."""
+        return self.hedge_delay is not None and self.hedge_delay <= MIN_HEDGE_DELAY
+
+    @property
+    def needs_retry_budget(self) -> bool:
+        """Whether the advised hedge could keep the nodes overloaded after an outage."""
+        if self.own_fix is not None:
+            return "clients.budget" in self.own_fix.change
+        return needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
+
+    @cached_property
+    def hedged(self) -> State:
+        """The cluster at peak with the advised hedge."""
+        return self._peak_with_hedge(self.hedge_delay, adds_budget=self.needs_retry_budget)
+
+    @property
+    def hedged_read_p99(self) -> float:
+        """The read p99 at peak with the advised hedge."""
+        return p99_of(self.hedged, "read")
+
+    @property
+    def hedge_is_faster(self) -> bool:
+        """Whether speculative reads lower the read p99 within the budget."""
+        if self.speculative is None or self.hedge_delay is None:
+            return False
+        return self.hedged_read_p99 < (1 - LATENCY_TOLERANCE) * p99_of(self.unhedged, "read")
+
+    @cached_property
+    def _hedged_cluster(self) -> ClusterModel:
+        return replace(self.decision.planned, model=self.hedged.model)
+
+    @cached_property
+    def recommends_hedge(self) -> bool:
+        """Whether a plan without a read p99 target should hedge: that helps, and the nodes carry the extra load."""
+        if self.plan.targets.read_p99 is not None or self.planned_delay:
+            return False
+        if not (self.decision.holds and self.hedge_is_faster):
+            return False
+        cluster = self._hedged_cluster
+        load_targets = [
+            target for target in cluster.targets if target.metric.per_situation and not target.metric.yearly
+        ]
+        return holds(cluster, load_targets)
+
+    @property
+    def situation_without_spare(self) -> tuple[Situation, State] | None:
+        """The slowest situation with the advised hedge, if its reads have no spare replica to ask."""
+        situation, state = _slowest_situation(self._hedged_cluster, "read")
+        return None if state.loaded.reads is None or state.loaded.reads._has_spare else (situation, state)
+
+    @property
+    def over_budget(self) -> OverBudgetHedge | None:
+        """The longest delay that exceeds the budget, if it lowers the p99 much further."""
+        choices = self.speculative
+        assert choices is not None
+        after = next((after for after, load in choices.extra_load.items() if load > self.budget + 1e-12), None)
+        if not after or choices.seconds(after) > MAX_P99_SHARE_OVER_BUDGET * choices.seconds(choices.best):
+            return None
+        delay, _ = choices.choice(after)
+        return OverBudgetHedge(choices.extra_load[after], p99_of(self._peak_with_hedge(delay), "read"))
+
+
+def percentile(latency: Latency | None, share: float) -> float:
+    """Return a percentile in seconds, or NaN where there are no such requests."""
+    return math.nan if latency is None else float(latency.quantile(share))
+
+
+def p99_of(state: State, side: str) -> float:
+    """Return the p99 of a side, "read" or "write"."""
+    return percentile(state.reads if side == "read" else state.writes, 0.99)
+
+
+def _slowest_situation(cluster: ClusterModel, side: str) -> tuple[Situation, State]:
+    return max(reversed(cluster.binding_states), key=lambda pair: round(p99_of(pair[1], side), 7))
+
+
+def _node_latency(curve: LoadCurve, utilisation: float) -> Latency:
+    """Return the latency of one node at a utilisation, as a histogram between its negligible ends."""
+    utilisations = [min(utilisation, MAX_CURVE_UTILISATION)]
+    survival = curve.sf(utilisations, curve.grid)[0]
+    start = curve.grid[survival > 1 - NEGLIGIBLE_SHARE].max(initial=curve.grid[0])
+    stop = curve.grid[survival < NEGLIGIBLE_SHARE].min(initial=curve.grid[-1])
+    edges = np.geomspace(start, stop, LATENCY_BUCKETS + 1)
+    late_shares = np.minimum.accumulate(curve.sf(utilisations, edges[1:])[0])
+    return Histogram(edges, -np.diff(late_shares.clip(max=1.0), prepend=1.0)).on_grid()
+
+
+def with_correlation(design: Design, correlation: float) -> Design:
+    """Return a design whose hedge, if it has one, assumes a correlation between the latencies of replicas."""
+    return replace(design, clients=design.clients and replace(design.clients, _correlation=correlation))
+
+
+def _cluster_with_correlation(correlation: float, cluster: ClusterModel) -> ClusterModel:
+    return cluster.having(with_correlation(cluster.design, correlation))
+
+
+@cached_by_identity
+def plan_with_correlation(plan: ClusterDescription, correlation: float) -> ClusterDescription:
+    """Return a plan under a correlation, which no key can state."""
+    return plan if correlation == CORRELATION else varied_cluster(plan, partial(_cluster_with_correlation, correlation))

@@ -1,0 +1,262 @@
+"""The figures of one option of a comparison."""
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from typing import TYPE_CHECKING, Any
+
+from ...._planner.checks import Check, checks
+from ...._planner.situations import LEVELS, Level
+from ...._progress import Watched
+from ....units import years
+from ...cluster_model.checks.remote_clients import remote_misses
+from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.state.bill import Bill
+from ...cluster_model.state.guarantees import Guarantees
+from ...cluster_model.wording.wording import ClusterWording
+from ...evaluation.decision import Decision
+from ...evaluation.display.wording import Wording
+from ...evaluation.evaluate import evaluate
+from ...evaluation.verdict import Verdict
+from ...file.inputs.editing import BaseDescription
+from ...values.note import NoteTexts, as_notes
+from .guarantees import RegionFailure, region_failure, worst_of
+from .option_sizes import is_outage, remaining_failure
+
+if TYPE_CHECKING:
+    from ....services.components import Part
+
+UNKNOWN_REGION_FAILURE = RegionFailure(None, None)
+
+
+@dataclass(frozen=True)
+class Figures:
+    """The figures by which clusters and whole systems are compared.
+
+    Attributes
+    ----------
+    nodes : int, optional
+        None where a provider chooses the node count.
+    availability : float, optional
+        The availability of a key, or of the least available request.
+    p99 : mapping of str to float
+        Seconds at peak load: of reads and writes, or of each request. Infinite where they are not served.
+    stores : mapping of str to Design
+        The stores by name. For a single cluster, the name is empty.
+    region_failure : RegionFailure
+        The data lost and the time to recover when a region fails.
+    """
+
+    nodes: int | None
+    availability: float | None
+    p99: Mapping[str, float]
+    stores: Mapping[str, Design]
+    region_failure: RegionFailure = UNKNOWN_REGION_FAILURE
+
+    @property
+    def downtime(self) -> float | None:
+        """The seconds per year that the availability leaves."""
+        return None if self.availability is None else (1 - self.availability) * years
+
+
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class EvaluatedOption(Watched):
+    """What the table, the sentences and the chart know about a `ComparedOption`, which documents the fields.
+
+    `fits_load` says that an option without a passing size has the size that its load and data need.
+    """
+
+    name: str
+    plan: BaseDescription
+    changes: Mapping[str, Any]
+    note: str
+    speed_notes: tuple[str, ...]
+    is_sized: bool
+    has_no_size: bool
+    lasts_horizon: bool
+    fits_load: bool
+
+    @cached_property
+    def evaluation(self) -> Verdict[Any]:
+        """What `evaluate` returns for the option."""
+        return evaluate(self.plan)
+
+    @property
+    def decision(self) -> Decision[Any]:
+        """The figures of the evaluation."""
+        return self.evaluation._decision
+
+    @property
+    def holds(self) -> bool:
+        """Whether all targets are met."""
+        return self.evaluation.holds
+
+    @property
+    def headroom(self) -> float:
+        """The share by which the load can grow before a target is missed. Negative if one is missed today."""
+        return self.evaluation.headroom
+
+    @property
+    def cost(self) -> float | None:
+        """The cost per year, or None if it is unknown or no size is enough."""
+        return None if self.has_no_size else self.evaluation.cost
+
+    @property
+    def bill(self) -> Bill:
+        """The cost per year by part. It is empty if no size is enough."""
+        return Bill({}) if self.has_no_size else self.evaluation.bill
+
+    @property
+    def nodes(self) -> int | None:
+        """The number of nodes, or None if a provider chooses it or no number is enough."""
+        return None if self.has_no_size else self.figures.nodes
+
+    @property
+    def has_figures(self) -> bool:
+        """False if no size even carries the load, so that the figures are those of an arbitrary size."""
+        return self.fits_load or not self.has_no_size
+
+    @property
+    def evaluated_nodes(self) -> int | None:
+        """The nodes of the size that the figures describe, even if that misses a target."""
+        return self.figures.nodes if self.has_figures else None
+
+    @property
+    def evaluated_cost(self) -> float | None:
+        """The cost of the size that the figures describe, even if that misses a target."""
+        return self.evaluation.cost if self.has_figures else None
+
+    @property
+    def guarantees(self) -> dict[str, Guarantees]:
+        """The guarantees by store. For a single cluster, the name is empty."""
+        return dict(self.evaluation.planned._guarantees)
+
+    @property
+    def availability_target(self) -> float | None:
+        """The lowest target on availability, or the one that is missed."""
+        missed_targets = [check.target for check in self.evaluation.missed]
+        for targets in (missed_targets, self.evaluation.planned.targets):
+            if limits := [target.limit for target in targets if target.metric.name == "availability" and target.limit]:
+                return min(limits)
+        return None
+
+    @property
+    def notes(self) -> tuple[str, ...]:
+        """The warnings about the option, and the defaults that its figures and prices depend on."""
+        if self.has_no_size:
+            return ()
+        sizing_notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
+        reading_warnings = self.evaluation.file_warnings if self.decision.calibrated else []
+        warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
+        return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
+
+    @cached_property
+    def failure(self) -> tuple[Wording, Check] | None:
+        """The missed check to report, with the words for its model. More nodes do not fix it if no size is enough."""
+        verdict = self.evaluation
+        check = next(filter(is_outage, verdict.missed), None)
+        if check is None and self.has_no_size:
+            check = remaining_failure(verdict.planned)
+            if check is not None and self.fits_load and not is_outage(check):  # quote the size that the table shows
+                check = next(
+                    (missed for missed in verdict.missed if missed.target == check.target), verdict.failure or check
+                )
+        check = check or verdict.failure
+        if check is None:
+            return None
+        return ClusterWording(check.model) if isinstance(check.model, ClusterModel) else verdict.words, check
+
+    @property
+    def remaining_cause(self) -> str:
+        """Why the option misses its targets even with ample nodes. Empty unless no size is enough."""
+        if not self.has_no_size or self.failure is None:
+            return ""
+        words, check = self.failure
+        return words.failure(check)
+
+    @cached_property
+    def tolerates(self) -> tuple[Level, ...]:
+        """The single failures with which the targets are met at peak, whether the plan requires that or not."""
+        model = self.evaluation.planned
+        targets = [target for target in model.targets if target.metric.per_situation]
+        failures = {level: model.demand.failure((level,)) for level in LEVELS if not model.demand.exhausted((level,))}
+        return tuple(
+            level
+            for level, failure in failures.items()
+            if not any(check.missed for check in checks(model, targets, [failure]))
+        )
+
+    @cached_property
+    def remote_misses(self) -> list[tuple[str, str]]:
+        """The side, "read" or "write", and the region of each latency target that only other regions miss."""
+        model = self.evaluation.planned
+        misses = remote_misses(model) if isinstance(model, ClusterModel) else ()
+        return [(miss.target.partition("_")[0], miss.region) for miss in misses]
+
+    @cached_property
+    def hit_ratios(self) -> dict[str, float]:
+        """The hit ratio of each cache at peak load. That of a single cluster has an empty name."""
+        planned = self.evaluation.planned
+        if not isinstance(planned, ClusterModel):
+            return {name: part.hits for name, part in planned.system.parts.items() if part.kind == "cache"}
+        hits = planned.model.hits(planned.workload.load.peak())
+        return {} if hits is None else {"": hits.hit_ratio}
+
+    def p99_from(self, side: str, region: str) -> float | None:
+        """Return the p99 of a side at peak for the clients of a region, or None if the option has none there."""
+        model = self.evaluation.planned
+        if not isinstance(model, ClusterModel) or region not in model.design.regions:
+            return None
+        latencies = model.state(model.demand.at_peak).latencies_from(f"{side}s", model.design.regions.index(region))
+        return max((float(latency.quantile(0.99)) for latency in latencies), default=None)
+
+    @cached_property
+    def figures(self) -> Figures:
+        """The nodes, availability and latencies."""
+        model = self.evaluation.planned
+        return _cluster_figures(model) if isinstance(model, ClusterModel) else _system_figures(model)
+
+
+def _cluster_figures(model: ClusterModel) -> Figures:
+    state = model.state(model.demand.at_peak)
+    read_fraction = model.workload.read_fraction
+    sides = {"read": (state.reads, read_fraction), "write": (state.writes, 1 - read_fraction)}
+    p99 = {
+        side: math.inf if latency is None else float(latency.quantile(0.99))
+        for side, (latency, share) in sides.items()
+        if share > 0
+    }
+    nodes = None if model.design.placing.partition else model.design.nodes
+    return Figures(
+        nodes=nodes,
+        availability=state.uptime,
+        p99=p99,
+        stores={"": model.design},
+        region_failure=region_failure(model.design),
+    )
+
+
+def _system_figures(model: Any) -> Figures:
+    from ..designs.system_figures import p99_name, system_figures  # imported late, as most plans have one cluster
+
+    figures = system_figures(model)
+    p99 = {request.name: figures[p99_name(request)] for request in model.system.requests}
+    stores = {name: store.design for name, store in model.stores.items()}
+    return Figures(
+        nodes=int(figures["nodes"]),
+        availability=1 - figures["unavailability"],
+        p99=p99,
+        stores=stores,
+        region_failure=worst_of(_component_region_failure(part, stores) for part in model.system.parts.values()),
+    )
+
+
+def _component_region_failure(part: "Part", stores: Mapping[str, Design]) -> RegionFailure:
+    """Return what a region failure does to a component. Only stores count as losing data."""
+    if part.name in stores:
+        return region_failure(stores[part.name])
+    if part.kind == "store":  # its replication is unknown
+        return UNKNOWN_REGION_FAILURE if part.regions > 1 else RegionFailure(math.inf, math.inf)
+    return RegionFailure(0.0, 0.0 if part.regions > 1 else math.inf)
