@@ -19,7 +19,7 @@ ROOT = Path(__file__).parent
 
 if "NUMBA_CACHE_DIR" not in os.environ:  # ./dev sets it; this serves a bare `pytest`
     # numba does not notice that a helper in another file changed (numba #8851): one cache per state of the kernels
-    sources = sorted([*ROOT.glob("analysis/**/_kernels/*.py"), ROOT / "analysis/scalemodel/_jit.py"])
+    sources = sorted([*ROOT.glob("analysis/**/_kernels/*.py"), ROOT / "analysis/scalemodel/_base/jit.py"])
     digest = hashlib.sha256(b"".join(p.read_bytes() for p in sources)).hexdigest()[:12]
     os.environ["NUMBA_CACHE_DIR"] = str(ROOT / ".cache" / "numba" / digest)
 

@@ -34,7 +34,7 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: .cache/numba
-          key: numba-${{ matrix.part }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_jit.py', 'requirements.lock') }}
+          key: numba-${{ matrix.part }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_base/jit.py', 'requirements.lock') }}
       - run: .ci/install_servers
         if: matrix.part != 'lint'
       - run: ${{ matrix.command }}
@@ -57,7 +57,7 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: .cache/numba
-          key: numba-${{ matrix.machine }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_jit.py', 'requirements.lock') }}
+          key: numba-${{ matrix.machine }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_base/jit.py', 'requirements.lock') }}
       - run: ./dev run
       - run: .ci/install_servers
         if: runner.os == 'Linux'

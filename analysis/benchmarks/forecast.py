@@ -14,7 +14,7 @@ from statistics import NormalDist
 import numpy as np
 import pandas as pd
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 from scalemodel.plan.history.history import History, HistorySource, read_history
 from scalemodel.plan.history.months import EPOCH, first_day
 from scalemodel.plan.history.trend import Trend, trials

@@ -14,7 +14,7 @@ import numba as nb
 import numpy as np
 from page import ROOT, Table, against_limit
 
-from scalemodel import _jit
+from scalemodel._base import jit as _jit
 from scalemodel.cache import Trace, irm_trace, miss_ratio_curve, simulate
 from scalemodel.capacity.simulator import simulate as queue
 from scalemodel.capacity.stations import Station

@@ -8,7 +8,7 @@ from statistics import median
 from subprocess import CalledProcessError
 from typing import Any
 
-from scalemodel import _jit
+from scalemodel._base import jit as _jit
 
 _jit.PATIENCE = 0.0  # measure the compiled kernels, not their numpy substitutes for small inputs
 

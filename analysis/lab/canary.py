@@ -7,7 +7,7 @@ from typing import Self
 
 import numpy as np
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 
 from .nodes import Client
 

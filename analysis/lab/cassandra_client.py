@@ -15,7 +15,7 @@ from typing import Any, Self
 
 import numpy as np
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 
 from .cassandra_cluster import CassandraCluster
 from .cassandra_model import SPECULATION_SECONDS

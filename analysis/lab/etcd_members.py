@@ -12,7 +12,7 @@ from functools import partial
 
 import numpy as np
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 from scalemodel.plan import Plan
 
 from .etcd import Etcd, ask

@@ -5,7 +5,7 @@ from functools import cached_property
 
 import numpy as np
 
-from scalemodel._arrays import Bools
+from scalemodel._base.arrays import Bools
 from scalemodel.cluster import Cluster, Keys, Profile, profile
 from scalemodel.cluster.routes import serve
 from scalemodel.plan import Plan

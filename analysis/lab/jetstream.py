@@ -16,7 +16,7 @@ from urllib.request import urlopen
 
 import numpy as np
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 from scalemodel.plan import Plan
 
 from .behaviour import QUESTIONS

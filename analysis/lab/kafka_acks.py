@@ -7,7 +7,7 @@ plan predicts both percentiles for a quiet and a busy partition, which are then 
 
 from collections.abc import Mapping, Sequence
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 from scalemodel.units import ms
 
 from . import java, kafka_cluster

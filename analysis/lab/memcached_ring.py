@@ -16,7 +16,7 @@ from pymemcache.client.hash import HashClient
 from pymemcache.exceptions import MemcacheError
 from uhashring import HashRing
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 from scalemodel.plan import Plan
 
 from .expected import Expected

@@ -10,7 +10,7 @@ from urllib.request import urlopen
 
 import numpy as np
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 from scalemodel.latency import Latency, LogNormal
 
 from .servers import Servers, free_ports

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 
 CONNECTIONS = 30
 

@@ -13,7 +13,7 @@ import time
 
 import numpy as np
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 from scalemodel.capacity import MG1, overloaded
 from scalemodel.latency import Latency
 from scalemodel.units import ms

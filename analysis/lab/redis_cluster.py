@@ -19,7 +19,7 @@ from redis.backoff import NoBackoff
 from redis.crc import key_slot
 from redis.exceptions import MovedError, RedisError
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 from scalemodel.cluster import Cluster
 from scalemodel.plan import Plan
 

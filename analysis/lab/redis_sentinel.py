@@ -12,7 +12,7 @@ from pathlib import Path
 import numpy as np
 from redis.exceptions import RedisError
 
-from scalemodel._arrays import Bools, Floats
+from scalemodel._base.arrays import Bools, Floats
 from scalemodel.plan import Plan
 
 from .expected import Expected

@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from scalemodel._arrays import Floats
+from scalemodel._base.arrays import Floats
 from scalemodel.plan import Model, Plan
 from scalemodel.units import ms
 

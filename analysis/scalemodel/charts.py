@@ -22,8 +22,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ._lazy import Axes, pd
-from ._progress import Stage
+from ._base.lazy import Axes, pd
+from ._base.progress import Stage
 from .display import Shown, axes, format_count, html_table, significant, style, text_table
 from .errors import InputError
 

@@ -24,10 +24,10 @@ import numpy as np
 import pooch  # type: ignore[import-untyped]
 from numpy.typing import NDArray
 
-from . import _check
-from ._files import replacing, shipped
-from ._lazy import pd
-from ._progress import Stage, watched
+from ._base import check as _check
+from ._base.lazy import pd
+from ._base.progress import Stage, watched
+from ._io.files import replacing, shipped
 from .errors import InputError
 
 FOLDER = "SCALEMODEL_DATA"

@@ -15,10 +15,11 @@ from typing import Any
 
 import numpy as np
 
-from . import _check, units
-from ._lazy import Axes, pd
-from ._progress import Stage, current_screen, watch_members
-from ._terminal import printable
+from . import units
+from ._base import check as _check
+from ._base.lazy import Axes, pd
+from ._base.progress import Stage, current_screen, watch_members
+from ._base.terminal import printable
 
 __all__ = [
     "DASHES",

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from decimal import Decimal, InvalidOperation
 from typing import Any
 
-from ._check import LIKELY_UP as LIKELY_UP
-from ._check import labelled, nearest, positive, quoted, share, unavailability
-from ._mapping import FrozenMapping
+from ._base.check import LIKELY_UP as LIKELY_UP
+from ._base.check import labelled, nearest, positive, quoted, share, unavailability
+from ._base.mapping import FrozenMapping
 from .errors import InputError, InputTypeError
 from .topology import Topology
 from .units import years

@@ -11,12 +11,12 @@ from typing import Any, NamedTuple, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from . import _check
-from ._arrays import Ints, Words
+from ._base import check as _check
+from ._base.arrays import Ints, Words
+from ._base.keys import KEY_TYPES_MESSAGE, MAX_KEYS_WITHOUT_ARROW, key_column
+from ._base.lazy import pa, pd
 from ._kernels import few_hashes  # noqa: F401 - takes over where there are few keys
 from ._kernels import hashing as kernels
-from ._keys import KEY_TYPES_MESSAGE, MAX_KEYS_WITHOUT_ARROW, key_column
-from ._lazy import pa, pd
 from .errors import InputError, InputTypeError
 
 __all__ = [

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 import numpy as np
 from numpy.typing import NDArray
 
-from ._arrays import Floats, Words
-from ._check import whole
+from ._base.arrays import Floats, Words
+from ._base.check import whole
 
 __all__ = ["CHUNK", "MAX_DRAWS", "MOST_DRAWS", "chunks", "random_keys", "stream", "uniforms"]
 

@@ -18,10 +18,10 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, NamedTuple, TypeAlias
 
-from ._check import quoted, whole
-from ._lazy import pa, pd
-from ._progress import Stage, steps
-from ._reprs import full_reprs
+from ._base.check import quoted, whole
+from ._base.lazy import pa, pd
+from ._base.progress import Stage, steps
+from ._base.reprs import full_reprs
 from ._sweeps.manifest import SCALAR_TYPES, describe
 from ._sweeps.store import BlockStore
 from .errors import InputError, InputTypeError

@@ -19,10 +19,10 @@ from typing import Any
 
 import numpy as np
 
-from ._arrays import ArrayData, Floats, Ints
-from ._check import floats, has_row_numbers, is_frame, is_series, labelled, nearest, number, quoted, warn, whole
-from ._lazy import pd
-from ._mapping import FrozenMapping
+from ._base.arrays import ArrayData, Floats, Ints
+from ._base.check import floats, has_row_numbers, is_frame, is_series, labelled, nearest, number, quoted, warn, whole
+from ._base.lazy import pd
+from ._base.mapping import FrozenMapping
 from .display import Shown
 from .errors import InputError, InputTypeError
 

@@ -15,7 +15,7 @@ from scalemodel.charts import Slider, chart, heat_map, mark, sliders, table
 
 WAITING = """
 from time import monotonic
-from scalemodel import _progress
+from scalemodel._base import progress as _progress
 from scalemodel.charts import sliders
 
 def draw(nodes=5):

@@ -8,7 +8,7 @@ from unittest.mock import patch
 
 import pytest
 
-from scalemodel._array_cache import SHARED_MEMORY
+from scalemodel._base.array_cache import SHARED_MEMORY
 from scalemodel.cluster import load
 from scalemodel.errors import InputError
 from scalemodel.latency import Constant

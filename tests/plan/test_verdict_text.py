@@ -2,7 +2,7 @@
 
 import pytest
 
-from scalemodel._terminal import WIDTH, wrap
+from scalemodel._base.terminal import WIDTH, wrap
 from scalemodel.plan import Plan
 from scalemodel.plan.evaluation.display.table import TableEntry, text_of
 

@@ -20,7 +20,7 @@ from typing import NamedTuple
 from click.testing import CliRunner
 from infrastructure.code_files import database, deployment, terraform_plan, write
 
-from scalemodel._toml import toml
+from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import read_plan

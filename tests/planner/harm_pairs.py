@@ -13,7 +13,7 @@ from pathlib import Path
 from click.testing import CliRunner
 from harms import CURES, facts, harms, plain_keys, regressions
 
-from scalemodel._toml import toml
+from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, SystemPlan

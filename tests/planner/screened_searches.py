@@ -12,7 +12,7 @@ from pathlib import Path
 
 from unusual_plans import cluster_tables
 
-from scalemodel._toml import key, toml
+from scalemodel._io.toml import key, toml
 from scalemodel.plan import Model, Space, optimize, read_plan
 from scalemodel.plan.cluster_model.design.machine_choice import candidate_machines
 from scalemodel.plan.cluster_model.model import at_fewest

@@ -3,7 +3,7 @@
 import random
 from typing import NamedTuple
 
-from scalemodel._toml import key, toml
+from scalemodel._io.toml import key, toml
 from scalemodel.plan import Plan
 
 VOLUME_MACHINES = ("m6i.xlarge", "m7g.2xlarge", "r6i.2xlarge", "r7g.xlarge", "n2-highmem-8", "r5.4xlarge")

@@ -3,7 +3,7 @@
 import itertools
 import random
 
-from scalemodel._toml import key, toml
+from scalemodel._io.toml import key, toml
 from scalemodel.plan import read_plan
 from scalemodel.stores import STORES
 

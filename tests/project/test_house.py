@@ -106,7 +106,7 @@ def test_public_classes_print_without_a_memory_address(name):
 
 def test_annotations_of_dataclasses_import_nothing():
     """Python 3.15 resolves an annotation such as "pd.DataFrame" when it builds a dataclass."""
-    from scalemodel._lazy import pd
+    from scalemodel._base.lazy import pd
 
     assert eval("getattr(pd, 'DataFrame', None)", {"__name__": "dataclasses", "pd": pd}) is None
     assert pd.DataFrame.__name__ == "DataFrame"

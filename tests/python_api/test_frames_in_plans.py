@@ -12,7 +12,7 @@ import pandas as pd
 import pytest
 
 import scalemodel as sm
-from scalemodel._toml import context_lines
+from scalemodel._io.toml import context_lines
 from scalemodel.errors import BAD_INPUT, InputError
 from scalemodel.sweep import sweep
 

@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from scalemodel import Plan, read_plan
-from scalemodel._toml import toml
+from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.errors import BAD_INPUT, InputError
 from scalemodel.measured import fit_cpu

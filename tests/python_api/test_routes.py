@@ -14,8 +14,8 @@ from infrastructure import code_files
 from paths import ROOT
 from shared_plans import one_of_each_kind
 
-from scalemodel._toml import key as toml_key
-from scalemodel._toml import toml
+from scalemodel._io.toml import key as toml_key
+from scalemodel._io.toml import toml
 from scalemodel.cli.plan_values import value_to_set, values_to_vary
 from scalemodel.plan import Plan, SystemPlan, read_plan
 from scalemodel.plan.file.inputs.differences import flattened

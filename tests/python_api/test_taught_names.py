@@ -11,7 +11,7 @@ import pytest
 from paths import ROOT
 from shared_plans import shared_plan
 
-from scalemodel._reprs import MAX_REPR_LENGTH
+from scalemodel._base.reprs import MAX_REPR_LENGTH
 from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.evaluation.system_evaluation import SystemEvaluation
 from scalemodel.plan.questions import QUESTIONS

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from click.testing import CliRunner
 
-from scalemodel._toml import toml
+from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan

@@ -12,7 +12,7 @@ import scalemodel
 from scalemodel.errors import BAD_INPUT
 
 LIBRARY = Path(scalemodel.__file__).parent
-EXEMPT = ("_type_checks.py", "_progress.py", "_special.py")
+EXEMPT = ("type_checks.py", "progress.py", "special.py")
 """The wrappers that pass on Python's errors of a call, and the numerical routines that only the library calls."""
 
 

@@ -112,7 +112,8 @@ def test_a_field_counts_even_if_a_base_class_computes_it():
 def test_the_digest_is_the_same_in_every_process():
     program = (
         "from scalemodel._sweeps.value_digest import library_digest; from scalemodel.units import GB; "
-        "from scalemodel._mapping import FrozenMapping; print(library_digest(FrozenMapping({GB: set('abcdefgh')})))"
+        "from scalemodel._base.mapping import FrozenMapping; "
+        "print(library_digest(FrozenMapping({GB: set('abcdefgh')})))"
     )
     command = [sys.executable, "-c", program]
     digests = {subprocess.check_output(command, env=os.environ | {"PYTHONHASHSEED": seed}) for seed in "12"}

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from scalemodel._array_cache import ArrayHolder, CacheMemory
+from scalemodel._base.array_cache import ArrayHolder, CacheMemory
 
 
 @dataclass(frozen=True, eq=False)

@@ -8,7 +8,7 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from scalemodel import _check
+from scalemodel._base import check as _check
 
 
 def test_numbers_are_converted_to_builtin_types():

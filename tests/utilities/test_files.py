@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from scalemodel._files import read_toml
-from scalemodel._toml import toml_table
+from scalemodel._io.files import read_toml
+from scalemodel._io.toml import toml_table
 from scalemodel.plan.file.starters.template import title_line
 
 

@@ -313,7 +313,7 @@ def test_large_text_is_not_copied():
 
 def test_small_and_large_batches_of_text_have_the_same_layout(monkeypatch):
     few = [key_bytes(TEXTS), key_bytes(BYTES)]
-    monkeypatch.setattr("scalemodel._keys.MAX_KEYS_WITHOUT_ARROW", 0)
+    monkeypatch.setattr("scalemodel._base.keys.MAX_KEYS_WITHOUT_ARROW", 0)
     for here, arrows in zip(few, [key_bytes(TEXTS), key_bytes(BYTES)], strict=True):
         assert all(np.array_equal(*pair) for pair in zip(here, arrows, strict=True))
 

@@ -7,7 +7,8 @@ from concurrent.futures import ThreadPoolExecutor
 import numpy as np
 import pytest
 
-from scalemodel import _jit, _progress
+from scalemodel._base import jit as _jit
+from scalemodel._base import progress as _progress
 from scalemodel.cache import simulate
 from scalemodel.placement import Rendezvous
 from scalemodel.quorum import Node, reliability

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from paths import ROOT
 
-from scalemodel._jit import compiled_late, kernel, short_kernel
+from scalemodel._base.jit import compiled_late, kernel, short_kernel
 
 
 def total(values):
@@ -51,14 +51,14 @@ def test_without_numba_short_kernels_run_and_others_say_what_they_need(monkeypat
 
 
 def test_kernels_use_only_code_that_the_cache_is_keyed_on():
-    """`dev` and `conftest.py` start a new cache when a file in `_kernels/` or `_jit.py` changes, and only then."""
+    """`dev` and `conftest.py` start a new cache when a file in `_kernels/` or `_base/jit.py` changes, and only then."""
     for path in (ROOT / "analysis").rglob("*.py"):
         imports = re.findall(r"^\s*from (scalemodel\S*|\.\S*) import", path.read_text(encoding="utf-8"), re.MULTILINE)
         if path.parent.name != "_kernels":
-            assert not any(module.endswith("._jit") for module in imports), f"{path}: move its kernels to _kernels/"
+            assert not any(module.endswith(".jit") for module in imports), f"{path}: move its kernels to _kernels/"
             continue
-        for module in imports:  # _arrays and _lazy hold no code that is compiled
-            assert re.fullmatch(r"\.\w*|.*\._kernels(\.\w+)?|.*\._(jit|arrays|lazy)", module), f"{path}: {module}"
+        for module in imports:  # arrays and lazy hold no code that is compiled
+            assert re.fullmatch(r"\.\w*|.*\._kernels(\.\w+)?|.*\._base\.(jit|arrays|lazy)", module), f"{path}: {module}"
 
 
 @pytest.mark.slow

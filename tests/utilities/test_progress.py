@@ -14,8 +14,9 @@ import pytest
 from IPython.core.events import EventManager, available_events
 
 import scalemodel as sm
-from scalemodel import _jit, _progress
-from scalemodel._progress import Stage, paused, steps
+from scalemodel._base import jit as _jit
+from scalemodel._base import progress as _progress
+from scalemodel._base.progress import Stage, paused, steps
 from scalemodel.cli.base import command
 from scalemodel.cli.output import echo
 from scalemodel.errors import InputError

@@ -10,8 +10,8 @@ import numpy as np
 import pytest
 
 import scalemodel
-from scalemodel import _jit
-from scalemodel._jit import SAME_BITS, Compiled
+from scalemodel._base import jit as _jit
+from scalemodel._base.jit import SAME_BITS, Compiled
 from scalemodel.availability import k_of_n_unavailability, spread_unavailability
 from scalemodel.hashing import key_bytes
 from scalemodel.latency import Exponential, LogNormal, Pareto, from_percentiles, kth_of

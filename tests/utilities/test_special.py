@@ -7,7 +7,7 @@ import pytest
 import scipy.optimize
 import scipy.special
 
-from scalemodel import _special
+from scalemodel._base import special as _special
 
 
 @pytest.mark.parametrize(

@@ -166,7 +166,9 @@ def test_hedges_that_fill_the_nodes_never_drain():
     ids=["hedge", "sized"],
 )
 def test_a_first_answer_compiles_nothing(tmp_path, command):
-    code = "import scalemodel._jit as jit, scalemodel.cli as cli; jit.PATIENCE = 60; cli.main()"  # on a busy machine
+    code = (
+        "import scalemodel._base.jit as jit, scalemodel.cli as cli; jit.PATIENCE = 60; cli.main()"  # on a busy machine
+    )
     environment = os.environ | {"NUMBA_CACHE_DIR": str(tmp_path)}
     subprocess.run([sys.executable, "-c", code, *command], env=environment, check=True, capture_output=True)
     assert not list(tmp_path.rglob("*.nbc"))

@@ -8,8 +8,8 @@ from binascii import crc_hqx
 
 import numpy as np
 
-from scalemodel._jit import inlined, instructions, kernel
-from scalemodel._lazy import ir, types
+from scalemodel._base.jit import inlined, instructions, kernel
+from scalemodel._base.lazy import ir, types
 
 U32 = np.uint32
 U64 = np.uint64

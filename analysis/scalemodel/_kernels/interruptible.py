@@ -4,8 +4,8 @@ Python handles no signal while machine code runs, and a cache replay cannot be s
 long call therefore runs in a thread, and shares an array with the caller: its position, and whether it must stop.
 """
 
-from scalemodel._jit import POSITION, STOP, Interruptible, instructions
-from scalemodel._lazy import types
+from scalemodel._base.jit import POSITION, STOP, Interruptible, instructions
+from scalemodel._base.lazy import types
 
 interruptible = Interruptible
 

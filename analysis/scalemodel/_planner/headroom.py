@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import cache
 from typing import NamedTuple
 
-from .._special import highest_passing
+from .._base.special import highest_passing
 from .checks import Check, Measurable, Target, checks
 from .situations import Situation
 

@@ -1,4 +1,4 @@
-"""The modules in which releases up to 0.4.0 had this package's contents. A pickle names the module of a class."""
+"""The modules in which earlier releases had the library's contents. Pickles and digests name a class by its module."""
 
 import sys
 from functools import partial
@@ -6,13 +6,30 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any
 
-SUCCESSORS = {
-    "_former_names": ("former_names",),
-    "_printed_values": ("printed_values",),
-    "_stated": ("stated",),
-    "_sweep_store": ("store", "manifest", "comparison"),
-    "_value_digest": ("value_digest",),
+RENAMED = {
+    "_check": "_base.check",
+    "_files": "_io.files",
+    "_keys": "_base.keys",
+    "_mapping": "_base.mapping",
+    "plan.questions.cache_search": "plan.questions.cache_size.search",
 }
+"""The current name by the former one, for the modules whose objects users can store."""
+
+SUCCESSORS = {
+    "_former_names": ("_sweeps.former_names",),
+    "_printed_values": ("_sweeps.printed_values",),
+    "_stated": ("_sweeps.stated",),
+    "_sweep_store": ("_sweeps.store", "_sweeps.manifest", "_sweeps.comparison"),
+    "_value_digest": ("_sweeps.value_digest",),
+    **{former_name: (name,) for former_name, name in RENAMED.items()},
+}
+
+_FORMER_NAMES = {f"scalemodel.{name}": f"scalemodel.{former_name}" for former_name, name in RENAMED.items()}
+
+
+def digested_module(name: str) -> str:
+    """Return the name under which a module enters a digest, so that moving it leaves stored sweeps valid."""
+    return _FORMER_NAMES.get(name, name)
 
 
 def register_former_modules() -> None:
@@ -26,6 +43,6 @@ def register_former_modules() -> None:
 def _moved_member(former_name: str, name: str) -> Any:
     if not name.startswith("__"):  # tools ask every module for attributes such as __file__
         for successor in SUCCESSORS[former_name]:
-            if hasattr(module := import_module(f".{successor}", __package__), name):
+            if hasattr(module := import_module(f"scalemodel.{successor}"), name):
                 return getattr(module, name)
     raise AttributeError(f"module 'scalemodel.{former_name}' has no attribute {name!r}")

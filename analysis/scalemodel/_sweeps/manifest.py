@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 
-from .._reprs import full_reprs
+from .._base.reprs import full_reprs
 from ..errors import InputError
 from .former_names import first_released_name
 from .stated import stated_keys

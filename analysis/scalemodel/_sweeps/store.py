@@ -13,8 +13,8 @@ from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import Any
 
-from .._files import replacing
-from .._lazy import pa, pq
+from .._base.lazy import pa, pq
+from .._io.files import replacing
 from ..errors import InputError, malformed_as
 from .comparison import ManifestComparison
 from .manifest import DescribedSweep, release

@@ -14,6 +14,8 @@ from typing import Any
 
 import numpy as np
 
+from .former_modules import digested_module
+
 LIBRARY_PREFIX = "scalemodel."
 """Identifies functions and classes of this library, which may move or change between releases."""
 
@@ -82,7 +84,7 @@ class _ValueWalk:
             yield self.digest(_reduced(value))
 
     def _name(self, definition: Any) -> bytes:
-        name = f"{definition.__module__}.{definition.__qualname__}"
+        name = f"{digested_module(definition.__module__)}.{definition.__qualname__}"
         if "<" in name:
             raise pickle.PicklingError(f"{name} is not identified by its name")
         self.has_library_object |= name.startswith(LIBRARY_PREFIX)
@@ -94,7 +96,7 @@ def _reduced(value: Any) -> Any:
     reducer = copyreg.dispatch_table.get(type(value))
     recipe: Any = reducer(value) if reducer else value.__reduce_ex__(REDUCE_PROTOCOL)
     if isinstance(recipe, str):
-        return getattr(value, "__module__", ""), recipe
+        return digested_module(getattr(value, "__module__", "")), recipe
     constructor, arguments, state, elements, entries = (*recipe, None, None, None)[:5]
     if state is None or isinstance(state, dict):
         kind: type = type(value)

@@ -10,8 +10,8 @@ from typing import NamedTuple
 import numpy as np
 
 from .. import units
-from .._arrays import Floats
-from .._check import floats, quoted
+from .._base.arrays import Floats
+from .._base.check import floats, quoted
 from ..errors import InputError
 from .layout import is_empty
 from .table import Table

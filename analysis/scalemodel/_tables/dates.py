@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import NeedsOption, quoted
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.check import NeedsOption, quoted
+from .._base.lazy import pa, pc
 from ..errors import InputError
 
 ORDERS = ("day first", "month first")

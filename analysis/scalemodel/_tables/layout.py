@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
-from .._check import NeedsOption, quoted
-from .._keys import KEY_COLUMN_NAMES
+from .._base.check import NeedsOption, quoted
+from .._base.keys import KEY_COLUMN_NAMES
 from .dates import is_date
 
 SEPARATORS = ("\t", ";", "|", ",")

@@ -23,9 +23,9 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import NeedsOption, nearest, quoted
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.check import NeedsOption, nearest, quoted
+from .._base.lazy import pa, pc
 from ..errors import InputError
 from . import dates as date_formats
 from .layout import MISSING_VALUES, TableLayout, decimal_separators, detect_layout, is_empty, plain

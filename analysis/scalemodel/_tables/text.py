@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from .._lazy import pa, pc
+from .._base.lazy import pa, pc
 from ..errors import InputError
 
 CHUNK_BYTES = 2**20

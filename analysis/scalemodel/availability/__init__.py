@@ -18,7 +18,7 @@ Results are unavailabilities rather than availabilities, so they stay accurate a
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from ..failures import Dependency as Dependency

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._check import whole
+from .._base.check import whole
 from ..errors import InputError
 
 MAX_SHARDS = 255

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from .._check import one_of, quoted, share, whole
-from .._lazy import Axes, pd, scipy
+from .._base.check import one_of, quoted, share, whole
+from .._base.lazy import Axes, pd, scipy
 from ..display import PALETTE, Shown, axes, format_share
 from ..errors import InputError, InputTypeError
 from ..streams import stream

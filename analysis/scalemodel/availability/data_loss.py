@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Floats
-from .._check import broadcast, floats, number, positive, quoted, share, whole
-from .._lazy import Axes, pd
+from .._base.arrays import Floats
+from .._base.check import broadcast, floats, number, positive, quoted, share, whole
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_time, nines
 from ..errors import InputError, InputTypeError
 from ..units import years

@@ -6,7 +6,7 @@ from functools import cached_property
 
 import numpy as np
 
-from .._lazy import Axes, pd
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, axes, format_time, nines
 from ..failures import Failures
 from ..quorum import Unavailability

@@ -20,8 +20,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import number, positive, share, whole
+from .._base.arrays import Floats
+from .._base.check import number, positive, share, whole
 from ..errors import InputError
 from ..units import years
 from .codes import Code

@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Bools, Floats
-from .._check import LIKELY_UP, broadcast, floats, integers, question_availabilities, share, shares, whole
+from .._base.arrays import Bools, Floats
+from .._base.check import LIKELY_UP, broadcast, floats, integers, question_availabilities, share, shares, whole
 from ..errors import InputError
 from ._kernels import k_of_n as kernels
 

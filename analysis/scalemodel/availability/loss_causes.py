@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._check import number, share, whole
-from .._lazy import Axes, pd
-from .._special import binomial
+from .._base.check import number, share, whole
+from .._base.lazy import Axes, pd
+from .._base.special import binomial
 from ..display import PALETTE, Shown, axes, format_frequency
 from ..errors import InputError
 from .codes import ReedSolomon, Replicas

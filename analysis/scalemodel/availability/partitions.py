@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from .._check import nearest
-from .._lazy import Axes, pd
-from .._mapping import without_none
+from .._base.check import nearest
+from .._base.lazy import Axes, pd
+from .._base.mapping import without_none
 from ..display import PALETTE, Shown, axes, nines
 from ..errors import InputError
 from ..failures import Failures, as_failures, chance

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import cycle
 
-from .._check import whole
-from .._lazy import Axes, pd
+from .._base.check import whole
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, nines
 from ..errors import InputError
 from ..failures import Chance, Failures, chance

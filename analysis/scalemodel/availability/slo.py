@@ -11,8 +11,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .._check import labelled, nearest, number, positive, quoted
-from .._lazy import Axes, pd
+from .._base.check import labelled, nearest, number, positive, quoted
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError, InputTypeError
 from ..failures import Chance, chance, down_from_sla

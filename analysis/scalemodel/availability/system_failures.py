@@ -7,8 +7,8 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from .._arrays import Bools, Floats, Ints
-from .._check import nearest, one_of, quoted, whole
+from .._base.arrays import Bools, Floats, Ints
+from .._base.check import nearest, one_of, quoted, whole
 from ..errors import InputError, InputTypeError
 from ..failures import Failures, Maintenance, as_failures, by_domain
 from ..quorum import Expression, Node, QuorumSystem

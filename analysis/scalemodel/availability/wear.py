@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._check import number, positive, quoted, whole
-from .._lazy import pd
+from .._base.check import number, positive, quoted, whole
+from .._base.lazy import pd
 from ..display import Shown, nines
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Exponential, Weibull

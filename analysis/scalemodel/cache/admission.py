@@ -11,8 +11,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check, streams
-from .._arrays import Floats, Ints
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
 from ..errors import InputError
 from ..workload import Trace
 

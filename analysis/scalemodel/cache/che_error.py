@@ -7,8 +7,8 @@ from typing import Any
 import numpy as np
 
 from .. import streams
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes
 from ..workload import Trace
 from ..workload.trace import TraceLike, as_trace

@@ -12,11 +12,11 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check
-from .._array_cache import ArrayHolder
-from .._arrays import Floats
-from .._lazy import Axes, pd
-from .._special import root
+from .._base import check as _check
+from .._base.array_cache import ArrayHolder
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
+from .._base.special import root
 from ..display import Shown, axes, format_count, format_share
 from ..errors import InputError
 from ..units import MiB

@@ -8,9 +8,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity

@@ -9,9 +9,9 @@ from typing import Any, Literal, get_args
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_bytes, format_count, format_share, text_of
 from ..errors import InputError
 from ..hashing import hash_keys

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import pd, scipy
 from ..display import format_count, format_share
 from ..errors import InputError
 from ..workload import ObjectSize

@@ -6,8 +6,8 @@ from dataclasses import asdict, dataclass
 
 import numpy as np
 
-from .. import _check
-from .._lazy import pd
+from .._base import check as _check
+from .._base.lazy import pd
 from ..display import Shown, format_share
 from ..errors import InputError
 from ..workload.trace import TraceLike, as_trace

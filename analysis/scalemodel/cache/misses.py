@@ -5,7 +5,7 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .._arrays import Floats, Ints
+from .._base.arrays import Floats, Ints
 from ..errors import InputError
 from ..workload import Popularity
 from .che_model import CheResult

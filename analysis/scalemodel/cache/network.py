@@ -7,9 +7,9 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import pd
 from ..display import Shown, format_share
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity

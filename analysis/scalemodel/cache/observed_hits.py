@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 
 import numpy as np
 
-from .. import _check
+from .._base import check as _check
 from ..display import format_share
 from ..errors import InputError
 

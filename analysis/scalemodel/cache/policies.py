@@ -9,8 +9,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from .. import _check
-from .._lazy import pd
+from .._base import check as _check
+from .._base.lazy import pd
 from ..errors import InputError
 from ._kernels import lists, queues, ranked
 from .admission import Admission, Probability

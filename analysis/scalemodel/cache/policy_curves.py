@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..errors import InputError, InputTypeError
 from ..workload.trace import TraceLike, as_trace

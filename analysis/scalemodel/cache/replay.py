@@ -9,9 +9,9 @@ from typing import Any, Literal, get_args
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check
-from .._arrays import Ints
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError
 from ..sweep import sweep as sweep_grid

@@ -6,8 +6,8 @@ from functools import partial
 
 import numpy as np
 
-from .. import _check
-from .._lazy import pd
+from .._base import check as _check
+from .._base.lazy import pd
 from ..display import Shown
 
 _STRATEGIES = ("plain", "lock", "lease", "xfetch")

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Floats, Ints
+from .._base.arrays import Floats, Ints
 from ..errors import InputError
 from ..workload.numbering import Numbering
 from ..workload.streaming import numbered, read_blocks

@@ -6,7 +6,7 @@ from dataclasses import replace
 import numpy as np
 
 from .. import streams
-from .._arrays import Bools, Floats
+from .._base.arrays import Bools, Floats
 from ..display import format_count
 from ..workload import ObjectSize, Trace
 from ..workload.traced import Traced

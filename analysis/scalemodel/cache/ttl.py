@@ -5,8 +5,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._lazy import pd
+from .._base import check as _check
+from .._base.lazy import pd
 from ..display import Shown, format_count, format_share
 from ..errors import InputError
 from ..workload.popularity import PopularityLike, as_popularity

@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from .. import _check
+from .._base import check as _check
 
 
 class _WriteEffect(NamedTuple):

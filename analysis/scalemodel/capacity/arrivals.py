@@ -6,8 +6,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Floats
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import InputError
 from ..latency import Latency
 from ..workload import Load, Trace

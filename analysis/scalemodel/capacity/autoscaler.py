@@ -10,7 +10,7 @@ import math
 from dataclasses import dataclass, field
 from typing import Literal
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 
 Policy = tuple[Literal["pods", "percent"], int, float]

@@ -9,9 +9,9 @@ from textwrap import wrap
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, format_share, format_time
 from ..errors import InputError
 from ..units import hours

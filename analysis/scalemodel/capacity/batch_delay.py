@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..display import format_time
 from ..latency import Latency
 

@@ -27,9 +27,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Exponential, Latency, Mixture

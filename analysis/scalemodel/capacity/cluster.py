@@ -15,9 +15,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._array_cache import array_cache
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.array_cache import array_cache
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, format_share
 from ..latency import Latency, Mixture
 from ..latency.data import convert_latencies

@@ -17,8 +17,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
-from .._special import highest_passing, root
+from .._base.arrays import Floats
+from .._base.special import highest_passing, root
 from ..latency import Latency
 from .load_curve import LoadCurve
 from .uneven_nodes import MAX_NODES, PLACEMENTS, KeyLoads, Layout, Lost, NodeLoads, Operations, Quorum, node_loads

@@ -9,8 +9,8 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats, Ints
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
 from ..display import format_count
 from ..errors import InputError
 from ..latency import Latency

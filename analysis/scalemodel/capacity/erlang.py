@@ -6,9 +6,9 @@ from typing import Any, overload
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..errors import InputError
 
 MAX_RECURSION_SERVERS = 100

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import cached_property
 
-from .. import _check
+from .._base import check as _check
 from ..latency import Constant, Erlang, Exponential, Latency, Mixture, PhaseType
 from .erlang import erlang_b, erlang_c
 from .queues import _RATE_HINT, Queue

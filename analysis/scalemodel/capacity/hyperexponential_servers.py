@@ -11,9 +11,9 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from .._arrays import Floats, Ints
-from .._lazy import scipy
-from .._special import gammaln
+from .._base.arrays import Floats, Ints
+from .._base.lazy import scipy
+from .._base.special import gammaln
 from ..latency import Latency
 
 

@@ -8,9 +8,9 @@ from typing import Any, Literal, Protocol, get_args, runtime_checkable
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Floats, Ints, Words
-from .._check import one_of, share, whole
-from .._lazy import Axes, pd
+from .._base.arrays import Floats, Ints, Words
+from .._base.check import one_of, share, whole
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, band
 from ..errors import InputError
 from ..streams import random_keys

@@ -7,10 +7,10 @@ from functools import cached_property, partial
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._array_cache import ArrayHolder, array_cache, counted_property
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.array_cache import ArrayHolder, array_cache, counted_property
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..latency import Latency
 from ..latency.data import Interpolated, convert_latencies

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
-from .. import _check
-from .._lazy import Axes, pd
-from .._mapping import FrozenMapping
+from .._base import check as _check
+from .._base.lazy import Axes, pd
+from .._base.mapping import FrozenMapping
 from ..display import PALETTE, Shown, axes, format_count, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike, latency_of

@@ -6,9 +6,9 @@ from itertools import accumulate
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Bools, Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Bools, Floats
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..units import hours, minutes

@@ -8,8 +8,8 @@ from abc import abstractmethod
 from dataclasses import dataclass
 from functools import cached_property
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Exponential, Gamma, Latency, Mixture

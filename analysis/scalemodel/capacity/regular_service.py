@@ -10,8 +10,8 @@ import math
 import numpy as np
 from numpy.typing import NDArray
 
-from .._array_cache import ArrayHolder, array_cache
-from .._arrays import Floats
+from .._base.array_cache import ArrayHolder, array_cache
+from .._base.arrays import Floats
 from ..latency import Latency
 
 _EULER_ORDER = 12

@@ -8,9 +8,9 @@ from typing import Any, Literal
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count
 from ..errors import InputError
 from .usl_fitting import LeastSquares, usl_parameters

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency import Histogram

@@ -9,9 +9,10 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check, streams
-from .._arrays import Floats, Ints
-from .._progress import Stage, steps
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.progress import Stage, steps
 from ..errors import InputError
 from ..latency._kernels.draws import BINS
 from ._kernels import simulator as kernels

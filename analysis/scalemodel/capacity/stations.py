@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
 from ..errors import InputError
 from ..latency import Latency
 from ..latency.data import convert_latencies

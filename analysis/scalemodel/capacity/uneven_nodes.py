@@ -10,9 +10,9 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from .. import _check
-from .._array_cache import array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base import check as _check
+from .._base.array_cache import array_cache
+from .._base.arrays import Bools, Floats, Ints
 from ..errors import InputError
 from ..streams import stream
 from ..workload.popularity import PopularityLike, as_popularity

@@ -10,8 +10,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 
 _DIRECTION_COUNT = 1024
 _MAX_DOUBLINGS = 40

@@ -55,7 +55,7 @@ class _PlanFile(click.Path):
     """A plan file. An oversized file is rejected before the planner is imported."""
 
     def convert(self, value: Any, parameter: Any, context: Any) -> Any:
-        from .._files import MAX_TOML_BYTES, too_large
+        from .._io.files import MAX_TOML_BYTES, too_large
 
         path = Path(str(super().convert(value, parameter, context)))
         if path.is_file() and path.stat().st_size > MAX_TOML_BYTES:

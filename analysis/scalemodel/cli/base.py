@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 
 import click
 
-from .._progress import Stage
+from .._base.progress import Stage
 from ..errors import BAD_INPUT, reason_of
 from .output import echo
 

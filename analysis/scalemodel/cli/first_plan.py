@@ -110,7 +110,7 @@ def init(
 
 def _init_from_prometheus(path: Path, system: str, url: str, where: str) -> None:
     """Write the plan of a running cluster with its histories: all files or none, and never over another."""
-    from .._terminal import wrap
+    from .._base.terminal import wrap
     from ..measured.prometheus_server import PrometheusServer
     from ..plan.monitoring.survey_plan import plan_from_prometheus
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from .._progress import Stage
+from .._base.progress import Stage
 from ..errors import InputError
 from .arguments import option_value
 from .base import command

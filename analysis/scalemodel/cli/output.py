@@ -8,8 +8,8 @@ from typing import Any
 
 import click
 
-from .._progress import paused
-from .._terminal import wrap
+from .._base.progress import paused
+from .._base.terminal import wrap
 from ..errors import InputError
 from .colour import coloured
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from .._progress import Stage, paused
+from .._base.progress import Stage, paused
 from .arguments import plan_file
 from .base import command, on_interrupt
 from .output import echo

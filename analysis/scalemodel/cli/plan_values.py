@@ -96,7 +96,7 @@ set_option = click.option(
 
 def load_plan(path: Path, overrides: dict[str, Any] | None) -> "Plan":
     """Read a plan with the values of `--set`, and report the values that had to follow them."""
-    from .._terminal import wrap
+    from .._base.terminal import wrap
     from ..plan import read_plan
     from ..plan.file.descriptions.overrides import scaling_notes
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from .._progress import steps
+from .._base.progress import steps
 from .arguments import SHARE, as_json_flag, plan_files
 from .base import LONGEST, command, refuse
 from .output import echo, echo_answer

@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from .._progress import Stage
+from .._base.progress import Stage
 from ..errors import InputError
 from .arguments import SHARE, WHOLE, option_value, plot_option
 from .base import command
@@ -146,7 +146,7 @@ def mrc(
 
 
 def _share(miss: str) -> float:
-    from .._check import share
+    from .._base.check import share
     from ..plan.file.tables.amounts import argument
 
     return share(argument(miss, "--miss"), "--miss")

@@ -24,7 +24,7 @@ the busiest primary is at 25%
 
 from typing import TYPE_CHECKING
 
-from .._lazy import import_on_use
+from .._base.lazy import import_on_use
 
 if TYPE_CHECKING:
     from .failures import worst as worst

@@ -5,8 +5,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import array_cache
+from .._base.arrays import Bools, Floats, Ints
 from .operations import Requests, Work, work, work_by_kind
 from .routes import refuses_without
 from .tables import Cluster

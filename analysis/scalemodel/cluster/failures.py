@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import numpy as np
 
-from .._arrays import Bools, Ints
+from .._base.arrays import Bools, Ints
 from .operations import work_by_kind
 from .resources import task_work
 from .routes import MemberWait, refuses, serve

@@ -14,8 +14,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Floats
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
 from ..capacity import LoadCurve
 from .responses import ClusterLatency, MemberGroup, _MemberCdf, _StandbyLatency
 

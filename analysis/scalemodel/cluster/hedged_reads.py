@@ -8,8 +8,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 
 CORRELATION = 0.3
 """The correlation between the latencies of replicas. An assumption, as in `SpeculativeReads`."""

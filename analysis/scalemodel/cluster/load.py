@@ -11,8 +11,8 @@ from typing import NamedTuple, Self
 
 import numpy as np
 
-from .._array_cache import ArrayHolder, array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import ArrayHolder, array_cache
+from .._base.arrays import Bools, Floats, Ints
 from ..streams import stream
 from ..workload import Popularity
 from .extra_failure import ExtraFailure, handover_of, worst_failure

@@ -7,9 +7,9 @@ from functools import cached_property, partial
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..capacity import LoadCurve
 from ..display import Shown, axes, format_count, format_share
 from ..latency import Latency, Mixture

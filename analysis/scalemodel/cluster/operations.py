@@ -4,8 +4,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import array_cache
+from .._base.arrays import Bools, Floats, Ints
 from .routes import reads_of_one_key, refuses, serve
 from .tables import Cluster, Route
 

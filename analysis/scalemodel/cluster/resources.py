@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import array_cache
+from .._base.arrays import Bools, Floats, Ints
 from .extra_failure import (
     ExtraFailure,
     added_work,

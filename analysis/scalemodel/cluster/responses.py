@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats, Ints
+from .._base.arrays import Floats, Ints
 from ..capacity import LoadCurve
 from ..capacity.cluster_latency import UnderLoad
 from ..latency import Latency

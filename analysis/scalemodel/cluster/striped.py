@@ -10,8 +10,8 @@ import math
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Ints
+from .._base.array_cache import array_cache
+from .._base.arrays import Ints
 from ..errors import InputError
 from ..streams import stream
 from .placing import MAX_RANGES

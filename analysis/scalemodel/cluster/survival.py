@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from .._arrays import Bools, Ints
+from .._base.arrays import Bools, Ints
 from .routes import refuses, serve
 from .tables import Cluster, Route
 

@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from .._array_cache import ArrayHolder
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import ArrayHolder
+from .._base.arrays import Bools, Floats, Ints
 
 Majority = Literal["", "members", "leaders", "nodes", "voters"]
 """The majority that must be up: of a shard's members, of the leaders, or of all nodes. With "voters", a majority of

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import array_cache
+from .._base.array_cache import array_cache
 from .tables import Cluster
 
 

@@ -16,7 +16,7 @@ detectors (`PhiAccrual`, `Swim`, ...) give the detection time, `election_downtim
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from ..latency.outage_budget import outages_within_budget as outages_within_budget

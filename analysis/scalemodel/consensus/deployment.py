@@ -8,9 +8,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import ArrayData, Floats
-from .._lazy import pd
+from .._base import check as _check
+from .._base.arrays import ArrayData, Floats
+from .._base.lazy import pd
 from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, kth_of

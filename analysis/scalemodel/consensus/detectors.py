@@ -9,9 +9,10 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .. import _check, display, units
-from .._arrays import Floats
-from .._lazy import Axes, pd, scipy
+from .. import display, units
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, format_time
 from ..errors import InputError
 from ..latency import Histogram, Latency

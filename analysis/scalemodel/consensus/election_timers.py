@@ -6,8 +6,9 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from .. import _check, display, units
-from .._lazy import Axes, pd
+from .. import display, units
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike, latency_of

@@ -7,9 +7,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Bools, Floats
-from .._lazy import pd
+from .._base import check as _check
+from .._base.arrays import Bools, Floats
+from .._base.lazy import pd
 from ..display import Shown, format_time
 from ..errors import InputError, InputTypeError
 from ..latency import Latency

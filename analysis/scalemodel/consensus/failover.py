@@ -6,8 +6,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check, display, units
-from .._lazy import Axes, pd
+from .. import display, units
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, format_nines
 from ..errors import InputError
 from ..latency import Latency

@@ -3,8 +3,9 @@
 from dataclasses import dataclass, replace
 from typing import Any
 
-from .. import _check, display
-from .._lazy import Axes, pd
+from .. import display
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, format_time
 from ..latency import Constant
 from .elections import RaftElection

@@ -4,8 +4,8 @@ from abc import abstractmethod
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform
 from .deployment import ZERO_LATENCY, wait_for

@@ -6,8 +6,8 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats, Ints
-from .._lazy import Axes
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes
 from ..display import PALETTE, axes, format_time
 from .deployment import Deployment
 

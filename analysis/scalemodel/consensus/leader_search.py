@@ -8,9 +8,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import ArrayData, Floats, Ints
-from .._lazy import Axes, pd
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import ArrayData, Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_time
 from ..errors import InputError
 from ..topology import RoundTrips, Topology

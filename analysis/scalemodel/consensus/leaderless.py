@@ -4,7 +4,7 @@ from abc import abstractmethod
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 from ..latency import Latency, Mixture
 from .deployment import wait_for

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from typing import ClassVar
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 from ..latency import Latency
 from .deployment import wait_for

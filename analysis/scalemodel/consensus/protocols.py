@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import ClassVar
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, plot_text
 from ..errors import InputError, InputTypeError
 from ..latency import Latency, Mixture

@@ -10,9 +10,10 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check, display, streams
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .. import display, streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ..latency import Empirical, Latency

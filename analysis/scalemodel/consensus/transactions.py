@@ -7,9 +7,9 @@ from typing import ClassVar
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency, Mixture, Uniform

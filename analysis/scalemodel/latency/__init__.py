@@ -20,7 +20,7 @@ far into the tail, even if the variance is infinite.
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from .base import Latency as Latency

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, overload
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check, streams
-from .._arrays import Bools, Floats, Ints
-from .._lazy import Axes, pd
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Bools, Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ._kernels import roots

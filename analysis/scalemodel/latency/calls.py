@@ -7,8 +7,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..display import format_time
 from ..errors import InputError
 from .base import Delegating, Latency, same_as, union

@@ -9,11 +9,11 @@ from typing import Any, overload
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._array_cache import ArrayHolder
-from .._arrays import ArrayData, Floats, Ints
-from .._progress import Stage
-from .._special import ndtr, ndtri
+from .._base import check as _check
+from .._base.array_cache import ArrayHolder
+from .._base.arrays import ArrayData, Floats, Ints
+from .._base.progress import Stage
+from .._base.special import ndtr, ndtri
 from ..display import format_time
 from ..errors import InputError, InputTypeError
 from .base import _PROBABILITY_TOLERANCE, Latency, Many, pointwise, same_as

@@ -11,9 +11,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels.panels import GAUSS, GAUSS_WEIGHTS
 from .base import Delegating, Latency, Values, Variable, same_as, stacked

@@ -2,8 +2,8 @@
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Bools, Floats
+from .._base.array_cache import array_cache
+from .._base.arrays import Bools, Floats
 from ._kernels.draws import CELLS, FINE, FINER, LOWEST
 from .base import Latency
 from .data import Discrete

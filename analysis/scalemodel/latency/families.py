@@ -9,9 +9,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels import families as kernels
 from .base import Compound, Latency, Values, same_as, union

@@ -4,8 +4,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import Axes
+from .._base.arrays import Floats
+from .._base.lazy import Axes
 from ..display import axes, format_time
 
 LABELLED_TAILS = (0.5, 0.1, 0.01, 1e-3, 1e-4, 1e-5, 1e-6)

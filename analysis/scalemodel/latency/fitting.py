@@ -7,10 +7,10 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd, scipy
-from .._progress import steps
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd, scipy
+from .._base.progress import steps
 from ..errors import InputError
 from .base import DEFAULT_PERCENTILES, Delegating, Latency, Many, same_as
 from .data import Empirical

@@ -10,9 +10,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_time
 from ..errors import InputError
 from ..units import ms, seconds, us

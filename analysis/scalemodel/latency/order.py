@@ -7,9 +7,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels import families, order
 from .base import Compound, Latency, Values, Variable, union

@@ -10,8 +10,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._check import number, positive, share
-from .._lazy import scipy
+from .._base.check import number, positive, share
+from .._base.lazy import scipy
 from ..errors import InputError
 from .base import Latency
 from .data import LatencyLike, latency_of

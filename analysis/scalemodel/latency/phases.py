@@ -6,8 +6,8 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import InputError
 from ._kernels import phases as kernels
 from .base import Latency

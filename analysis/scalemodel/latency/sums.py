@@ -10,9 +10,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._array_cache import array_cache
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
 from ..display import format_time
 from ..errors import InputError, InputTypeError
 from ._kernels import panels as kernels

@@ -12,8 +12,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .._array_cache import ArrayHolder
-from .._arrays import Floats
+from .._base.array_cache import ArrayHolder
+from .._base.arrays import Floats
 from ._kernels import panels as kernels
 from ._kernels.panels import (
     CURVED,

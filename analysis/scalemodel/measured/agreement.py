@@ -6,9 +6,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share, html_table
 from ..errors import InputError
 

@@ -6,8 +6,8 @@ from typing import Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Floats
-from .._lazy import pd
+from .._base.arrays import Floats
+from .._base.lazy import pd
 from .._tables.column_units import words_of
 from ..errors import InputError
 

@@ -4,9 +4,9 @@ from dataclasses import dataclass
 from textwrap import wrap
 from typing import Any
 
-from .. import _check
-from .._mapping import without_none
-from .._toml import printable, toml_table
+from .._base import check as _check
+from .._base.mapping import without_none
+from .._io.toml import printable, toml_table
 from ..display import format_time
 from ..errors import InputError
 from .load import Estimate

@@ -6,9 +6,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_time
 from ..errors import InputError
 from .aligned_series import aligned, busiest, names_percent

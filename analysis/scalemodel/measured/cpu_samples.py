@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import pc
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import pc
 from .._tables import Table
 from .._tables.column_units import ColumnUnit, parse_cells, rate_in_cell, unit_in_name, unit_text
 from .._tables.layout import is_value

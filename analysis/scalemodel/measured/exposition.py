@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from .._check import NeedsOption, nearest
+from .._base.check import NeedsOption, nearest
 from .._tables.column_units import LATENCY_UNITS, split_unit
 from ..display import format_time
 from ..errors import PARSER_ERRORS, InputError

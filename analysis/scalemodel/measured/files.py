@@ -10,8 +10,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from .._check import NeedsOption
-from .._files import check_file_name
+from .._base.check import NeedsOption
+from .._io.files import check_file_name
 from .._tables import Table, Text
 from .._tables.text import open_decompressed
 from ..errors import InputError

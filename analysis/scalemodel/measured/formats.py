@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from .._check import NeedsOption, nearest, quoted
+from .._base.check import NeedsOption, nearest, quoted
 from .._tables import plain
 from ..display import format_time
 from ..errors import InputError

@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from .._lazy import pa, pc
+from .._base.lazy import pa, pc
 from ..errors import InputError, malformed_as
 from ..units import ms
 from .files import File

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .rows import Rows
 
 MAX_DURATION_ERROR = 0.02

@@ -17,8 +17,8 @@ from xml.etree.ElementTree import ParseError, iterparse
 
 import numpy as np
 
-from .._arrays import Bools
-from .._lazy import pd
+from .._base.arrays import Bools
+from .._base.lazy import pd
 from .._tables import Table
 from .._tables.column_units import to_epoch_seconds
 from ..errors import InputError

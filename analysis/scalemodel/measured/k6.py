@@ -15,8 +15,8 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.lazy import pa, pc
 from .._tables import dates
 from .._tables.column_units import to_epoch_seconds
 from ..errors import PARSER_ERRORS, InputError, malformed_as

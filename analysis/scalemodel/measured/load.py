@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Bools, Floats, Ints
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Bools, Floats, Ints
+from .._base.lazy import scipy
 from ..display import format_count, format_share, format_time
 from ..errors import InputError
 from ..workload.operations import side_of

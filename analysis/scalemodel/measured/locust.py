@@ -17,7 +17,7 @@ from unicodedata import normalize
 
 import numpy as np
 
-from .. import _check
+from .._base import check as _check
 from .._tables import plain
 from .._tables.column_units import to_epoch_seconds
 from ..errors import InputError

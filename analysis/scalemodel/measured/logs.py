@@ -12,9 +12,9 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import NeedsOption, quoted
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.check import NeedsOption, quoted
+from .._base.lazy import pa, pc
 from ..workload import logs
 from .files import File
 from .rows import Rows

@@ -5,8 +5,8 @@ from statistics import NormalDist
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..display import format_time
 from ..errors import InputError
 from .measurement import DEFAULT_PERCENTILES, ranks

@@ -9,9 +9,10 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check, latency
-from .._arrays import Bools, Floats, Ints
-from .._lazy import Axes, pd
+from .. import latency
+from .._base import check as _check
+from .._base.arrays import Bools, Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..latency.data import warn_about_unit

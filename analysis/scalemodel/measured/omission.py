@@ -6,8 +6,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share, format_time
 from ..errors import InputError
 from .measurement import DEFAULT_PERCENTILES, Measurement

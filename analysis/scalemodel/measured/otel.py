@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .._tables.column_units import LATENCY_UNITS
 from ..errors import PARSER_ERRORS, InputError
 from .exposition import choose_histogram

@@ -14,8 +14,8 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.lazy import pa, pc
 from ..errors import InputError
 from ..units import ms, us
 from .files import File

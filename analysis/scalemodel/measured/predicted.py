@@ -9,8 +9,8 @@ from textwrap import fill
 import numpy as np
 
 from .. import display
-from .._check import quoted
-from .._lazy import Axes, pd
+from .._base.check import quoted
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, format_share
 from ..errors import InputError, InputTypeError
 

@@ -15,7 +15,7 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from ..errors import InputError, malformed_as
 from .exposition import choose_histogram, in_seconds
 from .files import File

@@ -10,8 +10,8 @@ from urllib.parse import urlencode, urlsplit
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import PARSER_ERRORS, InputError, malformed_as
 
 MAX_POINTS = 11_000

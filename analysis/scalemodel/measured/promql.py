@@ -13,8 +13,8 @@ from typing import Literal
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import InputError
 
 Compat = Literal["2", "3"]

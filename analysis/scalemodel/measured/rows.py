@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import pa, pd
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import pa, pd
 from ..errors import InputError
 
 MAX_ROWS = 2**21

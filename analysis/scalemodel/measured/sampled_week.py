@@ -10,8 +10,8 @@ from functools import cached_property
 
 import numpy as np
 
-from .._arrays import Ints
-from .._lazy import pd
+from .._base.arrays import Ints
+from .._base.lazy import pd
 from ..units import days, minutes
 
 DAYS_READ = 7

@@ -5,7 +5,7 @@ The arguments have one value per window or run. `users` is NaN where the concurr
 
 import numpy as np
 
-from .._arrays import Bools, Floats
+from .._base.arrays import Bools, Floats
 
 MAX_WARM_UP_SHARE = 1 / 3
 """Maximum share of the windows that can be warm-up."""

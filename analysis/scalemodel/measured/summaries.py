@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 from .means import refined_by_mean
 from .measurement import ranks

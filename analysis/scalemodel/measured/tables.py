@@ -9,9 +9,10 @@ from unicodedata import normalize
 
 import numpy as np
 
-from .. import _check, units
-from .._arrays import Bools
-from .._lazy import pa, pd
+from .. import units
+from .._base import check as _check
+from .._base.arrays import Bools
+from .._base.lazy import pa, pd
 from .._tables import Table
 from .._tables.column_units import (
     LATENCY_UNITS,

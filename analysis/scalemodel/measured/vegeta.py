@@ -11,7 +11,7 @@ from typing import Any
 
 import numpy as np
 
-from .._lazy import pa, pc
+from .._base.lazy import pa, pc
 from .._tables import dates
 from ..errors import PARSER_ERRORS, InputError, malformed_as
 from ..units import ns

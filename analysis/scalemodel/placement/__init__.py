@@ -19,7 +19,7 @@ Every scheme provides `lookup`, `replicas`, `add`, `remove` and `ownership`, and
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from ..topology import Topology as Topology

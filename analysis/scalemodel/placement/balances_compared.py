@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from .._lazy import Axes, pd
-from .._mapping import FrozenMapping
+from .._base.lazy import Axes, pd
+from .._base.mapping import FrozenMapping
 from ..display import Shown, axes, band
 from ..errors import InputError
 from .evenness import BalanceOverSeeds

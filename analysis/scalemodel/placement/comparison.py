@@ -9,9 +9,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .._check import quoted
-from .._lazy import Axes, pd
-from .._progress import steps
+from .._base.check import quoted
+from .._base.lazy import Axes, pd
+from .._base.progress import steps
 from ..display import Shown, axes
 from ..errors import InputError
 from ..streams import random_keys

@@ -4,9 +4,9 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share
 from .placement import Placement
 

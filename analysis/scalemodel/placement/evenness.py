@@ -11,9 +11,9 @@ from typing import Any, Literal, NamedTuple, get_args
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Floats
-from .._check import amounts, one_of, share
-from .._lazy import Axes, pd
+from .._base.arrays import Floats
+from .._base.check import amounts, one_of, share
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, band, format_share, plot_text, text_of
 from ..errors import InputError
 from ..hashing import prepare

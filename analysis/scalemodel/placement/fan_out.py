@@ -7,9 +7,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Floats
-from .._check import number, share, whole
-from .._lazy import Axes, pd, scipy
+from .._base.arrays import Floats
+from .._base.check import number, share, whole
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_bytes, format_share
 from ..errors import InputError, InputTypeError
 from ..workload import Workload

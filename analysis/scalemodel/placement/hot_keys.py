@@ -6,9 +6,9 @@ from functools import cache
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import positive, whole
-from .._lazy import Axes, pd, scipy
+from .._base.arrays import Floats
+from .._base.check import positive, whole
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_share
 from ..errors import InputError
 from ..workload import Popularity, Workload

@@ -9,9 +9,9 @@ from itertools import combinations
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Floats, Ints
-from .._check import number, whole
-from .._lazy import Axes, pd, scipy
+from .._base.arrays import Floats, Ints
+from .._base.check import number, whole
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes
 from ..streams import chunks, random_keys, stream
 from ._kernels import neighbours as kernels

@@ -14,9 +14,9 @@ from collections.abc import Callable
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Floats
-from .._check import floats, whole
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.check import floats, whole
+from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels import occupancy as kernels
 

@@ -9,8 +9,8 @@ from typing import Any, Literal, Self, get_args, get_origin
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Bools, Floats, Ints, Words
-from .._check import labelled, nearest, one_of, quoted, whole
+from .._base.arrays import Bools, Floats, Ints, Words
+from .._base.check import labelled, nearest, one_of, quoted, whole
 from ..errors import InputError, InputTypeError
 from ..hashing import hash_keys
 from ..streams import random_keys

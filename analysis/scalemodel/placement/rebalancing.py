@@ -9,9 +9,9 @@ from typing import cast
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Bools, Floats, Ints, Words, convert_on_use
-from .._check import amounts, labelled, nearest, number, positive, whole
-from .._lazy import Axes, pd
+from .._base.arrays import Bools, Floats, Ints, Words, convert_on_use
+from .._base.check import amounts, labelled, nearest, number, positive, whole
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_bytes, format_share, format_time
 from ..errors import InputError
 from ..streams import random_keys

@@ -15,9 +15,9 @@ from functools import cache
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._arrays import Floats
-from .._check import share, shares, whole
-from .._lazy import scipy
+from .._base.arrays import Floats
+from .._base.check import share, shares, whole
+from .._base.lazy import scipy
 from ..errors import InputError
 from ..topology import MOST_NODES
 from .occupancy import first_satisfying

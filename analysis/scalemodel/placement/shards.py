@@ -4,8 +4,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._arrays import Floats
-from .._lazy import Axes, pd
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..workload import Workload
 from ..workload.model import as_workload, popularity_of

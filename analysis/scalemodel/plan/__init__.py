@@ -26,7 +26,7 @@ All targets met. Headroom: 17% (limit: busiest node utilisation with one zone do
 
 from typing import TYPE_CHECKING
 
-from .._lazy import import_on_use
+from .._base.lazy import import_on_use
 
 if TYPE_CHECKING:
     from ..workload import Workload as Workload

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Self
 
-from .._files import shipped
+from .._io.files import shipped
 from ..display import Answer
 from ..errors import InputTypeError
 from .cluster_model.moves.sizes import size_text

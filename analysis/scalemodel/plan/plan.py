@@ -5,8 +5,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Self, cast
 
-from .._files import read_toml
-from .._terminal import printable, wrap
+from .._base.terminal import printable, wrap
+from .._io.files import read_toml
 from ..errors import BAD_INPUT, InputError
 from ..failures import FAILOVERS_PER_YEAR
 from .base_plan import BasePlan

@@ -6,9 +6,9 @@ from typing import Any, Self, cast
 
 import numpy as np
 
-from .. import _check
+from .._base import check as _check
+from .._base.terminal import printable, wrap
 from .._planner.sizing import resize
-from .._terminal import printable, wrap
 from ..display import format_count
 from ..errors import InputError
 from ..latency import Histogram, Latency

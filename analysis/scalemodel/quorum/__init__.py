@@ -16,7 +16,7 @@ computed exactly.
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from .best_systems import pareto as pareto

@@ -10,8 +10,8 @@ from typing import Any, TypeAlias
 
 import numpy as np
 
-from .._arrays import Bools, Floats, Ints, Words
-from .._check import number
+from .._base.arrays import Bools, Floats, Ints, Words
+from .._base.check import number
 from ..errors import InputError
 from ..topology import Topology
 from ._kernels import tables as kernels

@@ -12,9 +12,9 @@ from typing import Literal, TypeAlias, get_args
 
 import numpy as np
 
-from .._arrays import Bools, Floats, Ints
-from .._check import nearest, share, whole
-from .._progress import Stage
+from .._base.arrays import Bools, Floats, Ints
+from .._base.check import nearest, share, whole
+from .._base.progress import Stage
 from ..display import format_time
 from ..errors import InputError
 from ..failures import chance

@@ -10,9 +10,9 @@ from typing import Any, TypeAlias
 
 import numpy as np
 
-from .._arrays import ArrayData
-from .._check import is_frame, quoted, warn, whole
-from .._lazy import pd
+from .._base.arrays import ArrayData
+from .._base.check import is_frame, quoted, warn, whole
+from .._base.lazy import pd
 from ..errors import InputError, InputTypeError
 from ..topology import MOST_NODES, Topology
 from .expression import Expression, Node, choose, gate, majority

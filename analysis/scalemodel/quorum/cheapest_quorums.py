@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 
 import numpy as np
 
-from .._arrays import Bools, Floats
+from .._base.arrays import Bools, Floats
 from ._kernels import diagram as kernels
 from .diagram import NO, YES, Diagram
 from .expression import Expression, Gate, Node

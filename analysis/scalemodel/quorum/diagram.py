@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Bools, Ints
+from .._base.arrays import Bools, Ints
 from ..errors import InputError
 from ._kernels import diagram as kernels
 from .expression import Expression, Gate, Node, as_matrix

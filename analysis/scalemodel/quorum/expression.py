@@ -18,8 +18,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .._arrays import Bools
-from .._check import duration, nearest, number, positive, quoted, whole
+from .._base.arrays import Bools
+from .._base.check import duration, nearest, number, positive, quoted, whole
 from ..errors import InputError, InputTypeError
 from ..latency.data import is_measured, latency_of
 

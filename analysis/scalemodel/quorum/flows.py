@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Bools, Floats, Ints
+from .._base.arrays import Bools, Floats, Ints
 from .diagram import NO, YES, Arrays, Diagram
 from .expression import Expression, Gate, Node, gate
 

@@ -7,7 +7,7 @@ from functools import cached_property
 
 import numpy as np
 
-from .._arrays import Bools, Floats
+from .._base.arrays import Bools, Floats
 from ..errors import InputError
 from ..latency import Constant, Latency, slowest
 from .expression import Expression, Node

@@ -45,8 +45,8 @@ from typing import Any, TypeAlias
 
 import numpy as np
 
-from .._arrays import Floats, Ints
-from .._lazy import scipy
+from .._base.arrays import Floats, Ints
+from .._base.lazy import scipy
 from .expression import Node
 from .flows import Entries, Picks, Side
 from .read_fraction import Mix

@@ -14,8 +14,8 @@ from typing import Any, Literal, TypeAlias, get_args
 
 import numpy as np
 
-from .._arrays import Bools, Floats
-from .._check import number, one_of, quoted, share, whole
+from .._base.arrays import Bools, Floats
+from .._base.check import number, one_of, quoted, share, whole
 from ..errors import InputError
 from .cheapest_quorums import cheapest_quorum_of, improving_quorums
 from .diagram import minimal_sets

@@ -7,8 +7,8 @@ from typing import TypeAlias
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import share
+from .._base.arrays import Floats
+from .._base.check import share
 from ..errors import InputError
 
 ReadFraction: TypeAlias = float | Mapping[float, float]

@@ -19,8 +19,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._arrays import Bools, Floats
-from .._progress import steps
+from .._base.arrays import Bools, Floats
+from .._base.progress import steps
 from ..latency.dependence import convolved
 from ._kernels import diagram as kernels
 from .diagram import Diagram

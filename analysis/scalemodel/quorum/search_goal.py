@@ -11,7 +11,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from .._arrays import Bools, Floats
+from .._base.arrays import Bools, Floats
 from .all_systems import QuorumTables
 from .expression import Node, gate
 from .latency import Picked, constant_latencies, latency_of

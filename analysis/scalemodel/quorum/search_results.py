@@ -4,8 +4,8 @@ import itertools
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from .._check import nearest
-from .._lazy import Axes, pd
+from .._base.check import nearest
+from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
 from .read_fraction import ReadFraction

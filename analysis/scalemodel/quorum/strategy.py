@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 
 import numpy as np
 
-from .._arrays import Bools, Floats
-from .._check import floats, one_of
-from .._lazy import Axes, pd
+from .._base.arrays import Bools, Floats
+from .._base.check import floats, one_of
+from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
 from ..streams import stream

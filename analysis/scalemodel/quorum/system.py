@@ -7,8 +7,8 @@ from typing import Any, Literal, TypeAlias
 
 import numpy as np
 
-from .._check import one_of, quoted
-from .._lazy import Axes, pd
+from .._base.check import one_of, quoted
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes
 from ..errors import InputError, InputTypeError
 from ..topology import TopologyLike, placed_nodes

@@ -7,8 +7,8 @@ from typing import Any
 
 import numpy as np
 
-from .._check import floats, labelled, nearest, number
-from .._lazy import Axes, pd
+from .._base.check import floats, labelled, nearest, number
+from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes, format_nines, nines
 from ..errors import InputError
 from ..failures import Failures

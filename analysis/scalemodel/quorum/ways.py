@@ -6,8 +6,8 @@ from functools import cached_property, reduce
 from operator import mul
 from string import ascii_lowercase
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count
 from ..errors import InputError
 from .best_systems import search

@@ -16,7 +16,7 @@ data centres, and `DynamoDB` has a leader. All implement `Store`: latency (`read
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from .cassandra import LEVELS as LEVELS

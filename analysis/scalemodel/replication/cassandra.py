@@ -9,10 +9,11 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Floats
-from .._lazy import pd, scipy
-from .._mapping import FrozenMapping
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import pd, scipy
+from .._base.mapping import FrozenMapping
 from ..errors import InputError
 from ..latency import Latency, hedged, kth_of, slowest
 from ..latency._kernels.draws import draw

@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import ArrayHolder, array_cache
-from .._arrays import Bools, Floats, Ints
+from .._base.array_cache import ArrayHolder, array_cache
+from .._base.arrays import Bools, Floats, Ints
 from ..latency import Latency
 
 MIN_TAIL_PROBABILITY = 1e-13

@@ -4,8 +4,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency import Constant, Latency

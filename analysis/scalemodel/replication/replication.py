@@ -11,8 +11,8 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .. import _check
-from .._lazy import pd, scipy
+from .._base import check as _check
+from .._base.lazy import pd, scipy
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency
 from ..latency.data import LatencyLike, are_percentiles, convert_latencies, is_measured, latency_of

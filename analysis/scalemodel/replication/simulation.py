@@ -10,9 +10,10 @@ from typing import Any, overload
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd, scipy
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count
 from ..errors import InputError
 from ..latency import Latency

@@ -23,8 +23,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Bools, Floats
-from .._lazy import scipy
+from .._base.arrays import Bools, Floats
+from .._base.lazy import scipy
 from ..latency import Constant, Latency
 from ._kernels import staleness as kernels
 from .quadrature import GAUSS_NODES, Grid, grid_of, read_weights

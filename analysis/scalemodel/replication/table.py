@@ -5,9 +5,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import pd, scipy
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import pd, scipy
 from ..errors import InputError
 from ..latency import Latency
 from ..latency.data import LatencyLike, latency_of

@@ -17,7 +17,7 @@ Recovered 10 s after an outage of 10 s
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from .breaker_tuning import Tuning as Tuning

@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError, InputTypeError
 from ._kernels.breakers import CLOSED, OPEN

@@ -5,8 +5,8 @@ from typing import Literal
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import InputError
 from ._kernels import breakers as kernels
 

@@ -4,7 +4,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .. import _check, streams
+from .. import streams
+from .._base import check as _check
 from ..latency.data import LatencyLike
 from ..latency.draws import quantile_tables
 from ..latency.families import as_latency

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from .. import _check
-from .._lazy import Axes, pd
+from .._base import check as _check
+from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Self
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputTypeError
 
 POLL_INTERVAL = 0.01

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import Axes, pd
-from .._progress import steps
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import Axes, pd
+from .._base.progress import steps
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from math import prod
 from typing import Literal, get_args
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 from ._kernels import clients as kernels
 from ._kernels.retries import Budget

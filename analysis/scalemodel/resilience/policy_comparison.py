@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
 
-from .._lazy import Axes, pd
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike

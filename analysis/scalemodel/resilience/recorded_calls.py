@@ -6,9 +6,9 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check
-from .._arrays import Bools, Floats
-from .._lazy import pd
+from .._base import check as _check
+from .._base.arrays import Bools, Floats
+from .._base.lazy import pd
 from ..errors import InputError, InputTypeError
 from ._kernels import breakers as kernels
 from .breakers import Breaker

@@ -6,9 +6,10 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Floats, Ints
-from .._lazy import Axes, pd
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
+from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_count, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike

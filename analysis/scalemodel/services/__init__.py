@@ -12,7 +12,7 @@ A `System` has requests and the components that they call: sequentially, in para
 
 from typing import TYPE_CHECKING
 
-from .._lazy import import_on_use
+from .._base.lazy import import_on_use
 
 if TYPE_CHECKING:
     from .agreement import CrossCheck as CrossCheck

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from .. import _check
-from .._lazy import pd
-from .._terminal import table_text
+from .._base import check as _check
+from .._base.lazy import pd
+from .._base.terminal import table_text
 from ..display import Shown, format_share, format_time
 from .components import Level, System
 from .saturation import overload

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .components import Part, Request, Steps, System
 from .traffic import miss_ratio
 

@@ -19,7 +19,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from ..capacity import erlang
 from .components import Part, Steps, System
 

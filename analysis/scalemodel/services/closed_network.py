@@ -14,8 +14,8 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._special import root
+from .._base.arrays import Floats
+from .._base.special import root
 from .burstiness import service_scv
 from .components import Level, Part, System
 from .finite_source import FiniteSourceQueue, finite_source_queue, thread_queue

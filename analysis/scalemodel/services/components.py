@@ -9,9 +9,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Literal, NamedTuple, Protocol, TypeVar, runtime_checkable
 
-from .. import _check
-from .._mapping import FrozenMapping
-from .._reprs import summarised
+from .._base import check as _check
+from .._base.mapping import FrozenMapping
+from .._base.reprs import summarised
 from ..capacity.lag_scaling import LagScaler
 from ..errors import InputError
 from ..latency import Constant, Latency

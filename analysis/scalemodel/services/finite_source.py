@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .grid import NO_DELAY, ServiceTime, Transform, residuals
 from .queueing import WorkerQueue, log_factorials, polynomial
 from .users import ArrivalSource

@@ -6,8 +6,8 @@ from functools import lru_cache
 import numpy as np
 from numpy.typing import NDArray
 
-from .._array_cache import array_cache
-from .._arrays import Floats
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
 from .grid import CELLS, ServiceTime, Transform, residuals
 from .outcomes import cumulative, from_cumulative
 from .queueing import OpenRequests, WorkerQueue, log_factorials

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from .._array_cache import ArrayHolder, array_cache, counted_property
-from .._arrays import Floats
+from .._base.array_cache import ArrayHolder, array_cache, counted_property
+from .._base.arrays import Floats
 from ..latency import Constant, Latency
 
 CELLS = 8192

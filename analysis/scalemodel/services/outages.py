@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .. import _check
-from .._lazy import pd
+from .._base import check as _check
+from .._base.lazy import pd
 from ..capacity.simulated import Simulated
 from ..display import Shown, format_time
 from ..errors import InputError

@@ -7,7 +7,7 @@ from typing import Self
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .grid import CELLS, DAMPING, NEVER, NO_DELAY, Transform, masses, transform
 
 

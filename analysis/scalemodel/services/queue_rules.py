@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any
 
-from .._special import root
+from .._base.special import root
 from ..cluster.striped import skips_leaders
 from ..errors import InputError
 from ..failures import FAILOVERS_PER_YEAR, write_stalls_per_year

@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from .grid import NO_DELAY, ServiceTime, Transform, residuals, sums
 
 MAX_STATES = 200_000

@@ -9,8 +9,8 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from .. import streams
-from .._arrays import Floats, Ints
-from .._progress import Stage
+from .._base.arrays import Floats, Ints
+from .._base.progress import Stage
 from ..capacity._kernels.simulator import count
 from ..capacity.arrivals import Source
 from ..capacity.simulated import SLICES, Tally

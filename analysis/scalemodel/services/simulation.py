@@ -8,9 +8,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import pd
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import pd
 from ..capacity.arrivals import Source
 from ..capacity.simulated import Interval, Simulated
 from ..capacity.simulated_run import simulated

@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
-from .._progress import Stage
+from .._base.progress import Stage
 from ..display import format_time
 from .burstiness import service_scv
 from .components import Request, System

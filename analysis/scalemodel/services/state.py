@@ -7,7 +7,7 @@ from functools import cached_property, lru_cache
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from ..latency import Latency
 from .availability import reached
 from .closed_network import ClosedNetwork

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
+from .._base.arrays import Floats
 from .burstiness import callers_first
 from .components import Part, Request, Steps, System
 from .traffic import miss_ratio

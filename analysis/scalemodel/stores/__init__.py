@@ -10,7 +10,7 @@ override any rule. With `system = "custom"`, the plan sets all rules itself.
 
 from collections.abc import Mapping
 
-from .. import _check
+from .._base import check as _check
 from .._sweeps.stated import set_origin
 from .any_store import CUSTOM
 from .aurora import AURORA

@@ -16,7 +16,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Self
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from ..cluster.striped import check_topics
 from ..errors import InputError
 from ..latency import Constant, Latency, Uniform, slowest

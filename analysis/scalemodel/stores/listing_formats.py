@@ -14,8 +14,8 @@ from pathlib import Path
 from statistics import median_high
 from typing import NamedTuple
 
-from .. import _check
-from .._files import HeldData, check_file_name
+from .._base import check as _check
+from .._io.files import HeldData, check_file_name
 from .._tables import Table, Text
 from ..errors import InputError, prefixed
 from ..topology import NODE_COLUMN_NAMES

@@ -10,8 +10,9 @@ from typing import NamedTuple, TypeVar
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Floats, Ints
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats, Ints
 from ..cluster import Shards
 from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_fullest_share
 from ..errors import InputError

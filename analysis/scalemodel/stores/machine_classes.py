@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 
 
 class MinMachine(NamedTuple):

@@ -9,7 +9,7 @@
 
 from typing import Literal
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from ..units import GB, MiB
 from .exporter import Exporter, ServerLatency, client_histogram
 from .machine_classes import MinMachine

@@ -5,8 +5,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, NamedTuple, Self
 
-from .. import _check
-from .._mapping import FrozenMapping
+from .._base import check as _check
+from .._base.mapping import FrozenMapping
 from ..cluster.tables import Coordinator, Storage
 from ..errors import InputError
 from ..replication import LEVELS, Level

@@ -1,6 +1,6 @@
 """Products that run another store or speak its protocol. Each lists only the rules in which it differs."""
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from ..units import GB, MB, GiB, MiB, TiB
 from .aurora import AURORA
 from .class_limits import MSK_QUOTAS, OPENSEARCH_QUOTAS, REDPANDA_SETTINGS

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import ClassVar, NamedTuple, Self
 
-from .. import _check
+from .._base import check as _check
 from ..errors import InputError
 from ..latency import Constant, Latency
 from ..units import days

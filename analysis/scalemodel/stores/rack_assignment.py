@@ -9,7 +9,7 @@ from functools import lru_cache
 
 import numpy as np
 
-from .._arrays import Bools, Ints
+from .._base.arrays import Bools, Ints
 from ..cluster.placing import ranges
 from ..cluster.striped import striped
 

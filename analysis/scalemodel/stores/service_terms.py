@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from ..units import GiB
 from .rules import Rule
 

@@ -11,7 +11,7 @@
 - Growth: replicas add capacity only for stale reads. Shards add capacity for both reads and writes.
 """
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from .connection_limits import DefaultLimit
 from .exporter import Exporter, ServerLatency, client_histogram
 from .resources import B_TREE_RULES, cpu_rule

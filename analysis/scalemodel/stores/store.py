@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from .._mapping import FrozenMapping
+from .._base.mapping import FrozenMapping
 from .connection_limits import DefaultLimit
 from .exporter import Exporter
 from .log_segments import Segments

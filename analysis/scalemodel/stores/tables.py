@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import numpy as np
 
-from .._array_cache import array_cache
-from .._arrays import Ints
+from .._base.array_cache import array_cache
+from .._base.arrays import Ints
 from ..cluster import Cluster, HotKey, Limit, Need, Nodes, Route, Shards, groups, overlapping, ranges
 from ..cluster.placing import MAX_RANGES, Spread, partitioned, unequal_groups
 from ..cluster.striped import striped

@@ -16,7 +16,7 @@
 
 from typing import TYPE_CHECKING
 
-from .._type_checks import check_kinds
+from .._base.type_checks import check_kinds
 
 if TYPE_CHECKING:
     from .load import ConstantLoad as ConstantLoad

@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterable
 
 import numpy as np
 
-from .._keys import COUNT_COLUMN_NAMES
-from .._lazy import pa, pc, pd
+from .._base.keys import COUNT_COLUMN_NAMES
+from .._base.lazy import pa, pc, pd
 from .._tables import Table
 from ..errors import InputError
 from .popularity import Empirical

@@ -42,8 +42,8 @@ from typing import Any, BinaryIO, cast
 
 import numpy as np
 
-from .._check import known, quoted
-from .._lazy import pa, pd, pq
+from .._base.check import known, quoted
+from .._base.lazy import pa, pd, pq
 from .._tables import plain
 from ..errors import PARSER_ERRORS, InputError
 from .text_formats import (

@@ -8,8 +8,9 @@ from numbers import Real
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .. import _check, streams
-from .._arrays import Floats
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats
 from ..errors import InputError
 
 MAX_ARRIVALS = 1e9

@@ -7,9 +7,9 @@ from typing import Literal
 import numpy as np
 from numpy.typing import NDArray
 
-from .. import _check
-from .._arrays import Floats
-from .._lazy import scipy
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..errors import InputError
 from ..units import days, hours
 from .load import Load, as_load, check_period

@@ -3,7 +3,7 @@ r"""Parsers for the keys, operations and timestamps in server logs.
 - nginx and Apache access logs in the common or combined format, with any additional trailing fields.
 - The output of Redis MONITOR: `redis-cli monitor > commands.txt`.
 
->>> from scalemodel._lazy import pa
+>>> from scalemodel._base.lazy import pa
 >>> line = '10.0.0.1 - - [22/Dec/2026:09:00:01 +0000] "GET /cart?id=7 HTTP/1.1" 200 512 "-" "curl/8.5" 0.012'
 >>> log = parse_access(pa.array([line]))
 >>> log.time.tolist(), log.verb[0].as_py(), log.key[0].as_py(), log.status[0].as_py(), log.size.tolist()
@@ -17,9 +17,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import quoted
-from .._lazy import pa, pc
+from .._base.arrays import Floats
+from .._base.check import quoted
+from .._base.lazy import pa, pc
 from .._tables.dates import seconds
 from ..errors import InputError, InputTypeError
 from .operations import side_of

@@ -4,9 +4,9 @@ import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
-from .. import _check
-from .._lazy import pd
-from .._mapping import FrozenMapping
+from .._base import check as _check
+from .._base.lazy import pd
+from .._base.mapping import FrozenMapping
 from ..display import Shown
 from ..errors import InputError
 from .load import Load, as_load

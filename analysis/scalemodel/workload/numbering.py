@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .._keys import key_column
-from .._lazy import pa
+from .._base.keys import key_column
+from .._base.lazy import pa
 from ..errors import InputTypeError
 from ._kernels import numbering as kernels
 

@@ -10,11 +10,12 @@ from typing import Any, NamedTuple, Protocol
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check, streams
-from .._array_cache import array_cache
-from .._arrays import ArrayData, Floats, Ints
-from .._keys import are_counts, are_keys_or_counts, are_named_keys, key_column, keys_or_counts
-from .._lazy import pd
+from .. import streams
+from .._base import check as _check
+from .._base.array_cache import array_cache
+from .._base.arrays import ArrayData, Floats, Ints
+from .._base.keys import are_counts, are_keys_or_counts, are_named_keys, key_column, keys_or_counts
+from .._base.lazy import pd
 from ..errors import InputError, InputTypeError
 from ._kernels import popularity as kernels
 from .numbering import Numbering

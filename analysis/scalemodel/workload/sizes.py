@@ -9,9 +9,10 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .. import _check, streams
-from .._arrays import Floats
-from .._lazy import scipy
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Floats
+from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels.popularity import cumulative
 

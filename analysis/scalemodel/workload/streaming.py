@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 
 import numpy as np
 
-from .._progress import Stage
+from .._base.progress import Stage
 from ..errors import BAD_INPUT, InputError
 from .counted import Counted
 from .formats import STANDARD_INPUT, blocks

@@ -4,8 +4,9 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from .. import _check, streams
-from .._arrays import Ints
+from .. import streams
+from .._base import check as _check
+from .._base.arrays import Ints
 from ..errors import InputError
 from ._kernels.numbering import NEVER
 from .popularity import PopularityLike, as_popularity

@@ -8,10 +8,10 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .._check import floats, nearest, quoted, warn
-from .._keys import COUNT_COLUMN_NAMES, KEY_COLUMN_NAMES
-from .._lazy import pa, pc, pd
-from .._mapping import without_none
+from .._base.check import floats, nearest, quoted, warn
+from .._base.keys import COUNT_COLUMN_NAMES, KEY_COLUMN_NAMES
+from .._base.lazy import pa, pc, pd
+from .._base.mapping import without_none
 from .._tables import Table, Text, is_value, plain
 from .._tables.column_units import epoch_unit
 from .._tables.layout import SEPARATORS

@@ -10,9 +10,9 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats
-from .._check import seconds, warn
-from .._lazy import pa, pc, pd
+from .._base.arrays import Floats
+from .._base.check import seconds, warn
+from .._base.lazy import pa, pc, pd
 from .._tables import dates as date_formats
 from .._tables import plain
 from .._tables.column_units import epoch_unit

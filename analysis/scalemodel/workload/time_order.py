@@ -4,10 +4,10 @@ from typing import Any
 
 import numpy as np
 
-from .._arrays import Floats, Ints
-from .._check import seconds, typed, warn
-from .._lazy import pd
-from .._progress import Stage
+from .._base.arrays import Floats, Ints
+from .._base.check import seconds, typed, warn
+from .._base.lazy import pd
+from .._base.progress import Stage
 from ..errors import BAD_INPUT, InputError, malformed_as
 from ..streams import stream
 

@@ -9,11 +9,11 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from .._arrays import ArrayData, Bools, Floats, Ints, convert_on_use
-from .._check import array_of, has_row_numbers, is_column, is_frame, is_series, must_be, quoted, seconds, truths
-from .._keys import are_counts, are_keys_or_counts, keys_or_counts, with_keys_as_column
-from .._lazy import Axes, pd
-from .._mapping import without_none
+from .._base.arrays import ArrayData, Bools, Floats, Ints, convert_on_use
+from .._base.check import array_of, has_row_numbers, is_column, is_frame, is_series, must_be, quoted, seconds, truths
+from .._base.keys import are_counts, are_keys_or_counts, keys_or_counts, with_keys_as_column
+from .._base.lazy import Axes, pd
+from .._base.mapping import without_none
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ._kernels.numbering import NEVER, next_uses

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .._arrays import Floats, Ints
-from .._progress import Stage
+from .._base.arrays import Floats, Ints
+from .._base.progress import Stage
 from .popularity import Popularity
 
 if TYPE_CHECKING:  # the readers are imported on use, because most plans have no trace

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, kernel
 from scalemodel.latency._kernels.order import kth_tails
 
 BLOCK = 256

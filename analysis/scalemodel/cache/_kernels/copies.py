@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .parts import column

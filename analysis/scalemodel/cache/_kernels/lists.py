@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import bare, helper
+from scalemodel._base.jit import bare, helper
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .parts import NEXT, PREVIOUS, U64, column, draw, heap_down, heap_remove, heap_up, new_lists, pop, push, unlink

@@ -6,9 +6,9 @@ per list. A sentinel's next node is the most recent one, and its previous node i
 
 import numpy as np
 
-from scalemodel._jit import helper, instructions
+from scalemodel._base.jit import helper, instructions
+from scalemodel._base.lazy import ir, types
 from scalemodel._kernels.hashing import leading_zeros, splitmix64
-from scalemodel._lazy import ir, types
 
 U64 = np.uint64
 NEXT, PREVIOUS = 0, 1

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import helper
+from scalemodel._base.jit import helper
 from scalemodel._kernels.interruptible import interruptible, must_stop
 from scalemodel.workload._kernels.numbering import NEVER, next_uses
 

@@ -7,7 +7,7 @@ compacted, so memory does not grow with the trace.
 
 import numpy as np
 
-from scalemodel._jit import helper, kernel
+from scalemodel._base.jit import helper, kernel
 from scalemodel._kernels.hashing import bit_count
 from scalemodel._kernels.interruptible import interruptible, must_stop
 

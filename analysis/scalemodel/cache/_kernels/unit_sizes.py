@@ -9,7 +9,7 @@ They return the number of misses. The results equal those of the general kernels
 
 import numpy as np
 
-from scalemodel._jit import bare, kernel
+from scalemodel._base.jit import bare, kernel
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .parts import U64, ring_mask

@@ -6,7 +6,7 @@ node's load is its number of jobs. Nodes are compared by their load with one mor
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import high_product, splitmix64
 
 U64 = np.uint64

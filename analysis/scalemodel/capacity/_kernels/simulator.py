@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from scalemodel._jit import bare, kernel
+from scalemodel._base.jit import bare, kernel
 from scalemodel.latency._kernels.draws import BINS, STEP, bin_of, mixed, quantile
 
 TURNED_AWAY = -np.inf

@@ -11,7 +11,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 from scalemodel._kernels.hashing import splitmix64
 
 CELLS = 4096

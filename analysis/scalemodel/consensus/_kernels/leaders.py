@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 
 
 @kernel

@@ -6,8 +6,8 @@ last bin holds those that are too large or infinite.
 
 import numpy as np
 
-from scalemodel._jit import inlined, instructions, kernel
-from scalemodel._lazy import types
+from scalemodel._base.jit import inlined, instructions, kernel
+from scalemodel._base.lazy import types
 
 FINE = 64
 """Bins per doubling."""

@@ -8,9 +8,9 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, machine_only
-from scalemodel._jit import short_helper as helper
-from scalemodel._jit import short_kernel as kernel
+from scalemodel._base.jit import compiled_late, machine_only
+from scalemodel._base.jit import short_helper as helper
+from scalemodel._base.jit import short_kernel as kernel
 
 CONSTANT, EXPONENTIAL, UNIFORM, WEIBULL, PARETO, LOGNORMAL, GAMMA = range(7)
 

@@ -10,9 +10,9 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import SAME_BITS, compiled_late
-from scalemodel._jit import short_helper as helper
-from scalemodel._jit import short_kernel as kernel
+from scalemodel._base.jit import SAME_BITS, compiled_late
+from scalemodel._base.jit import short_helper as helper
+from scalemodel._base.jit import short_kernel as kernel
 
 DEGREE = 15
 """Highest degree of a panel's polynomial, an odd number."""

@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import helper, inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 
 STRIDE = 8.0
 """The mean number of jumps of the uniformised chain in one stride."""

@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import compiled_late
+from scalemodel._base.jit import compiled_late
 
 _FAR = 800.0
 

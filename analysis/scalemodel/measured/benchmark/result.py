@@ -7,10 +7,10 @@ from typing import Any
 
 import numpy as np
 
-from ... import _check
-from ..._arrays import Floats
-from ..._lazy import Axes, pd
-from ..._toml import toml_table
+from ..._base import check as _check
+from ..._base.arrays import Floats
+from ..._base.lazy import Axes, pd
+from ..._io.toml import toml_table
 from ...display import Shown, axes, format_count, format_time, plot_text
 from ...errors import InputError
 from ..cpu_cost import KB, CpuCost, format_duration, toml_comment

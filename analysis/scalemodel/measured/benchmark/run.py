@@ -9,8 +9,8 @@ from dataclasses import replace
 from statistics import median
 from typing import Any
 
-from ... import _check
-from ..._progress import Stage
+from ..._base import check as _check
+from ..._base.progress import Stage
 from ...display import format_count, format_time
 from ...errors import InputError
 from ..cpu_cost import REMOVE_CAPACITY_ADVICE, SET_CORES_ADVICE

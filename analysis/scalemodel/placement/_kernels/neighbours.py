@@ -6,7 +6,7 @@ down.
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 
 
 @kernel

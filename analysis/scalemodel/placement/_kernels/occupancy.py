@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 from scalemodel._kernels.hashing import splitmix64
 
 NEVER = 1e-20  # probabilities and characteristic functions below this are left out

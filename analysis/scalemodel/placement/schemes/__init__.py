@@ -8,7 +8,7 @@ import inspect
 from collections.abc import Mapping
 from typing import Any
 
-from ..._check import known, nearest
+from ..._base.check import known, nearest
 from ...errors import InputError
 from ...topology import Nodes, Topology
 from ..placement import STATE_FORMAT, Placement

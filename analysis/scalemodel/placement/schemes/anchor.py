@@ -6,7 +6,7 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Words
+from ..._base.arrays import Words
 from ..placement import Positions
 from ._kernels import anchor as kernels
 from .stateful import BoundedBuckets

@@ -4,7 +4,7 @@ from bisect import bisect_left
 
 import numpy as np
 
-from ..._arrays import Bools, Floats, Ints
+from ..._base.arrays import Bools, Floats, Ints
 
 _TOLERANCE = 1e-11  # relative tolerance within which a target counts as an integer
 

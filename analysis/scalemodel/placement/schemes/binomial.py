@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from ..._arrays import Floats, Ints, Words
+from ..._base.arrays import Floats, Ints, Words
 from ..placement import Placement, Positions
 from ._kernels import binomial as kernels
 from .buckets import Buckets

@@ -7,9 +7,9 @@ from typing import Any, Literal
 
 import numpy as np
 
-from ..._arrays import Floats, Ints, Words
-from ..._check import number, whole
-from ..._lazy import Axes, pd
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.check import number, whole
+from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_share
 from ...errors import InputError
 from ...hashing import hash_keys

@@ -7,7 +7,7 @@ from typing import Any, ClassVar, Self
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
+from ..._base.arrays import Floats, Ints
 from ...errors import InputError
 from ...topology import Nodes, Topology, Weights, as_topology
 from ..flows import Flows, random_flows

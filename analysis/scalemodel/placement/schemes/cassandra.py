@@ -7,8 +7,8 @@ from typing import Any, Literal, Self
 
 import numpy as np
 
-from ..._arrays import Ints, Words
-from ..._check import quoted, whole
+from ..._base.arrays import Ints, Words
+from ..._base.check import quoted, whole
 from ...errors import InputError, InputTypeError
 from ...hashing import _integers_or_bytes, hash_keys, key_bytes
 from ...topology import Nodes, Topology, Weights

@@ -8,8 +8,8 @@ from typing import Any, Literal
 
 import numpy as np
 
-from ..._arrays import Bools, Floats, Ints, Words
-from ..._check import whole
+from ..._base.arrays import Bools, Floats, Ints, Words
+from ..._base.check import whole
 from ...errors import InputError
 from ...streams import stream
 from ...topology import Nodes

@@ -10,8 +10,8 @@ from typing import Any, Self
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Floats, Ints, Words
-from ..._check import whole
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.check import whole
 from ...errors import InputError
 from ...topology import LEVELS, Nodes, Topology, Weights, as_topology
 from ..placement import Placement, Positions

@@ -7,9 +7,9 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from ..._arrays import ArrayData, Floats, Ints
-from ..._check import labelled, nearest, share, whole
-from ..._lazy import pd
+from ..._base.arrays import ArrayData, Floats, Ints
+from ..._base.check import labelled, nearest, share, whole
+from ..._base.lazy import pd
 from ...display import Shown
 from ...errors import InputError, InputTypeError
 from ..placement import Positions

@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 
 FINE_LOG_EXCESS = 0x147700000
 """Amount by which the entries of Ceph's fine logarithm table exceed the formula documented with it."""

@@ -8,7 +8,7 @@ from typing import NamedTuple, Never
 
 import numpy as np
 
-from ..._check import nearest
+from ..._base.check import nearest
 from ...errors import InputError, InputTypeError
 
 UNIT_WEIGHT = 0x10000

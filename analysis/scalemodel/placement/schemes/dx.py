@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import cached_property
 
-from ..._arrays import Words
+from ..._base.arrays import Words
 from ..placement import Positions
 from ._kernels import dx as kernels
 from .stateful import BoundedBuckets

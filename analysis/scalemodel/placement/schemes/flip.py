@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from ..._arrays import Words
+from ..._base.arrays import Words
 from ..placement import Positions
 from ._kernels import flip as kernels
 from .buckets import Buckets

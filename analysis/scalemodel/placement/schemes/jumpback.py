@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Literal
 
-from ..._arrays import Words
+from ..._base.arrays import Words
 from ...topology import Nodes
 from ..placement import Positions
 from ._kernels import jumpback as kernels

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 import numpy as np
 
-from ..._arrays import Ints, Words
+from ..._base.arrays import Ints, Words
 from ..._kernels.hashing import md5_digests
 from ...errors import InputError
 from ...hashing import hash_keys, key_bytes

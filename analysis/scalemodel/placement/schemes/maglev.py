@@ -6,7 +6,7 @@ from typing import Literal
 
 import numpy as np
 
-from ..._check import whole
+from ..._base.check import whole
 from ...errors import InputError
 from ...hashing import hash_keys, key_bytes
 from ...topology import Nodes, Weights

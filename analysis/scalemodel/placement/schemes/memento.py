@@ -5,7 +5,7 @@ from functools import cached_property
 
 import numpy as np
 
-from ..._arrays import Words
+from ..._base.arrays import Words
 from ...hashing import hash_keys
 from ..placement import Positions
 from ._kernels import jump

@@ -6,8 +6,8 @@ from typing import Any, Literal
 
 import numpy as np
 
-from ..._arrays import Floats, Ints, Words
-from ..._check import whole
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.check import whole
 from ...hashing import hash_keys, key_bytes
 from ...topology import Nodes
 from ..placement import Placement, Positions, interval_lengths

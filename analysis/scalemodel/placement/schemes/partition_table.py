@@ -10,9 +10,9 @@ from typing import Any, Self
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Floats, Ints, Words
-from ..._check import whole
-from ..._lazy import pd
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.check import whole
+from ..._base.lazy import pd
 from ...errors import InputError, InputTypeError
 from ...streams import stream
 from ...topology import Nodes, Topology, TopologyLike, Weights, placed_nodes

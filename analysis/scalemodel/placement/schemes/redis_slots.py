@@ -7,9 +7,9 @@ from typing import Any, Self
 
 import numpy as np
 
-from ..._arrays import ArrayData, Words
-from ..._check import labelled
-from ..._lazy import pa, pd
+from ..._base.arrays import ArrayData, Words
+from ..._base.check import labelled
+from ..._base.lazy import pa, pd
 from ...errors import InputError
 from ...hashing import Integers, KeyBytes, Keys, _as_bytes, _integers_or_bytes
 from ...streams import stream

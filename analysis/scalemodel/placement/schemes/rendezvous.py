@@ -7,8 +7,8 @@ from typing import Any, Literal, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Floats, Ints, Words
-from ..._lazy import pa
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.lazy import pa
 from ...errors import InputError
 from ...hashing import _integers_or_bytes, hash_keys, key_bytes
 from ...topology import Nodes, Weights

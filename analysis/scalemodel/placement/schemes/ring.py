@@ -9,8 +9,8 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from ..._arrays import Ints, Words
-from ..._check import warn, whole
+from ..._base.arrays import Ints, Words
+from ..._base.check import warn, whole
 from ...errors import InputError
 from ...hashing import key_bytes
 from ...topology import Nodes, Weights

@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
-from ..._check import whole
-from ..._lazy import Axes, pd
+from ..._base.arrays import Floats, Ints
+from ..._base.check import whole
+from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_count, format_share
 from ...errors import InputError
 from ...topology import Nodes, Topology

@@ -7,7 +7,7 @@ from functools import cached_property
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Floats, Ints, Words
+from ..._base.arrays import Floats, Ints, Words
 from ...hashing import hash_keys
 from ..placement import Placement, Positions
 from ._kernels import slots as kernels

@@ -7,8 +7,8 @@ from typing import Self
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
-from ..._check import whole
+from ..._base.arrays import Floats, Ints
+from ..._base.check import whole
 from ...errors import InputError
 from ...topology import Nodes
 from ..flows import Flows, random_flows

@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from ..._arrays import Floats, Ints
-from ..._lazy import Axes, pd
+from ..._base.arrays import Floats, Ints
+from ..._base.lazy import Axes, pd
 from ...display import Shown, axes
 from ...errors import InputError
 from ...units import GB, MB, GiB, KiB, MiB

@@ -8,9 +8,9 @@ from typing import Any, Literal, Self, get_args
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from ..._arrays import Floats, Ints, Words
-from ..._check import one_of, quoted, whole
-from ..._lazy import pd
+from ..._base.arrays import Floats, Ints, Words
+from ..._base.check import one_of, quoted, whole
+from ..._base.lazy import pd
 from ...errors import InputError, InputTypeError
 from ...topology import Nodes, Weights
 from ..evenness import Balance

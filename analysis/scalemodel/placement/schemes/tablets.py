@@ -8,10 +8,10 @@ from typing import Any, Literal, Self, get_args
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from ..._arrays import Floats, Ints
-from ..._check import amounts, floats, one_of, quoted, whole
-from ..._keys import key_column
-from ..._lazy import Axes, pd
+from ..._base.arrays import Floats, Ints
+from ..._base.check import amounts, floats, one_of, quoted, whole
+from ..._base.keys import key_column
+from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_bytes, format_count
 from ...errors import InputError, InputTypeError
 from ...hashing import hash_keys

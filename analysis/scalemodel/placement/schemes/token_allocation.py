@@ -12,7 +12,7 @@ from fractions import Fraction
 
 import numpy as np
 
-from ..._arrays import Ints
+from ..._base.arrays import Ints
 from ...errors import InputError
 from ...topology import Topology
 from ._kernels import cassandra as kernels

@@ -1,6 +1,6 @@
 """The checks of an evaluation, as a tuple that is also a table."""
 
-from ..._lazy import pd
+from ..._base.lazy import pd
 from ..._planner.checks import Check
 from ..values.text import counted
 

@@ -5,11 +5,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
-from ..._lazy import Axes, pd
+from ..._base.lazy import Axes, pd
+from ..._base.terminal import wrap
 from ..._planner import situations as planner
 from ..._planner.checks import Check, Target, first_failure, missed_checks
 from ..._planner.fix import Rebuild
-from ..._terminal import wrap
 from ...display import format_count
 from ...stores import store_of
 from ..cluster_model.checks.explanation import Explanation, explain

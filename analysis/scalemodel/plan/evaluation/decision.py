@@ -8,7 +8,8 @@ from functools import cached_property, partial
 from itertools import islice
 from typing import Any, Generic, TypeVar, cast
 
-from ..._lazy import pd
+from ..._base.lazy import pd
+from ..._base.progress import Stage, Watched, steps
 from ..._planner.checks import Check, checks, first_failure, holds, missed_checks, uncovered
 from ..._planner.fix import Fix, FixSearch, Lookahead, Rebuild, Search, find_fixes, search_of
 from ..._planner.headroom import LoadLimit, headroom
@@ -16,7 +17,6 @@ from ..._planner.interface import Change, M, needs_quota
 from ..._planner.moves import ALL_MOVES, RESIZES, KeyChange, MoveChoice
 from ..._planner.rule import recommended_of
 from ..._planner.situations import Situation
-from ..._progress import Stage, Watched, steps
 from ...units import years
 from ..cluster_model.state.bill import Bill, BilledModel
 from ..cluster_model.state.uncertain_defaults import Stated, Variation

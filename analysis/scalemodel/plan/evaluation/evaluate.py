@@ -2,7 +2,7 @@
 
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from ... import _check
+from ..._base import check as _check
 from ..._planner.moves import ALL_MOVES, MoveChoice
 from ...errors import InputTypeError
 from ...workload import Workload

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Iterable, Mapping, Sequence
 
-from ..._lazy import pd
+from ..._base.lazy import pd
 from ..cluster_model.state.bill import STATED_PRICE, price_basis
 from ..cluster_model.state.costs import billed_by_units, billed_on_demand, currency_of
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK

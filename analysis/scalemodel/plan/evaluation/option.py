@@ -3,9 +3,9 @@
 from dataclasses import dataclass, field, fields
 from typing import Any
 
+from ..._base.reprs import summarised
 from ..._planner.fix import Fix
 from ..._planner.moves import Disruption
-from ..._reprs import summarised
 
 
 @summarised("label", "nodes", "cost", "months", "disruption", "change")

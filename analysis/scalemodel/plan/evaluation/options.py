@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from ..._lazy import pd
+from ..._base.lazy import pd
+from ..._base.reprs import short_repr
 from ..._planner.fix import Search
-from ..._reprs import short_repr
 from .display.option_table import options_html, options_text
 from .option import OPTION_FIELDS
 from .option import Option as Option

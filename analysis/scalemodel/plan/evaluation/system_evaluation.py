@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ..._lazy import Axes, pd
+from ..._base.lazy import Axes, pd
 from ..._planner.checks import COST, Check, Target
 from ..._planner.fix import Rebuild
 from ..._planner.situations import MEAN, Situation

@@ -8,13 +8,13 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, ClassVar, Generic, cast
 
-from ..._lazy import Axes
+from ..._base.lazy import Axes
+from ..._base.reprs import short_repr
+from ..._base.terminal import WIDTH, bullet, table_text, wrap
 from ..._planner.checks import Check, Target
 from ..._planner.fix import Fix, Search
 from ..._planner.interface import M, needs_quota
 from ..._planner.situations import Situation
-from ..._reprs import short_repr
-from ..._terminal import WIDTH, bullet, table_text, wrap
 from ...display import Shown, html_text
 from ..cluster_model.state.bill import BilledModel
 from ..cluster_model.state.uncertain_defaults import Variation

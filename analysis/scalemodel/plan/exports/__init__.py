@@ -3,7 +3,7 @@
 import json
 from typing import TYPE_CHECKING, Any, Literal, get_args
 
-from ... import _check
+from ..._base import check as _check
 from ...errors import InputError
 from ..file.descriptions.plan_type import only_for_clusters
 from ..monitoring.metrics import Metrics

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from textwrap import wrap
 from typing import Any, NamedTuple
 
-from ..._toml import quoted
+from ..._io.toml import quoted
 from ...display import format_bytes, format_count, format_share, format_time
 from ..cluster_model.checks.targets import MEASURES
 from ..cluster_model.state.rebuilding import rebuild_growth

@@ -6,7 +6,7 @@ from string import Template
 
 import numpy as np
 
-from ..._toml import quoted
+from ..._io.toml import quoted
 from ...workload import Uniform, Workload
 from ..questions.load_profile import LoadCourse
 from .escaping import jmeter_name

@@ -7,10 +7,10 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import quote
 
-from ... import _check
+from ..._base import check as _check
+from ..._io.toml import quoted
 from ..._planner.headroom import headroom
 from ..._planner.situations import Situation
-from ..._toml import quoted
 from ...display import format_time
 from ...services.components import Request
 from ...workload import ConstantLoad, DiurnalLoad, Workload

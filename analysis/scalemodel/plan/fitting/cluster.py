@@ -1,6 +1,6 @@
 """Derive the plan of a cluster from measurements: workload, latency and node capacity."""
 
-from ... import _check
+from ..._base import check as _check
 from ...measured import Measurement
 from ...measured.load import MeasuredLoad
 from ...workload import Trace

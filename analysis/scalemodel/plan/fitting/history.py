@@ -8,9 +8,9 @@ from typing import Any
 
 import numpy as np
 
+from ..._io.toml import comment, toml
 from ..._tables import plain
 from ..._tables.column_units import CELL_MULTIPLES
-from ..._toml import comment, toml
 from ...display import format_bytes
 from ...errors import InputError, prefixed
 from ...measured.files import File

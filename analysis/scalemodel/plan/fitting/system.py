@@ -11,9 +11,9 @@ from typing import Any, NamedTuple, cast
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._lazy import pd
-from ..._toml import comment, commented, key, toml
+from ..._base.arrays import Floats
+from ..._base.lazy import pd
+from ..._io.toml import comment, commented, key, toml
 from ...display import Shown, format_count, format_share, format_time
 from ...errors import InputError
 from ...measured.call_graph import CallGraph, Visit

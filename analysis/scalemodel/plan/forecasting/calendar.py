@@ -7,8 +7,8 @@ from typing import cast
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._lazy import pd
+from ..._base.arrays import Floats
+from ..._base.lazy import pd
 from ...units import days, years
 from ..file.tables.timeline import MONTH, Timeline
 from ..history.months import first_day, month_name, month_of

@@ -5,8 +5,8 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._lazy import Axes
+from ..._base.arrays import Floats
+from ..._base.lazy import Axes
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ..._planner.situations import Demand
 from ...units import years
 from ..file.tables.timeline import Timeline

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, cast
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ..._planner.checks import holds
 from ..._planner.fix import Fix, Lookahead, Rebuild, Search, find_fixes
 from ..._planner.headroom import headroom

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._mapping import FrozenMapping
+from ..._base.mapping import FrozenMapping
 from .demand import quantile
 from .schedule import Schedule, Size
 

@@ -5,7 +5,7 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from .demand import DemandPaths
 from .models import GrowingModel
 

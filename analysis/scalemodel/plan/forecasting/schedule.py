@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
+from ..._base.arrays import Floats, Ints
 from ..._planner.checks import Target, holds, missed_checks, without_cost
 from ..._planner.fix import Fix
 from ..._planner.headroom import MAX_FACTOR, TOLERANCE, LoadLimit, headroom, highest

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ...units import days
 from .months import date_of
 from .reading import FilledSeries, Gap, ShortLastRow, ShortSeries

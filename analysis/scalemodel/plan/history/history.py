@@ -9,9 +9,9 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
-from ..._check import MAX_QUANTITY, number, quoted
-from ..._files import HeldData
+from ..._base.arrays import Floats, Ints
+from ..._base.check import MAX_QUANTITY, number, quoted
+from ..._io.files import HeldData
 from ..._tables import plain
 from ..._tables.column_units import has_decimals, unit_text, words_of
 from ...display import format_time

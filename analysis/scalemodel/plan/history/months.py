@@ -8,9 +8,9 @@ from itertools import pairwise
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._check import quoted
-from ..._progress import steps
+from ..._base.arrays import Floats
+from ..._base.check import quoted
+from ..._base.progress import steps
 from ..._tables import dates
 from ...errors import InputError
 from ...units import days

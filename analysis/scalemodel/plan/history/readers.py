@@ -13,8 +13,8 @@ from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
-from ..._check import quoted
-from ..._progress import Stage
+from ..._base.check import quoted
+from ..._base.progress import Stage
 from ..._tables import Table, Text, plain
 from ..._tables.column_units import parse_cells
 from ..._tables.layout import is_empty

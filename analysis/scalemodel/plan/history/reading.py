@@ -4,7 +4,7 @@ import datetime
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..._check import quoted
+from ..._base.check import quoted
 from ..._tables.column_units import period_text
 from ...display import format_bytes
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._check import quoted
+from ..._base.arrays import Floats
+from ..._base.check import quoted
 from ...errors import InputError, malformed_as
 from ...measured.prometheus_server import warnings_of
 from .months import from_numbers, parse_times

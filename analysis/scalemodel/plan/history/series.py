@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 
 
 class Samples(NamedTuple):

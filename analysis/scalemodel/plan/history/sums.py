@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ..._tables.column_units import words_of
 from ...errors import InputError
 from ...units import days

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats, Ints
+from ..._base.arrays import Floats, Ints
 from ...streams import stream
 from ...units import days, years
 from .history import History

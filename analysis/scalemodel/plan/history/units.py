@@ -3,8 +3,8 @@
 import re
 from typing import Literal, NamedTuple
 
-from ..._arrays import Floats
-from ..._check import quoted
+from ..._base.arrays import Floats
+from ..._base.check import quoted
 from ..._tables.column_units import ColumnUnit, has_decimals, rate_in_cell, unit_in_name, words_of
 from ...errors import InputError
 from .series import Series

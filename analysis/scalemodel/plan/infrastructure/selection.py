@@ -8,8 +8,8 @@ from functools import lru_cache
 from pathlib import Path
 from typing import TypeVar
 
-from ... import _check
-from ..._files import check_file_name
+from ..._base import check as _check
+from ..._io.files import check_file_name
 from ...errors import InputError, prefixed
 from . import aws, operators
 from .documents import FORMAT_HINT, head_of, read_documents

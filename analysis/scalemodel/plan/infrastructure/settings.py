@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal, TypeVar
 
-from ..._toml import printable
+from ..._io.toml import printable
 from ...errors import InputError
 from ..values.text import listed
 

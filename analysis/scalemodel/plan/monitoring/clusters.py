@@ -5,7 +5,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 
-from ..._toml import quoted
+from ..._io.toml import quoted
 from ...errors import InputError
 from ...measured.prometheus_server import PrometheusServer
 from .discovery import POINTS_PER_SEARCH, Coverage

@@ -4,7 +4,7 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 
-from ... import _check
+from ..._base import check as _check
 from ...errors import InputError
 from ...stores.exporter import LatencyHistogram
 from ...stores.placing import Placing

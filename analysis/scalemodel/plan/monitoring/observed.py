@@ -9,10 +9,10 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ... import _check
-from ..._arrays import Floats
-from ..._lazy import Axes, pd
-from ..._terminal import table_text
+from ..._base import check as _check
+from ..._base.arrays import Floats
+from ..._base.lazy import Axes, pd
+from ..._base.terminal import table_text
 from ...display import PALETTE, Shown, axes, format_count, format_share, format_time, html_table, plot_text
 from ...errors import InputError
 from ...measured.prometheus_server import PrometheusServer

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ...display import format_time
 from ...errors import InputError
 from ...latency import Histogram, from_histogram

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass, field, replace
 
-from ... import _check
+from ..._base import check as _check
 from ...errors import InputError
 from ...stores import Store, store_of
 from ...stores.exporter import LatencyHistogram

@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats
-from ..._progress import Stage
+from ..._base.arrays import Floats
+from ..._base.progress import Stage
 from ...errors import InputError
 from ...measured.prometheus_server import PrometheusServer
 from ...stores.exporter import Exporter, Selectors

@@ -8,7 +8,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..._toml import comment, printable, quoted
+from ..._io.toml import comment, printable, quoted
 from ...display import format_count, format_time
 from ...measured.prometheus_server import PrometheusServer
 from ...units import days

@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from ... import _check
+from ..._base import check as _check
 from ...errors import InputError
 from ..file.tables.amounts import BANDWIDTH, Amount
 from ..values.quantity import quantity

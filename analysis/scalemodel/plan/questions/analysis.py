@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, ClassVar, cast
 
+from ..._base.progress import Watched
 from ..._planner.fix import Fix
 from ..._planner.moves import NODES, KeyChange, Move
-from ..._progress import Watched
 from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel

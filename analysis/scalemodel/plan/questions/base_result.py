@@ -6,8 +6,8 @@ from functools import cached_property
 from itertools import islice
 from typing import Any, ClassVar
 
-from ..._lazy import Axes
-from ..._reprs import short_repr
+from ..._base.lazy import Axes
+from ..._base.reprs import short_repr
 from ...display import Answer, Shown
 from ..cluster_model.state.uncertain_defaults import End, Variation
 from ..cluster_model.wording.notes import hit_ratio_note

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ..._lazy import Axes, pd
+from ..._base.lazy import Axes, pd
 from ...display import PALETTE, plot_text
 
 if TYPE_CHECKING:

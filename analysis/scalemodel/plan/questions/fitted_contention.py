@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ..._arrays import Floats
+from ..._base.arrays import Floats
 from ...capacity.load_curve import LoadCurve, stretch
 from ...latency import Latency
 from ..file.tables.latency import MAX_CONTENTION

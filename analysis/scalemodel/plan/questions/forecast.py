@@ -7,10 +7,10 @@ from typing import Any
 
 import numpy as np
 
-from ... import _check
-from ..._arrays import Floats
-from ..._lazy import Axes, pd
-from ..._terminal import bullet, table_text, wrap
+from ..._base import check as _check
+from ..._base.arrays import Floats
+from ..._base.lazy import Axes, pd
+from ..._base.terminal import bullet, table_text, wrap
 from ...display import Shown, format_bytes
 from ...errors import InputError
 from ..cluster_model.state.bill import Bill

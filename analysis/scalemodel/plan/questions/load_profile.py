@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from ... import _check
-from ..._lazy import Axes, pd
+from ..._base import check as _check
+from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_count, format_time
 from ...units import days
 from ...workload import Workload

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from ... import _check
-from ..._lazy import Axes, pd
+from ..._base import check as _check
+from ..._base.lazy import Axes, pd
 from ..._planner.fix import Fix
 from ..._planner.moves import NODES
 from ...display import Shown, format_count, format_time

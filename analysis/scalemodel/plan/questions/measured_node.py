@@ -9,9 +9,9 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ..._lazy import Axes, pd
-from ..._mapping import without_none
-from ..._toml import comment, commented, toml
+from ..._base.lazy import Axes, pd
+from ..._base.mapping import without_none
+from ..._io.toml import comment, commented, toml
 from ...capacity import USLFit, fit_usl
 from ...capacity.load_curve import stretch
 from ...display import Shown, axes, format_count, format_time

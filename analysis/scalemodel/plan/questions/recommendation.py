@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from ..._lazy import Axes, pd
+from ..._base.lazy import Axes, pd
 from ..._planner.fix import Fix
 from ...display import Shown
 from ...workload import Workload

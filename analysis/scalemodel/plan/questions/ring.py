@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ..._array_cache import array_cache
-from ..._arrays import Floats
+from ..._base.array_cache import array_cache
+from ..._base.arrays import Floats
 from ...cluster.load import fullest
 from ...stores.placing import Consistency
 from ..cluster_model.design.design import Design

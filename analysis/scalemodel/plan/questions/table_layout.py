@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable, Sequence
 from textwrap import fill
 
-from ..._terminal import MAX_UNBROKEN_CELL, WIDTH, table_rows, table_text, wrap
+from ..._base.terminal import MAX_UNBROKEN_CELL, WIDTH, table_rows, table_text, wrap
 
 NARROW_CELL_WIDTH = 10
 """Width to which cells are wrapped if the table would otherwise be split."""

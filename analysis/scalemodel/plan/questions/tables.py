@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..._lazy import Axes, pd
+from ..._base.lazy import Axes, pd
 from ...availability.loss_causes import DISKS, SIMULTANEOUS_FAILURES
 from ...display import MOST_ROWS, Shown, format_count, format_share, html_table, significant
 from ..cluster_model.design.clients import MAX_RECOVERY_TIME

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from ..._lazy import pd
+from ..._base.lazy import pd
 from ..cluster_model.wording.figures import in_words
 from ..evaluation.cluster_evaluation import Evaluation
 from ..evaluation.display.wording import context_text, keys_sentence, without_context

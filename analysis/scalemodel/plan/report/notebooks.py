@@ -13,10 +13,10 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ... import _check
-from ..._files import read_toml, shipped
-from ..._mapping import without_none
-from ..._progress import paused, steps
+from ..._base import check as _check
+from ..._base.mapping import without_none
+from ..._base.progress import paused, steps
+from ..._io.files import read_toml, shipped
 from ...errors import InputError
 from ..questions import QUESTIONS, Result
 

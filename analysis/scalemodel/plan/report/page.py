@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
-from ..._progress import steps
+from ..._base.progress import steps
 from ...display import format_count
 from ..evaluation.scenarios.odds import simulate_scenarios
 from ..evaluation.verdict import Verdict

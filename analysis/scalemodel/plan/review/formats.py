@@ -5,9 +5,9 @@ import tomllib
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
+from ..._base.terminal import wrap
+from ..._io.toml import printable
 from ..._tables import Text
-from ..._terminal import wrap
-from ..._toml import printable
 from ...errors import InputError
 from ..file.inputs.differences import current_name, flattened
 from ..values.text import joined

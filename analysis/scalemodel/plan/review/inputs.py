@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from ..._files import read_toml
+from ..._io.files import read_toml
 from ..file import read_tables
 from ..file.inputs.differences import KeyValue, differences, flattened, value_text
 from ..infrastructure.documents import is_infrastructure_file

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
-from ..._toml import context_lines
+from ..._io.toml import context_lines
 from ...errors import InputError
 from ..cluster_model.design.calibration import Calibration
 from ..cluster_model.wording.calibration_notes import CalibratedComponent

@@ -7,7 +7,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from ..._files import read_toml
+from ..._io.files import read_toml
 from ..file.inputs.differences import flattened
 from .result import UNREADABLE
 from .revision import Revision

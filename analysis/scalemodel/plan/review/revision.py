@@ -11,7 +11,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import IO, Any
 
-from ..._files import read_toml
+from ..._io.files import read_toml
 from ...errors import InputError
 from ..infrastructure.documents import is_infrastructure_file
 from ..infrastructure.selection import is_terraform_plan

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from ..._toml import toml
+from ..._io.toml import toml
 from ..evaluation.display.speed_wording import scaled_note
 from ..file.inputs.differences import value_text
 from ..file.inputs.editing import BaseDescription

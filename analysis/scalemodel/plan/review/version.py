@@ -7,7 +7,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from ..._mapping import FrozenMapping
+from ..._base.mapping import FrozenMapping
 from ..evaluation.verdict import Verdict, finite
 from ..file.descriptions.overrides import tables_to_override
 from ..file.inputs.differences import KeyValue, inputs_of

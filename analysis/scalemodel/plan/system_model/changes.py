@@ -3,10 +3,10 @@
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from ..._io.toml import toml
 from ..._planner import moves
 from ..._planner.interface import Remedy
 from ..._planner.moves import Move
-from ..._toml import toml
 from ...display import format_share
 from ...services.components import Part
 from ...services.queue_rules import QueueRules

@@ -4,7 +4,7 @@ import math
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ..._mapping import without_none
+from ..._base.mapping import without_none
 from ..._planner.checks import Check, Target, missed_checks
 from ...display import format_share
 from ...services.causes import LatencyCause

@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from ..._array_cache import array_cache
+from ..._base.array_cache import array_cache
 from ...capacity import Smooth
 from ...latency import Histogram, Latency
 from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries

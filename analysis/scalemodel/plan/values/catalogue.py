@@ -11,7 +11,7 @@ from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any, Literal, NamedTuple
 
-from ... import _check
+from ..._base import check as _check
 from ..._tables import Table
 from ...errors import InputError
 from ...units import GB, MB, GiB, MiB

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import cache, cached_property, lru_cache
 from statistics import median
 
-from ... import _check
+from ..._base import check as _check
 from ...errors import InputError
 from ...stores import Store, all_stores, find_store, store_of
 from ...stores.machine_classes import MAXMEMORY_GIB, MAXMEMORY_SHARE, Family, MachineClasses

@@ -9,8 +9,8 @@ from functools import cache, lru_cache
 from pathlib import Path
 from typing import NamedTuple
 
-from ... import _check
-from ..._files import check_file_name
+from ..._base import check as _check
+from ..._io.files import check_file_name
 from ..._tables import Table
 from ...errors import InputError, prefixed
 from ...units import GiB, years

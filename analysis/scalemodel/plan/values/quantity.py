@@ -11,8 +11,8 @@ from typing import Any, Self
 import numpy as np
 from numpy.typing import ArrayLike
 
-from ... import _check
-from ..._arrays import Floats
+from ..._base import check as _check
+from ..._base.arrays import Floats
 from ...errors import InputError
 from ...latency import Latency, from_percentiles
 from .unit_names import UNITS, Kind, factor

@@ -7,7 +7,7 @@ from itertools import combinations
 from statistics import fmean
 from typing import Any
 
-from ..._files import shipped
+from ..._io.files import shipped
 from .note import Note, assumed
 
 SOURCE = "mean pings between AWS regions in 2020 and Google Cloud regions in 2019: github.com/vitorenesduarte/fantoch"

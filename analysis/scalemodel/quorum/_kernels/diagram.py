@@ -7,7 +7,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, kernel
 
 
 @compiled_late

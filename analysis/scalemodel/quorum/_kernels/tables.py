@@ -5,7 +5,7 @@ Bit i of s stands for node i. A table is a row of 64-bit words.
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, kernel
 
 ONE = np.uint64(1)
 ZERO = np.uint64(0)

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 from scalemodel.latency._kernels.draws import STEP, bin_of, mixed, quantile
 
 BY_TIME, SHUFFLED, AS_GIVEN = range(3)

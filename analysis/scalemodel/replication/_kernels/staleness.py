@@ -4,8 +4,8 @@ from functools import partial
 
 import numpy as np
 
-from scalemodel._jit import SHORT, compiled_late
-from scalemodel._jit import short_kernel as kernel
+from scalemodel._base.jit import SHORT, compiled_late
+from scalemodel._base.jit import short_kernel as kernel
 
 AT, BY, BEFORE, AFTER, NOT_BEFORE = range(5)
 """The rows for an event and a time: at that time (a weight), at or before, before, after, and at or after."""

@@ -14,7 +14,7 @@ decision depends on floating-point rounding.
 
 import numpy as np
 
-from scalemodel._jit import helper, kernel
+from scalemodel._base.jit import helper, kernel
 
 NO_BREAKER = np.zeros(1)
 

@@ -1,6 +1,6 @@
 """The event queue: a heap of times, each with the number of its owner."""
 
-from scalemodel._jit import helper
+from scalemodel._base.jit import helper
 
 
 @helper

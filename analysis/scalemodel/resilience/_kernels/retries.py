@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from scalemodel._jit import helper
+from scalemodel._base.jit import helper
 
 AT_ONCE, FIXED, EXPONENTIAL, FULL, EQUAL, DECORRELATED = range(6)
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from scalemodel._jit import bare, kernel
+from scalemodel._base.jit import bare, kernel
 from scalemodel.latency._kernels.draws import STEP, mixed, quantile
 from scalemodel.resilience._kernels.events import pop, push
 

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 
 U64 = np.uint64
 GOLDEN = U64(0x9E3779B97F4A7C15)

@@ -11,7 +11,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, formula, inlined, kernel
+from scalemodel._base.jit import compiled_late, formula, inlined, kernel
 
 ROUNDING = 64 * 2.0**-52
 """An upper bound on the rounding error of a cumulative share, as a fraction of all requests."""

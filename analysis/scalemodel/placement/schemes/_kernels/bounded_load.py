@@ -9,7 +9,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import fmix64
 from scalemodel._kernels.interruptible import interruptible, must_stop
 

@@ -9,7 +9,7 @@ from functools import partial
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 
 ONE = np.uint64(1)
 

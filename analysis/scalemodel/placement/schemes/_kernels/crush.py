@@ -17,9 +17,9 @@ devices : int64[devices, 2]
 
 import numpy as np
 
-from scalemodel._jit import inlined, instructions, kernel
+from scalemodel._base.jit import inlined, instructions, kernel
+from scalemodel._base.lazy import types
 from scalemodel._kernels.interruptible import interruptible, must_stop
-from scalemodel._lazy import types
 
 U32 = np.uint32
 LANES = 8

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import inlined
+from scalemodel._base.jit import inlined
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
 from .engines import hash1

@@ -5,7 +5,7 @@ Results are Java longs with the sign removed. Salts are Java's 32-bit integers, 
 
 import numpy as np
 
-from scalemodel._jit import inlined
+from scalemodel._base.jit import inlined
 from scalemodel._kernels.hashing import fmix64
 
 POSITIVE = np.uint64(0x7FFFFFFFFFFFFFFF)

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import leading_zeros
 
 from .engines import hash1, hash2, hash3

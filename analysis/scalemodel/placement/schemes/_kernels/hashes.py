@@ -5,7 +5,7 @@ As in `scalemodel._kernels.hashing`, a key is ``data[start:stop]``; a batch is c
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import last_bytes, leading_zeros, of_texts, rotate64, word64
 
 U32 = np.uint32

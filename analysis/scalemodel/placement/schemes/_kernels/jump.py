@@ -8,7 +8,7 @@ import math
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 
 TILE = 128
 MORE = 4  # jumps after the first clearing, until the next one

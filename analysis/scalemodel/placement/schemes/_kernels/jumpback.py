@@ -7,7 +7,7 @@ the last bucket draws again until it falls into that range or before it.
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import bit_count, splitmix64
 
 from .hashes import highest_bit

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 
 WORD = np.uint64(6)  # 64 slots share a word of the bits that tell which are taken
 WITHIN = np.uint64(63)

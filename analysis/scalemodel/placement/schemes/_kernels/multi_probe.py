@@ -6,7 +6,7 @@ A probe finds the first point strictly after it, clockwise. Ties go to the earli
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import splitmix64
 from scalemodel._kernels.interruptible import interruptible, must_stop
 

@@ -6,7 +6,7 @@ if no other part of the row is in the node's domain.
 
 import numpy as np
 
-from scalemodel._jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, kernel
 from scalemodel._kernels.hashing import high_product
 
 FAR = 1 << 62

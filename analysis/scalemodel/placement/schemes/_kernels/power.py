@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 
 from .engines import hash1, hash2
 from .hashes import highest_bit

@@ -9,7 +9,7 @@ from functools import partial
 
 import numpy as np
 
-from scalemodel._jit import inlined, kernel
+from scalemodel._base.jit import inlined, kernel
 from scalemodel._kernels.hashing import last_bytes, murmur32_finish, murmur32_mix, murmur32_scramble, word32
 from scalemodel._kernels.interruptible import interruptible, must_stop
 

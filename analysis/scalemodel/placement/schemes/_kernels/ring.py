@@ -8,7 +8,7 @@ the wrap-around.
 
 import numpy as np
 
-from scalemodel._jit import helper, inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 from scalemodel._kernels.hashing import xxh64_bytes
 from scalemodel._kernels.interruptible import interruptible, must_stop
 

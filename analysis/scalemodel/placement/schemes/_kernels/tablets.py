@@ -7,7 +7,7 @@ new tablet and the number of its parent.
 
 import numpy as np
 
-from scalemodel._jit import kernel
+from scalemodel._base.jit import kernel
 
 
 @kernel

@@ -6,8 +6,8 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....cluster import ClusterLatency
 from ....display import Shown, axes, html_table, plot_text
 from ....errors import InputError

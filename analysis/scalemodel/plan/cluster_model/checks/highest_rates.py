@@ -8,10 +8,10 @@ from typing import Self
 
 import numpy as np
 
-from ...._mapping import without_none
+from ...._base.mapping import without_none
+from ...._base.special import highest_passing
 from ...._planner.checks import Metric, Target
 from ...._planner.headroom import SOLVED_TOLERANCE, highest, load_at
-from ...._special import highest_passing
 from ....capacity.cluster_latency import late_excess
 from ....workload import DiurnalLoad, ObjectSize, Popularity, Workload
 from ..design.connections import CONNECTIONS, POOL

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ....cluster.load import placements_for_chance
 from ....workload import Uniform, Workload
 from ..design.design import Design

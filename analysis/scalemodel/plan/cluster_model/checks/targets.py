@@ -6,8 +6,8 @@ from dataclasses import dataclass, fields, replace
 from itertools import pairwise
 from typing import Any, Literal, NamedTuple, get_args
 
-from .... import _check
-from ...._mapping import FrozenMapping
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
 from ....display import format_share, format_time
 from ....errors import InputError
 from ....stores.resources import MAX_FILL

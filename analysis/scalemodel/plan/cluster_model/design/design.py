@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 
-from .... import _check
-from ...._mapping import FrozenMapping
-from ...._reprs import summarised
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
+from ...._base.reprs import summarised
 from ....capacity.load_curve import stretch
 from ....cluster import Cluster, HotKey, Need
 from ....errors import InputError

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ....cluster import ClusterLatency, Loaded, Profile
 from ....cluster.loaded import loaded_tables
 from ....cluster.resources import READ_TASKS, ResourceDemand, resource_profile

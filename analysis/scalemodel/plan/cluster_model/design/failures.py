@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from .... import _check
-from ...._array_cache import array_cache
-from ...._arrays import Bools
+from ...._base import check as _check
+from ...._base.array_cache import array_cache
+from ...._base.arrays import Bools
 from ....cluster import Cluster
 from ....cluster.failures import OtherTables, worst_with_tables
 from ....cluster.tables import Coordinator

@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...._array_cache import array_cache
-from ...._arrays import Floats, Ints
+from ...._base.array_cache import array_cache
+from ...._base.arrays import Floats, Ints
 from ....cluster import Cluster
 from ....cluster.placing import SINGLE_RACK_EXCESS
 from ....cluster.shares import fitted_shares, node_shares, resampled, with_even_leaders, with_fullest_share

@@ -8,7 +8,7 @@ would a failure that hardly adds to the guessed busiest node.
 from collections.abc import Mapping
 from dataclasses import replace
 
-from ...._array_cache import array_cache
+from ...._base.array_cache import array_cache
 from ....cluster import fullest
 from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand, resource_profile

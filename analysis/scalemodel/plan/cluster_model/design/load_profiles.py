@@ -4,7 +4,7 @@ import math
 from dataclasses import dataclass, replace
 from functools import cached_property, lru_cache
 
-from ...._array_cache import array_cache
+from ...._base.array_cache import array_cache
 from ....cache import CheResult
 from ....cluster import Cluster, Keys, Profile, together
 from ....cluster.failures import OtherTables

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import InputError, InputTypeError
 from ....workload import Uniform, Workload
 from ...values.catalogue import MachineType

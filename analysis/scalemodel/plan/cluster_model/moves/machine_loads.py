@@ -11,7 +11,7 @@ from typing import NamedTuple, Self
 
 import numpy as np
 
-from ...._arrays import Floats, Ints
+from ...._base.arrays import Floats, Ints
 from ....cache import CheResult
 from ....cluster import fullest
 from ....cluster.load import busiest_of

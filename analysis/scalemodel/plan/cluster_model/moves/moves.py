@@ -8,10 +8,10 @@ from functools import partial
 from itertools import islice
 from typing import Any
 
+from ...._base.progress import steps
 from ...._planner import moves
 from ...._planner.interface import Remedy
 from ...._planner.moves import rank_of
-from ...._progress import steps
 from ....errors import InputError
 from ....units import GB, MB, TB
 from ....workload import Workload

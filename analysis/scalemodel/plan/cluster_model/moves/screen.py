@@ -12,7 +12,7 @@ from typing import Literal, NamedTuple
 
 import numpy as np
 
-from ...._arrays import Floats, Ints
+from ...._base.arrays import Floats, Ints
 from ...._planner.situations import Situation
 from ....errors import InputError
 from ....workload import Workload

@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from ...._array_cache import array_cache
+from ...._base.array_cache import array_cache
 from ....cache import STRATEGIES, CheResult, che, expiring_lru
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....workload import ObjectSize, Popularity, Workload

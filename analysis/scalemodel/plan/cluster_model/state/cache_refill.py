@@ -6,7 +6,7 @@ from typing import Any
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ....cache import WarmUp, stampede
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....units import minutes

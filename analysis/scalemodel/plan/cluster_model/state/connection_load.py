@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...._array_cache import array_cache
+from ...._base.array_cache import array_cache
 from ....cluster import Loaded, Profile
 from ....cluster.load import band_of, busiest_of
 from ....cluster.resources import ResourceDemand, busiest_resource, resource_profile

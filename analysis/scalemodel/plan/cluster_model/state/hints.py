@@ -1,6 +1,6 @@
 """The replay of the writes that Cassandra's nodes missed while they were down. Until it ends, they hold stale data."""
 
-from ...._arrays import Bools
+from ...._base.arrays import Bools
 from ....stores import store_of
 from ....workload import Workload
 from ..design.design import Design

@@ -6,7 +6,7 @@ from functools import cached_property
 
 import numpy as np
 
-from ...._arrays import Floats, Ints
+from ...._base.arrays import Floats, Ints
 from ....workload import Popularity
 from ....workload.popularity import Groups
 

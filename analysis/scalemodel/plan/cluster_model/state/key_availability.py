@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from ...._array_cache import array_cache
-from ...._arrays import Ints
+from ...._base.array_cache import array_cache
+from ...._base.arrays import Ints
 from ....cluster import Cluster, Need, Route
 from ....failures import Failures, write_stalls_per_year
 from ....stores import store_of

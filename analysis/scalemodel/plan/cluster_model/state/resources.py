@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...._array_cache import array_cache
+from ...._base.array_cache import array_cache
 from ....cache import CheResult, che
 from ....cluster import fullest
 from ....cluster.resources import READ_TASKS, ResourceDemand, total_demand

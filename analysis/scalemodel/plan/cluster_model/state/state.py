@@ -9,7 +9,7 @@ from typing import cast
 
 import numpy as np
 
-from ...._mapping import without_none
+from ...._base.mapping import without_none
 from ....cache import CheResult, ExpiringResult
 from ....cluster import Band, Cluster, ClusterLatency, Loaded, Profile, fullest
 from ....cluster.load import busiest_of

@@ -6,7 +6,7 @@ from functools import cached_property
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ....capacity import Smooth
 from ....cluster import ClusterLatency
 from ....latency import Latency

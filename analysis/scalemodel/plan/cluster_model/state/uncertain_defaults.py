@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from typing import Any, Generic, TypeVar
 
-from ...._mapping import FrozenMapping
+from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import BandEnd, CacheUse, ObservedHits
 from ....display import format_bytes, format_count, format_share, format_time
 from ....failures import Failures

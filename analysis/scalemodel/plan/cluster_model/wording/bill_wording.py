@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 
-from ...._terminal import table_text, wrap
+from ...._base.terminal import table_text, wrap
 from ...values.text import joined, listed, money
 from ..state.bill import PART_LABELS, Bill, combined
 

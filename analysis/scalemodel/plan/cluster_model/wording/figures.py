@@ -4,7 +4,7 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ....cache import ExpiringResult, warm_up
 from ....display import format_bytes, format_count, format_share, format_time, nines
 from ....units import years

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 from textwrap import wrap
 from typing import Any
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_share, plot_text
 from ....services.components import System
 

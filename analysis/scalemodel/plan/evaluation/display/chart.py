@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import PALETTE, axes, plot_text
 from . import table
 from .table import TableEntry

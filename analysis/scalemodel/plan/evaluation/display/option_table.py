@@ -5,7 +5,7 @@ import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
-from ...._terminal import COLUMN_GAP, WIDTH, wrap
+from ...._base.terminal import COLUMN_GAP, WIDTH, wrap
 from ....display import html_text
 from ...values.text import money
 from ..option import Option

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from ...._lazy import Axes, pd
-from ...._terminal import wrap
+from ...._base.lazy import Axes, pd
+from ...._base.terminal import wrap
 from ....display import PALETTE, Shown, axes, format_share, plot_text
 from ...cluster_model.checks.measurements import MeasuredCluster
 from ...cluster_model.design.connections import CONNECTIONS

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, plot_text
 from ....errors import InputError
 from ....units import days

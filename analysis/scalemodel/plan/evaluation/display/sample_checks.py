@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ....display import format_bytes, format_count, format_share, format_time
 from ....units import days, hours
 from ...cluster_model.state.corrections import LATENCY_KEYS

@@ -7,8 +7,8 @@ from itertools import zip_longest
 from shutil import get_terminal_size
 from typing import NamedTuple
 
+from ...._base.terminal import COLUMN_GAP, WIDTH, wrap_cell
 from ...._planner.checks import Check
-from ...._terminal import COLUMN_GAP, WIDTH, wrap_cell
 from ....display import html_text
 
 MISSED_MARK = "✗"

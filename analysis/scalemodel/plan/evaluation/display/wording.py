@@ -5,13 +5,13 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 from typing import Any, Protocol
 
+from ...._io.toml import context_lines, toml
 from ...._planner.checks import Check, Target
 from ...._planner.fix import Attempt, Fix, Search
 from ...._planner.headroom import LoadLimit
 from ...._planner.interface import CapacityModel, Change
 from ...._planner.moves import REVERSIBLE_MOVES
 from ...._planner.situations import Situation
-from ...._toml import context_lines, toml
 from ...cluster_model.moves.changes import LOCAL_DISK_TRADEOFF
 from ...cluster_model.moves.moves import volume_text
 from ...cluster_model.state.bill import ASSUMED_PRICE, STATED_PRICE, Bill, BilledModel

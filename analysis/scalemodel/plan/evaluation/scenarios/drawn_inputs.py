@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from ...._arrays import Floats
-from ...._lazy import scipy
+from ...._base.arrays import Floats
+from ...._base.lazy import scipy
 from ....streams import stream
 from .sample_points import accepts, takes_whole_numbers
 

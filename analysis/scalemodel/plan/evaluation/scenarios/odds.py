@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .... import _check
-from ...._arrays import Floats
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.arrays import Floats
+from ...._base.lazy import Axes, pd
 from ....display import Shown, axes, format_share
 from ...cluster_model.checks.situations import cannot_lose
 from .scenarios import Scenarios, round_up_nodes

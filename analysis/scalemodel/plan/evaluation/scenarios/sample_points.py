@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Self
 import numpy as np
 from numpy.typing import ArrayLike
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ....errors import BAD_INPUT
 
 if TYPE_CHECKING:

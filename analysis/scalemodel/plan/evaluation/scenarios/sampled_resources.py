@@ -9,7 +9,7 @@ from typing import Any
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ...cluster_model.moves.machine_loads import DiskUse
 from .sample_points import SamplePoints
 

@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .... import _check
-from ...._arrays import Floats
+from ...._base import check as _check
+from ...._base.arrays import Floats
 from ...._planner.headroom import highest
 from ....capacity import MOST_TIMES
 from ....errors import InputError

@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Any, NamedTuple
 
-from ...._mapping import without_none
+from ...._base.mapping import without_none
 from ....cache.observed_hits import ObservedHits
 from ....cluster import fullest
 from ....cluster.resources import ResourceDemand

@@ -6,9 +6,9 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Self
 
-from .... import _check
+from ...._base import check as _check
+from ...._base.reprs import summarised
 from ...._planner.interface import Change
-from ...._reprs import summarised
 from ....display import format_bytes, format_count, format_share, format_time
 from ....errors import BAD_INPUT, InputError
 from ....stores.any_store import CONTENTION_KEY

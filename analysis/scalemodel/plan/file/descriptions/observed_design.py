@@ -8,8 +8,8 @@ from typing import Any
 
 from pydantic import create_model
 
-from .... import _check
-from ...._toml import toml
+from ...._base import check as _check
+from ...._io.toml import toml
 from ....errors import InputError, prefixed
 from ....stores.any_store import CONTENTION_KEY
 from ....stores.spelling import squashed

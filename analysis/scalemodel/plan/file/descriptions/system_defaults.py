@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from .... import _check
-from ...._mapping import FrozenMapping
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
 from ....errors import InputError
 from ....stores import all_stores
 from ....stores.any_store import CONTENTION_KEY

@@ -8,11 +8,11 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, ClassVar, Protocol, Self
 
-from .... import _check
-from ...._files import read_toml
-from ...._mapping import FrozenMapping
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
+from ...._base.reprs import summarised
+from ...._io.files import read_toml
 from ...._planner.interface import Change
-from ...._reprs import summarised
 from ....errors import BAD_INPUT, InputError, prefixed
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import BAD_INPUT, InputError, prefixed
 from ....stores import Store, find_store
 from ...infrastructure.documents import is_infrastructure_file

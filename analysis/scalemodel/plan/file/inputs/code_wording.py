@@ -4,9 +4,9 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ...._mapping import without_none
-from ...._terminal import wrap
-from ...._toml import context_lines, printable, toml
+from ...._base.mapping import without_none
+from ...._base.terminal import wrap
+from ...._io.toml import context_lines, printable, toml
 from ....display import format_bytes, format_time
 from ...infrastructure.settings import Setting
 from ...values.quantity import quantity

@@ -4,8 +4,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from ...._check import positive
-from ...._toml import toml
+from ...._base.check import positive
+from ...._io.toml import toml
 from ....display import format_bytes
 from ....errors import InputError
 from ....stores import STORES, Rule, Store, store_of

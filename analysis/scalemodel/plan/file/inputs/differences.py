@@ -6,8 +6,8 @@ from operator import getitem
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ...._files import read_toml
-from ...._toml import printable, toml
+from ...._io.files import read_toml
+from ...._io.toml import printable, toml
 from ...values.names import canonical_key
 from ..tables.latency import is_one_distribution
 from .editing import BaseDescription, path_of

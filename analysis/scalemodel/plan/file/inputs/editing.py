@@ -7,9 +7,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, Generic, NamedTuple, Self, TypeVar, cast
 
-from .... import _check
-from ...._mapping import FrozenMapping
-from ...._progress import watch_members
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
+from ...._base.progress import watch_members
 from ....errors import InputError
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.moves.plan_keys import WholeTable

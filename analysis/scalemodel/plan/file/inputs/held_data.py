@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from .... import _check
-from ...._files import HeldData
-from ...._lazy import pd
-from ...._progress import Stage
+from ...._base import check as _check
+from ...._base.lazy import pd
+from ...._base.progress import Stage
+from ...._io.files import HeldData
 from ....display import Shown, format_time
 from ....errors import InputError, InputTypeError, prefixed
 from ....latency import Latency

@@ -11,7 +11,7 @@ from numbers import Real
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ...._files import HeldData
+from ...._io.files import HeldData
 from ...._sweeps.former_names import first_released_name
 from ...._sweeps.stated import ORDER_KEY, SAMPLED_KEY, StatedKeys, origin_of, set_origin
 from ...._sweeps.value_digest import _ValueWalk

@@ -5,7 +5,7 @@ from collections.abc import Callable, Mapping
 from pathlib import Path, PurePath
 from typing import Any
 
-from ...._files import read_toml
+from ...._io.files import read_toml
 from ...._tables import Text
 from ....errors import InputError
 from ...values.names import as_typed

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ...._mapping import FrozenMapping
+from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....services.components import System
 from ...values.catalogue import MachineType

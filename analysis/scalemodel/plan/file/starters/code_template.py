@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from ...._toml import comment, commented, toml
+from ...._io.toml import comment, commented, toml
 from ....stores import store_of
 from ...infrastructure.selection import read_resource
 from ...infrastructure.settings import CodeResource

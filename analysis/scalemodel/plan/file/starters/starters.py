@@ -4,7 +4,7 @@ import datetime
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
-from ...._toml import printable, toml
+from ...._io.toml import printable, toml
 from ....stores import Store, store_of
 from ....stores.connection_limits import DefaultLimit
 from ....stores.systems import default_connection_limit

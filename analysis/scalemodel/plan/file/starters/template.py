@@ -1,6 +1,6 @@
 """The starter plan that `scalemodel init` writes."""
 
-from ...._toml import toml
+from ...._io.toml import toml
 
 PLAN = """\
 system = "cassandra"        # or redis, etcd, postgresql, kafka, ...

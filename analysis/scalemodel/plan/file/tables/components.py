@@ -7,7 +7,7 @@ from typing import Annotated, Any
 
 from pydantic import Field
 
-from .... import _check
+from ...._base import check as _check
 from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets

@@ -4,7 +4,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import InputError
 from ....stores.connection_limits import Pools
 from ...cluster_model.design.connections import MAX_CONNECTIONS, Connections

@@ -7,8 +7,8 @@ from typing import Any, TypeVar, get_args, get_origin
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from .... import _check
-from ...._check import nearest
+from ...._base import check as _check
+from ...._base.check import nearest
 from ....errors import InputError
 from ...values.names import KEY_ALIASES, TABLE_ALIASES
 from .values import KEY_PLACEHOLDER, key_of

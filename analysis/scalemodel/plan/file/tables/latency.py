@@ -8,9 +8,10 @@ from typing import Any
 
 from pydantic import ConfigDict, model_validator
 
-from .... import _check, latency
-from ...._check import nearest
-from ...._files import HeldData
+from .... import latency
+from ...._base import check as _check
+from ...._base.check import nearest
+from ...._io.files import HeldData
 from ....errors import InputError
 from ...cluster_model.design.design import Latencies
 from ...values.quantity import quantity

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Any
 
-from ...._files import MAX_TOML_BYTES
+from ...._io.files import MAX_TOML_BYTES
 from ....errors import InputError
 
 MAX_NESTING = 10

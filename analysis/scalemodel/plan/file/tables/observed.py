@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 from pydantic import ConfigDict
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import InputError
 from ...values.quantity import Kind
 from .values import KEY_PLACEHOLDER, Amount, Bandwidth, Cores, Positive, StrictTable, Whole

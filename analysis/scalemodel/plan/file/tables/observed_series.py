@@ -5,8 +5,8 @@ from typing import Any
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import pd
+from ...._base import check as _check
+from ...._base.lazy import pd
 from ...._tables.column_units import LATENCY_UNITS, split_unit, unit_in_name
 from ....display import format_bytes, format_count, format_share
 from ....errors import InputError, InputTypeError

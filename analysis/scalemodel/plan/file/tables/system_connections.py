@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import InputError
 from ....services.call_mix import with_mixed_latencies
 from ....services.components import Part, System, without_retries

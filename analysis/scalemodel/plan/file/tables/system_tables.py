@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal, get_args
 
 from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
 
-from ...._mapping import FrozenMapping
+from ...._base.mapping import FrozenMapping
 from ....errors import InputError
 from ....failures import USUAL_NODE, USUAL_ZONE
 from ....services.components import Level, Part, Request, System

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Annotated, Any, Literal, NamedTuple
 
 from pydantic import BeforeValidator, ConfigDict
 
-from .... import _check
-from ...._mapping import FrozenMapping
+from ...._base import check as _check
+from ...._base.mapping import FrozenMapping
 from ...._tables import dates
 from ....errors import InputError
 from ....units import days, years

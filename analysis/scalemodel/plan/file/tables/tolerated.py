@@ -5,7 +5,7 @@ from typing import Annotated, Any
 
 from pydantic import BeforeValidator, StringConstraints
 
-from .... import _check
+from ...._base import check as _check
 from ...._planner.situations import LEVELS, Level
 from ....errors import InputError
 from .values import KEY_PLACEHOLDER

@@ -5,7 +5,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from ...._files import HeldData
+from ...._io.files import HeldData
 from ....errors import InputError, prefixed
 from .values import Bytes, Positive, StrictTable, TextOrData
 

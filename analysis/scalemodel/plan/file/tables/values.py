@@ -22,8 +22,8 @@ from pydantic import (
 )
 from pydantic_core import CoreSchema
 
-from .... import _check
-from ...._files import HeldData
+from ...._base import check as _check
+from ...._io.files import HeldData
 from ....errors import BAD_INPUT, InputError, InputTypeError
 from ....units import years
 from ...values.quantity import Kind, ambiguous, quantity, split

@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
-from .... import _check
+from ...._base import check as _check
 from ....errors import InputError, prefixed
 from ....latency import Latency, Uniform, from_percentiles
 from ....services.components import Part

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....units import GiB
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_count
 from ....units import GB, GiB
 from ...cluster_model.moves.caches import is_in_decimal_units

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ....cache import WarmUp, stampede
 from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.clients import client_timeout

@@ -1,6 +1,6 @@
 """The chart of the nodes behind a warm and a cold cache."""
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import axes
 from ..charts import bars
 from .analysis import WarmUpAnalysis

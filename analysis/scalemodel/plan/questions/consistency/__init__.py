@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....errors import InputError
 from ...cluster_model.state.consistency import consistencies
 from ...file.descriptions.cluster_description import ClusterDescription

@@ -2,7 +2,7 @@
 
 import math
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import axes, format_time
 from ..charts import bars
 from .analysis import LevelAnalysis

@@ -2,7 +2,7 @@
 
 import math
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import axes, format_count
 from ..charts import coloured_table, label
 from ..tables import COLUMN_LABELS

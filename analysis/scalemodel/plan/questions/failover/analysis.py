@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...._arrays import Ints
-from ...._lazy import pd
+from ...._base.arrays import Ints
+from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import ELECTION_TIMERS, KeyChange
 from ....cluster.operations import work

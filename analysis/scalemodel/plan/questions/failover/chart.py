@@ -1,6 +1,6 @@
 """The chart of the yearly downtime from failovers."""
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_time
 from ....units import years
 from .analysis import FailoverAnalysis

@@ -8,8 +8,8 @@ from typing import Any
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....display import Shown, html_table
 from ....units import minutes
 from ...cluster_model.checks.situations import down

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, format_count
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..charts import label

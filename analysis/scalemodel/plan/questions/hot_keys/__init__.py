@@ -7,8 +7,8 @@ from typing import Any
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....workload import Uniform
 from ...file.descriptions.cluster_description import ClusterDescription

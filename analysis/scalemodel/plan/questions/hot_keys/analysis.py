@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ...._planner.fix import Fix
 from ...._planner.moves import CONSISTENCY, HOT_KEY_CACHE, KeyChange
 from ...._planner.rule import saves

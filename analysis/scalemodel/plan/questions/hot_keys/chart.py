@@ -1,6 +1,6 @@
 """The charts of the load per hot key, and of the effect of each remedy."""
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes, plot_text
 from ..charts import bars, label
 from ..tables import row_label

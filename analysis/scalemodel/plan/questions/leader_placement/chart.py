@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import axes, format_share, format_time
 from ..charts import coloured_table
 from .analysis import LeaderAnalysis, request_shares

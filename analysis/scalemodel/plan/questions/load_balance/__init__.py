@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from ...._arrays import Floats
-from ...._lazy import Axes, pd
+from ...._base.arrays import Floats
+from ...._base.lazy import Axes, pd
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...values.taught import forwarded

@@ -5,7 +5,7 @@ from functools import cached_property
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ...._planner.fix import Fix
 from ...._planner.moves import PARTITIONS, REBALANCING, TOKENS, KeyChange
 from ....cluster.load import limits_used

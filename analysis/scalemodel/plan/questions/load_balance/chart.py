@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import PALETTE, axes
 from .analysis import BalanceAnalysis
 from .token_choices import TokenChoices

@@ -7,9 +7,9 @@ from typing import Any
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
+from ...._base.progress import Watched
 from ...._planner.moves import TOKENS, KeyChange
-from ...._progress import Watched
 from ....placement.schemes.cassandra import MAX_TOKENS
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.sizes import resized

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...._arrays import Floats
+from ...._base.arrays import Floats
 from ...._planner.fix import Fix
 from ...._planner.moves import NODES, KeyChange
 from ....placement import DiskUse, Placement, RebalanceTime, disk_use, movement, rebalance_time

@@ -4,7 +4,7 @@ import math
 
 import numpy as np
 
-from ...._lazy import Axes
+from ...._base.lazy import Axes
 from ....display import PALETTE, axes, plot_text
 from ....placement import DiskUse
 from ....units import minutes

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ....display import Shown, format_time
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...cluster_model.state.state import Model

@@ -2,8 +2,8 @@
 
 import numpy as np
 
-from ...._arrays import Floats
-from ...._lazy import Axes
+from ...._base.arrays import Floats
+from ...._base.lazy import Axes
 from ....display import axes, format_time, plot_text
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...values.text import joined

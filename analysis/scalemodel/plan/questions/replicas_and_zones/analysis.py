@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import NODES, REPLICAS, ZONES, KeyChange
 from ....units import minutes, years

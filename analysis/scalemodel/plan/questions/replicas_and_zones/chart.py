@@ -5,7 +5,7 @@ from functools import partial
 
 import numpy as np
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ....display import axes, format_share
 from ...values.text import joined
 from ..charts import coloured_table

@@ -1,6 +1,6 @@
 """The sentences on replicas, zones and availability."""
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ....display import format_share, format_time
 from ....units import years
 from ...cluster_model.checks import targets

@@ -2,8 +2,8 @@
 
 import math
 
-from ...._lazy import Axes
-from ...._mapping import without_none
+from ...._base.lazy import Axes
+from ...._base.mapping import without_none
 from ....display import axes
 from ....latency import Latency, fan_out
 from ....latency.table import piecewise_linear_table

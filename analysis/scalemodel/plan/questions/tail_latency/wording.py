@@ -2,7 +2,7 @@
 
 import math
 
-from ...._mapping import without_none
+from ...._base.mapping import without_none
 from ....display import format_count, format_share, format_time
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.hedges import MIN_HEDGE_DELAY, is_forwarded, never_asks_spare

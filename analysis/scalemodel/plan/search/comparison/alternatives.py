@@ -8,9 +8,9 @@ from functools import cached_property
 from itertools import islice, product
 from typing import Any
 
+from ...._base.progress import steps
+from ...._base.reprs import summarised
 from ...._planner.moves import RESIZES, MoveChoice
-from ...._progress import steps
-from ...._reprs import summarised
 from ....errors import BAD_INPUT, InputError
 from ...evaluation.display.speed_wording import scaled_note, unscaled_note
 from ...file.inputs.differences import alternatives_of, current_name, differences, inputs_of, value_text

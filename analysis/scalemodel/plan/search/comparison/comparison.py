@@ -10,12 +10,12 @@ from functools import cached_property
 from itertools import accumulate, chain, product, zip_longest
 from typing import Any
 
-from .... import _check
-from ...._lazy import Axes, pd
-from ...._progress import steps
-from ...._reprs import short_repr
-from ...._terminal import COLUMN_GAP, WIDTH, bullet, wrap
-from ...._toml import printable
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
+from ...._base.progress import steps
+from ...._base.reprs import short_repr
+from ...._base.terminal import COLUMN_GAP, WIDTH, bullet, wrap
+from ...._io.toml import printable
 from ....display import Shown, html_table, html_text
 from ....errors import InputTypeError
 from ...cluster_model.design.design import Design

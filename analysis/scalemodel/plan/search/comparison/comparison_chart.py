@@ -5,8 +5,8 @@ import textwrap
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
-from ...._lazy import Axes
-from ...._toml import printable
+from ...._base.lazy import Axes
+from ...._io.toml import printable
 from ....display import PALETTE, axes, format_time, plot_text, style
 from ....units import years
 from ...evaluation.display.table import COLOURS, MET_MARK, MISSED_MARK

@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ...._lazy import pd
-from ...._progress import steps
+from ...._base.lazy import pd
+from ...._base.progress import steps
 from ....errors import InputError
 from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...file.inputs.differences import current_name, value_text

@@ -4,8 +4,8 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ...._io.toml import printable
 from ...._planner.situations import LEVELS
-from ...._toml import printable
 from ....display import format_share, format_time
 from ...cluster_model.checks.targets import OVERLOADED, availability_text
 from ...cluster_model.design.design import Design

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
+from ...._base.progress import Watched
 from ...._planner.checks import Check, checks
 from ...._planner.situations import LEVELS, Level
-from ...._progress import Watched
 from ....units import years
 from ...cluster_model.checks.remote_clients import remote_misses
 from ...cluster_model.design.design import Design

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ...._terminal import table_text
+from ...._base.terminal import table_text
 from ....display import format_count
 from ....workload import Workload
 from ...cluster_model.checks.situations import domains

@@ -6,10 +6,10 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
 from typing import Any, Self
 
-from .... import _check
+from ...._base import check as _check
+from ...._base.progress import Stage
 from ...._planner.checks import holds, without_cost
 from ...._planner.fix import Fix
-from ...._progress import Stage
 from ....errors import InputError, InputTypeError
 from ....workload import Workload
 from ...cluster_model.checks.targets import Targets

@@ -10,7 +10,7 @@ from itertools import combinations
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...._lazy import Axes, pd
+from ...._base.lazy import Axes, pd
 from ...._planner.fix import Fix
 from ...._sweeps.stated import SEARCH_KEY, set_origin, stated_keys
 from ....display import PALETTE, Shown, axes, format_count, html_table, html_text, plot_text, small

@@ -4,10 +4,10 @@ import math
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from .... import _check
-from ...._lazy import pd
+from ...._base import check as _check
+from ...._base.lazy import pd
+from ...._base.terminal import wrap
 from ...._planner.checks import missed_checks, without_cost
-from ...._terminal import wrap
 from ....display import Shown, format_share
 from ....errors import InputError
 from ...cluster_model.checks.targets import MEASURES

@@ -8,8 +8,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
 from ...._planner.checks import Check, Target, holds, missed_checks
 from ....display import Shown, format_count, html_table, small
 from ....errors import InputError

@@ -9,11 +9,11 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from ...._base.terminal import bullet, wrap
+from ...._io.toml import toml
 from ...._planner.fix import Fix
 from ...._planner.interface import Change
 from ...._planner.sizing import resize
-from ...._terminal import bullet, wrap
-from ...._toml import toml
 from ....errors import InputError
 from ...evaluation.display.option_table import options_html, options_text
 from ...evaluation.display.wording import with_unit

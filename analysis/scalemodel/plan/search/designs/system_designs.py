@@ -6,11 +6,11 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
+from ...._base.progress import steps
 from ...._planner.checks import checks
 from ...._planner.fix import Fix
-from ...._progress import steps
 from ....display import PALETTE, Shown, axes, html_table, html_text, plot_text, small
 from ....errors import InputError
 from ....services.components import Request, System, Targets

@@ -4,8 +4,8 @@ import math
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ...._io.toml import toml
 from ...._planner.checks import Target
-from ...._toml import toml
 from ....display import format_share
 from ....services.components import Request, System
 from ...cluster_model.checks.targets import availability_text

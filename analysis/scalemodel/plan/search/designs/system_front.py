@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from ...._lazy import pd
+from ...._base.lazy import pd
 from ...._planner.situations import Lost
 from ....errors import InputError
 from ....services.components import System

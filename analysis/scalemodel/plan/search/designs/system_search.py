@@ -7,10 +7,10 @@ from functools import cached_property
 from itertools import product
 from typing import Any, NamedTuple
 
+from ...._base.progress import steps
 from ...._planner.checks import holds
 from ...._planner.fix import Fix
 from ...._planner.interface import Change
-from ...._progress import steps
 from ....errors import InputError
 from ....services.components import Part, System
 from ...evaluation.system_evaluation import SystemEvaluation

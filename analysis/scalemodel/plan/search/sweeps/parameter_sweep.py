@@ -7,11 +7,11 @@ from functools import cached_property
 from itertools import islice
 from typing import Any
 
-from .... import _check
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
+from ...._base.progress import steps
+from ...._base.terminal import wrap
 from ...._planner.checks import Check
-from ...._progress import steps
-from ...._terminal import wrap
 from ....display import MOST_ROWS, Shown, axes, format_count, html_table, plot_text
 from ....errors import InputError, InputTypeError
 from ...evaluation.cell import Cell

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 
-from .... import _check
-from ...._arrays import Floats
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.arrays import Floats
+from ...._base.lazy import Axes, pd
+from ...._base.terminal import bullet, table_text
 from ...._planner.fix import Fix
-from ...._terminal import bullet, table_text
 from ....display import PALETTE, Shown, axes, format_count, format_share, html_table, small
 from ...cluster_model.design.design import Design
 from ...evaluation.cluster_evaluation import Evaluation

@@ -11,8 +11,8 @@ from typing import Any
 
 import numpy as np
 
-from ...._arrays import Bools, Floats, Ints
-from ...._progress import steps
+from ...._base.arrays import Bools, Floats, Ints
+from ...._base.progress import steps
 from ....workload import Workload
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space

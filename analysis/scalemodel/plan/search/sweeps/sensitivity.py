@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
 
-from .... import _check
-from ...._lazy import Axes, pd
-from ...._mapping import without_none
+from ...._base import check as _check
+from ...._base.lazy import Axes, pd
+from ...._base.mapping import without_none
+from ...._base.progress import steps
+from ...._base.terminal import bullet, table_text, wrap
 from ...._planner.fix import Fix
-from ...._progress import steps
-from ...._terminal import bullet, table_text, wrap
 from ....display import PALETTE, Shown, axes, format_bytes, format_count, format_time, html_table, plot_text, small
 from ...evaluation.evaluate import decide
 from ...file.descriptions.cluster_description import ClusterDescription

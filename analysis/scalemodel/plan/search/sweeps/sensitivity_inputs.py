@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from heapq import nlargest
 from typing import Any, NamedTuple
 
-from ...._mapping import FrozenMapping
+from ...._base.mapping import FrozenMapping
 from ....services.components import Part, Request, System
 from ....services.queue_rules import QueueRules
 from ....stores.any_store import CONTENTION_KEY

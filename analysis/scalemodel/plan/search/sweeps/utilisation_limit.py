@@ -5,9 +5,9 @@ from functools import cached_property
 
 import numpy as np
 
-from .... import _check
-from ...._arrays import Floats
-from ...._lazy import Axes, pd
+from ...._base import check as _check
+from ...._base.arrays import Floats
+from ...._base.lazy import Axes, pd
 from ....display import PALETTE, Shown, axes, format_share, format_time
 from ....errors import InputError
 from ...cluster_model.checks.highest_rates import highest_rate

@@ -16,11 +16,12 @@ from typing import Any, TypeGuard
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
-from ._arrays import Bools, Floats, Ints
-from ._lazy import pd
-from .errors import InputError, InputTypeError
+from ..errors import InputError, InputTypeError
+from .arrays import Bools, Floats, Ints
+from .lazy import pd
 
-PACKAGE_DIRECTORY = str(Path(__file__).parent)
+PACKAGE_DIRECTORY = str(Path(__file__).parents[1])
+WRAPPER_FILES = tuple(str(Path(__file__).with_name(name)) for name in ("type_checks.py", "progress.py"))
 
 MAX_QUANTITY = 1e150
 """Upper limit of any quantity, chosen so that its square is finite."""
@@ -148,7 +149,7 @@ def question_availabilities(down: Floats, name: str) -> None:
     """
     if down.size and down.item(0) > 0.5 and down.min() > 0.5 and down.max() >= LIKELY_UP:
         frame = sys._getframe(2)
-        while frame.f_back and frame.f_code.co_filename.endswith(("_type_checks.py", "_progress.py")):  # wrappers
+        while frame.f_back and frame.f_code.co_filename in WRAPPER_FILES:
             frame = frame.f_back
         if not frame.f_code.co_filename.startswith(PACKAGE_DIRECTORY):
             unavailability(float(down[down >= LIKELY_UP].min()), name)
@@ -299,7 +300,7 @@ def warn(text: str) -> None:
     """Issue a warning that points to the caller's line outside the library."""
     frame = sys._getframe()
     level = 1
-    while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == __package__:
+    while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == "scalemodel":
         frame = frame.f_back
         level = level + 1
     warnings.warn(text, stacklevel=level)

@@ -9,8 +9,8 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from ._arrays import Floats
-from ._lazy import scipy
+from .arrays import Floats
+from .lazy import scipy
 
 MIN_VALUES_FOR_SCIPY = 20_000
 """Number of values from which scipy's speed outweighs its import time."""

@@ -23,7 +23,7 @@ from uuid import uuid4
 
 import numpy as np
 
-from ._progress import REFRESH_SECONDS, Stage
+from .progress import REFRESH_SECONDS, Stage
 
 _options: Any = {"cache": True, "error_model": "numpy", "nogil": True, "no_cfunc_wrapper": True}
 

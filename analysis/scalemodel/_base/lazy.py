@@ -8,7 +8,7 @@ from importlib.util import find_spec
 from types import FunctionType
 from typing import TYPE_CHECKING, Any
 
-from ._progress import watched
+from .progress import watched
 
 if TYPE_CHECKING:
     import pandas as pd

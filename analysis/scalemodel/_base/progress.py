@@ -280,7 +280,7 @@ def unwatched(function: Any) -> Any:
 
 def watch_members(cls: type) -> None:
     """Apply `watched` to the public methods and lazy properties of one of the library's classes."""
-    if not cls.__module__.startswith(f"{__package__}."):
+    if not cls.__module__.startswith("scalemodel."):
         return
     for name, member in list(vars(cls).items()):
         if isinstance(member, cached_property | partialmethod):

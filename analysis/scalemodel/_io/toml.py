@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from textwrap import wrap
 from typing import Any
 
-from ._files import HeldData
+from .files import HeldData
 
 
 def toml(value: Any, *, grouped: bool = False) -> str:

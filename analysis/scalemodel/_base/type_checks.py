@@ -13,10 +13,10 @@ from typing import Any, Literal, NamedTuple
 
 import numpy as np
 
-from ._check import quoted
-from ._lazy import import_on_use
-from ._progress import unwatched, watch_members, watched
-from .errors import BAD_INPUT, InputTypeError
+from ..errors import BAD_INPUT, InputTypeError
+from .check import quoted
+from .lazy import import_on_use
+from .progress import unwatched, watch_members, watched
 
 
 class Kinds(NamedTuple):

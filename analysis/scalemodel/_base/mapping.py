@@ -3,8 +3,8 @@
 from collections.abc import Hashable, Iterator, Mapping
 from typing import TypeVar
 
-from ._check import quoted
-from .errors import InputTypeError
+from ..errors import InputTypeError
+from .check import quoted
 
 K = TypeVar("K")
 V = TypeVar("V")

@@ -8,9 +8,9 @@ from typing import Any, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from ._check import has_row_numbers, is_series, quoted
-from ._lazy import pa, pd
-from .errors import InputError, InputTypeError
+from ..errors import InputError, InputTypeError
+from .check import has_row_numbers, is_series, quoted
+from .lazy import pa, pd
 
 MAX_KEYS_WITHOUT_ARROW = 100_000
 """Lists of up to this many strings stay in Python, which is faster than importing Arrow and pandas."""

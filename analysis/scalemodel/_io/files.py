@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 from uuid import uuid4
 
-from .errors import InputError, prefixed
+from ..errors import InputError, prefixed
 
 OVERLONG_DOTTED_KEY = re.compile(r"""(?<![\w"'-])(?:[\w"'-]++\s*+\.\s*+){50}""")
 
@@ -57,7 +57,7 @@ def replacing(path: Path) -> Iterator[Path]:
 
 def shipped(name: str) -> Path:
     """Return the path of a file or folder that ships in the package, given its path in the repository."""
-    package = Path(__file__).parent
+    package = Path(__file__).parents[1]
     return (package if (package / "notebooks").is_dir() else package.parents[1]) / name
 
 
@@ -105,7 +105,7 @@ def read_toml(path: Path) -> dict[str, Any]:
 
 def _decode(content: bytes, path: Path) -> str:
     """Decode a text in UTF-8, UTF-16 or Windows-1252."""
-    from ._tables import Text  # imported late, so that an oversized file is rejected without this delay
+    from .._tables import Text  # imported late, so that an oversized file is rejected without this delay
 
     with prefixed(f"{path}: "):
         return str(Text(BytesIO(content)).read().decode())
