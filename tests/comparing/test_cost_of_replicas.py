@@ -33,7 +33,7 @@ def peak(plan):
 
 
 def guessed_keys(plan):
-    return [estimate.variation.key for estimate in plan.evaluate()._verdict_estimates]
+    return [estimate.variation.key for estimate in plan.evaluate()._decision.verdict_estimates]
 
 
 def test_five_replicas_do_not_meet_a_write_target_that_three_miss():

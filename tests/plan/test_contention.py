@@ -71,7 +71,7 @@ def test_the_observed_p99_holds_at_both_ends_of_every_guess(system, seconds, cpu
         observed=observed | ({"cpu": cpu} if cpu else {}),
         targets={"read_p99": 1.1 * seconds},
     )
-    variations = plan.evaluate()._variations
+    variations = plan.evaluate()._decision.variations
     assert {"cpu", "contention"} <= {variation.name for variation in variations}
     for end in (None, *(end for variation in variations for end in variation.ends)):
         varied = TriedDesign(plan._model, plan.model_with).at(end)
@@ -134,7 +134,7 @@ def test_plain_queues_with_many_workers_stay_flat(load):
 def test_a_verdict_names_the_contention_if_and_only_if_that_decides_it(target, nodes):
     plan = orders(target).replace(nodes=nodes)
     verdicts = {plan.replace(contention=contention).evaluate().holds for contention in (0, 0.5, 2)}
-    names = [estimate.variation.name for estimate in plan.evaluate()._verdict_estimates]
+    names = [estimate.variation.name for estimate in plan.evaluate()._decision.verdict_estimates]
     assert ("contention" in names) == (len(verdicts) == 2)
 
 
@@ -238,7 +238,7 @@ def test_the_question_has_the_limit_and_the_levers():
     answer = plan.tail_latency()
     assert answer.worst_read_p99 == pytest.approx(0.012, rel=0.01)
     assert answer.max_rate == pytest.approx(30_000, rel=0.01)
-    assert answer._levers["twice the CPU per node"] == pytest.approx(0.008 * (1 + 0.5 / 3), rel=0.01)
+    assert answer._analysis.p99_with_twice_the_cpu == pytest.approx(0.008 * (1 + 0.5 / 3), rel=0.01)
     assert plan.evaluate().limit.factor == pytest.approx(1.5, rel=0.01)
 
 

@@ -221,7 +221,9 @@ def test_a_default_latency_is_called_an_estimate(starters):
 
 def test_an_end_is_tried_with_a_new_calibration(starters):
     plan = starters["redis"]
-    (skew,) = (variation.adverse for variation in plan.evaluate()._variations if variation.name == "popularity")
+    (skew,) = (
+        variation.adverse for variation in plan.evaluate()._decision.variations if variation.name == "popularity"
+    )
     assert plan.with_values(skew.keys).evaluate().headroom == pytest.approx(plan.evaluate().headroom, rel=0.02)
     assert plan.replace(alpha=0.99).evaluate().headroom < 0.8 * plan.evaluate().headroom
 

@@ -8,6 +8,7 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from scalemodel.plan import Model, Plan
+from scalemodel.plan.questions.tail_latency.wording import _keys_text
 
 HEAVY_TAIL = {
     "system": "cassandra",
@@ -121,7 +122,7 @@ def test_the_advised_hedge_gives_the_promised_p99(rate, read_fraction, level, ex
     plan = Plan.of(**HEAVY_TAIL).with_values(values | extra)
     answer = plan.tail_latency()
     assume(answer.faster)
-    applied = plan.with_values(dict(re.findall(r'(\S+) = "(.+?)"', answer._hedge_keys_text)))
+    applied = plan.with_values(dict(re.findall(r'(\S+) = "(.+?)"', _keys_text(answer._analysis))))
     assert peak(applied).reads.quantile(0.99) == pytest.approx(answer.read_p99_with_one_more, rel=0.03)
     assert peak(applied).model.recovery < math.inf
 
@@ -136,7 +137,7 @@ def test_an_observation_includes_the_settings_of_its_clients(clients):
 def test_a_hedge_that_was_not_observed_changes_the_observed_p99():
     tables = OBSERVED | {"observed": OBSERVED["observed"] | {"cpu": "20%"}}
     answer = Plan.of(**tables).tail_latency(budget=0.15)
-    assert 'observed.clients.hedge = "not set"' in answer._hedge_keys_text
+    assert 'observed.clients.hedge = "not set"' in _keys_text(answer._analysis)
     tables["observed"] |= {"clients": {"hedge": "not set"}}
     edited = Plan.of(**tables, clients={"hedge": answer.ask_one_more_after})
     assert peak(edited).reads.quantile(0.99) == pytest.approx(answer.read_p99_with_one_more)
@@ -186,7 +187,9 @@ def test_timeouts_count_at_the_mean_load():
 @pytest.mark.slow
 def test_timeouts_of_a_default_latency_are_an_estimate():
     tables = IMPATIENT | {"latency": {}, "clients": {"timeout": "8 ms"}}
-    assert "latency" in [estimate.variation.name for estimate in Plan.of(**tables).evaluate()._verdict_estimates]
+    assert "latency" in [
+        estimate.variation.name for estimate in Plan.of(**tables).evaluate()._decision.verdict_estimates
+    ]
 
 
 @settings(max_examples=10)

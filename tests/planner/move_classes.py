@@ -41,6 +41,8 @@ def class_of(plan, changed_plan, change):
 
 def _key_class(names, old_value, value, design, changed_design):
     name = names[-1]
+    if "cache" in names and name in ("objects", "bytes", "price") and design.cache and changed_design.cache:
+        return "resize"
     if "cache" in names or "consistency" in names:
         return "redesign"
     if "pooler" in names or (name in ("max_connections", "threads") and value > MAX_ROUTINE_CONNECTIONS):

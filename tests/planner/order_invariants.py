@@ -100,7 +100,7 @@ def the_smaller_sizes_agree(answers):
     if "Cheapest" in str(optimum) and min(costs) < 0.999 * (answers.optimum_json["cost"] or 0.0):
         yield f"an option for {min(costs)} is below the cheapest design"
     best = optimum.recommended
-    if answers.is_cluster and answers.evaluation._may_shrink and not answers.plan.space.choices:
+    if answers.is_cluster and answers.evaluation._decision._may_shrink and not answers.plan.space.choices:
         is_saving = best.disruption == "resize" and (best.cost or math.inf) < (answers.evaluation.cost or 0.0)
         if is_saving and best.change not in [option.change for option in answers.options]:
             yield f"evaluate does not list {best.label}"

@@ -107,7 +107,7 @@ def test_more_replicas_of_an_index_are_a_resize_in_a_question():
     assert (option.change, option.disruption, option.tradeoffs) == ({"placement.replicas": 3}, "resize", [])
     answer = plan.replicas_and_zones()
     layout = next(layout for layout in answer.layouts if (layout.replicas, layout.zones) == (3, 3))
-    assert answer._suggestion(layout).move.disruption == "resize"
+    assert answer._analysis._suggestion(layout).move.disruption == "resize"
 
 
 def test_more_partitions_of_a_log_are_not_a_repartitioning():

@@ -212,7 +212,7 @@ def test_a_close_pass_above_twice_the_observed_cpu_is_an_estimate(name, rate, cp
     evaluation = (Plan.of(**SYSTEM).replace(**reading) if name else observed(rate, cpu)).evaluate()
     assert evaluation.holds
     estimate = {"default": "cpu", "components": [name] if name else [], "decides": "verdict"}
-    assert [row.to_dict() for row in evaluation._verdict_estimates] == [estimate] * is_estimate
+    assert [row.to_dict() for row in evaluation._decision.verdict_estimates] == [estimate] * is_estimate
 
 
 def test_a_smaller_machine_counts_as_a_higher_load():

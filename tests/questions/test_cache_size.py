@@ -123,12 +123,12 @@ def test_each_size_costs_its_share_of_the_cache_price_and_the_nodes_for_its_miss
 def test_more_nodes_share_all_load_but_that_of_the_hottest_key():
     """The key takes 18% of its node, which leaves 3,400 reads/s for its share of the other 88,200: 26 nodes."""
     answer = even_store().with_values({"cache": None, "workload.hot_keys": {"top": 0.02}}).cache_size()
-    assert answer._likely_nodes(answer.evaluation.planned) == answer.without.nodes == 27
+    assert answer._analysis._likely_nodes(answer.evaluation.planned) == answer.without.nodes == 27
 
 
 def test_the_doubts_are_the_answers_for_an_exponent_that_is_a_tenth_lower_or_higher():
     plan = even_store().with_values({"workload.alpha": 0.5, "cache": None, "workload.rate": 20_000})
-    for case, alpha in zip(plan.cache_size()._options_by_skew.values(), (0.4, 0.6), strict=True):
+    for case, alpha in zip(plan.cache_size()._analysis.options_by_skew.values(), (0.4, 0.6), strict=True):
         other = plan.with_values({"workload.alpha": alpha, "cache.objects": case.objects}).evaluate().model
         assert case.hit_ratio == pytest.approx(other.hits(20_000).hit_ratio)
         assert (case.nodes, case.cost) == pytest.approx((3, 3000 + other.costs["cache"]))
@@ -138,7 +138,7 @@ def test_an_assumed_object_size_is_priced_like_a_stated_one():
     plan = even_store().with_values({"cache": None})
     stated = plan.with_values({"workload.object_bytes": 5000, "cache.objects": 10**6})
     price = stated.evaluate().model.costs["cache"]
-    assert plan.cache_size(object_bytes=5000)._cache(10**6).price == pytest.approx(price, abs=0.01)
+    assert plan.cache_size(object_bytes=5000)._analysis.cache_of(10**6).price == pytest.approx(price, abs=0.01)
 
 
 @pytest.mark.slow

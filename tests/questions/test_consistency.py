@@ -6,7 +6,8 @@ import pytest
 from scipy.optimize import brentq
 
 from scalemodel.plan import Model, Plan
-from scalemodel.plan.questions.consistency import _p99, replicas_at_risk
+from scalemodel.plan.questions.consistency.levels import replicas_at_risk
+from scalemodel.plan.questions.consistency.wording import _p99_clause
 
 MEAN = 1e-3
 QUIET = {
@@ -122,7 +123,7 @@ def test_a_fresher_level_that_overloads_the_nodes_has_no_latency():
     answer = Plan.of(**QUIET | {"workload": workload}, consistency="ONE", targets={"tolerate": "node"}).consistency()
     overloaded = next(choice for choice in answer.choices if choice.name == "QUORUM")
     assert math.isinf(overloaded.p99[0])
-    assert "inf" not in " ".join([*answer.reasons, _p99(overloaded)])
+    assert "inf" not in " ".join([*answer.reasons, _p99_clause(overloaded)])
 
 
 def test_a_level_has_its_weighted_latency_stale_reads_copies_and_served_keys():

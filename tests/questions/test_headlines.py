@@ -89,7 +89,7 @@ def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
 def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit_ratio(values):
     answer = example("products").replace(**values).cache_size()
     changed = answer.plan.replace(**answer.change).evaluate()
-    fails = any(estimate.variation.name == "hit_ratio" for estimate in changed._verdict_estimates)
+    fails = any(estimate.variation.name == "hit_ratio" for estimate in changed._decision.verdict_estimates)
     assert ("If the hit ratio is only" in answer.decision) == fails
 
 

@@ -50,7 +50,7 @@ def test_a_spike_matches_a_hand_calculation():
     """150,000 reads/s for 60 s leave 30,000 x 60 waiting: 15 s of work, which 70,000/s to spare do in 25.7 s."""
     answer = cluster(rate=20_000).replace(peak=2.5).headroom(spike=3, duration=60)
     numbers = answer.numbers
-    assert answer._spike_backlog == pytest.approx(1_800_000, rel=0.01)
+    assert answer._analysis.spike_backlog == pytest.approx(1_800_000, rel=0.01)
     assert numbers["spike_longest_wait"] == pytest.approx(15, rel=0.05)
     assert numbers["spike_overloaded"] == pytest.approx(60 + 1_800_000 / 70_000, rel=0.05)
 

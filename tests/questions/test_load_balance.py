@@ -87,7 +87,7 @@ def test_hot_keys_raise_their_own_nodes_above_the_rest():
     assert frame["utilisation_percent"].tolist() == pytest.approx([65, 35, 20, 20], rel=0.005)
     assert frame["if_all_keys_were_equally_popular_percent"].tolist() == pytest.approx([25] * 4, rel=0.005)
     assert (answer.over, answer.mean_utilisation, answer.fullest_to_mean) == pytest.approx((1.6, 0.25, 1), rel=0.005)
-    assert answer._gist_without_change.choice == "hot keys"
+    assert answer._gist.choice == "hot keys"
 
 
 def test_a_small_zone_is_busier_whatever_the_keys_and_the_cache():
@@ -101,12 +101,12 @@ def test_a_small_zone_is_busier_whatever_the_keys_and_the_cache():
     ).load_balance()
     assert answer.busiest_utilisation_if_keys_were_alike == pytest.approx(0.4 * 4 / 3 / 2, rel=0.005)
     assert answer.fullest_to_mean == pytest.approx(0.5 / 0.3)
-    assert answer._gist_without_change.choice == "uneven"
+    assert answer._gist.choice == "uneven"
 
 
 def test_few_equally_popular_keys_are_uneven_by_chance():
     answer = a_ring(system="custom", workload={"rate": 20_000, "objects": 100}).load_balance()
-    assert answer._is_due_to_chance
+    assert answer._analysis.is_due_to_chance
     assert answer.busiest_utilisation_if_keys_were_alike == answer.busiest_utilisation
 
 

@@ -144,7 +144,7 @@ def test_two_successors_each_take_a_range_of_a_failed_node(even_ring):
     assert (answer.fullest_disk, answer.fullest_disk_after_a_failure) == pytest.approx((0.5, 0.75))
     assert answer.disks_may_fill == pytest.approx(0.9 / 1.5)
     assert answer.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([50, 75])
-    assert answer._gist_without_change.choice is False
+    assert answer._gist.choice is False
     without_disks = even_ring.with_values({"cluster.disk": None, "targets.disk": None}).moving_data()
     assert without_disks.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([100, 150])
 
@@ -169,7 +169,10 @@ def test_a_store_that_rebuilds_gets_the_nodes_that_have_room_for_it():
     [({"a": 3}, True), ({"a": 4}, False), ({"a": 2, "b": 2, "c": 1}, True), ({"a": 2, "b": 2, "c": 2}, False)],
 )
 def test_three_replicas_need_three_remaining_nodes_or_zones(zones, needs_replacement):
-    assert a_store(cluster={"zones": zones, "capacity": 10_000}).moving_data()._needs_replacement == needs_replacement
+    assert (
+        a_store(cluster={"zones": zones, "capacity": 10_000}).moving_data()._analysis.needs_replacement
+        == needs_replacement
+    )
 
 
 @pytest.mark.parametrize(

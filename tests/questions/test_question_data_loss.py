@@ -8,7 +8,7 @@ from scalemodel.display import format_share
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.question_options import describe_options
 from scalemodel.plan.questions import QUESTIONS
-from scalemodel.plan.questions.data_loss import OUTAGE_SHARE
+from scalemodel.plan.questions.data_loss.analysis import OUTAGE_SHARE
 from scalemodel.units import hours, years
 
 
@@ -118,7 +118,7 @@ def test_the_help_and_the_answer_report_the_same_outage_share(monkeypatch):
         f"the data on {format_share(OUTAGE_SHARE)} of the nodes" in describe_options(QUESTIONS["data-loss"])[1].meaning
     )
     assert "an outage that wipes 5% of the nodes once every 10 years" in spread.data_loss().caveats[-1]
-    monkeypatch.setattr("scalemodel.plan.questions.data_loss.OUTAGE_SHARE", 0.2)
+    monkeypatch.setattr("scalemodel.plan.questions.data_loss.wording.OUTAGE_SHARE", 0.2)
     assert "wipes 20% of the nodes 5 times per year" in spread.data_loss(outages=5).caveats[-1]
 
 
@@ -197,9 +197,12 @@ def test_more_replicas_are_added_in_every_region_and_to_a_group_in_pairs():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     changes = {"cluster.nodes": 12, "cluster.regions": ["a", "b"], "cluster.round_trips": trips}
     regions = cluster("cassandra").with_values(changes | {"placement.replicas": {"a": 3, "b": 2}})
-    assert [design.held for design in regions.data_loss()._more_replicas()] == [{"a": 4, "b": 3}, {"a": 5, "b": 4}]
+    assert [design.held for design in regions.data_loss()._analysis._more_replicas()] == [
+        {"a": 4, "b": 3},
+        {"a": 5, "b": 4},
+    ]
     group = cluster("etcd").with_values({"cluster.nodes": 3})
-    assert [design.replicas for design in group.data_loss()._more_replicas()] == [5, 7]
+    assert [design.replicas for design in group.data_loss()._analysis._more_replicas()] == [5, 7]
 
 
 @pytest.mark.parametrize(("data", "seconds"), [({"data": "100 GB"}, 2000), ({"data": "10 TB"}, 200_000), ({}, 20_000)])

@@ -57,7 +57,7 @@ def test_restarts_can_exhaust_the_error_budget():
     answer = Plan.of(**REDIS, targets={"availability": "99.99 %"}).failover(restarts=400)
     assert answer.numbers["share_of_target"] == pytest.approx(400 * 17 / 3155.76)
     assert answer.decision.startswith("Switch over")
-    assert answer._gist_without_change.choice == "over budget"
+    assert answer._gist.choice == "over budget"
 
 
 def test_failover_needs_a_majority():

@@ -107,7 +107,7 @@ def test_each_hot_key_and_each_remedy_has_its_load_at_peak():
     loads = [90, 90 - 0.4 * 60, 90 - 0.6 * 60, 60]  # reads are 60 of the 90 points, and a cache has one key or both
     for column in ("busiest_percent", "5th_percentile_percent", "95th_percentile_percent"):
         assert remedies.to_frame()[column].tolist() == pytest.approx(loads, rel=1e-3)
-    assert (answer._gist_without_change.choice, answer._gist_without_change.figure) == (
+    assert (answer._gist.choice, answer._gist.figure) == (
         (True, True),
         pytest.approx(0.36),
     )

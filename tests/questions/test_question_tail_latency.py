@@ -148,7 +148,7 @@ def test_each_situation_has_the_percentiles_of_its_utilisation(exponential):
     assert exponential.max_rate == pytest.approx(0.8 * 40_000, rel=0.01)
     mean_row = exponential.to_frame().iloc[0].tolist()
     assert mean_row[1:4] == pytest.approx([12.5 * math.log(odds) for odds in (2, 100, 1000)], rel=0.01)
-    assert exponential._levers["twice the nodes"] == pytest.approx(p99s[0], rel=0.01)
+    assert exponential._analysis.p99_with_twice_the_nodes == pytest.approx(p99s[0], rel=0.01)
     assert exponential._gist.choice == "meets"
 
 
@@ -158,7 +158,6 @@ def test_a_speculative_read_halves_the_rest_of_an_exponential_tail(exponential):
     delay = mean * math.log(1 / repeated)
     p99 = delay + mean / 2 * math.log(repeated / 0.01)
     assert (exponential.ask_one_more_after, exponential.read_p99_with_one_more) == pytest.approx((delay, p99), rel=0.02)
-    assert exponential._levers["speculative reads"] == pytest.approx(p99, rel=0.02)
 
 
 @pytest.mark.parametrize("load", [0.01, 0.8])

@@ -82,7 +82,9 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
         remark = "may not be enough" if evaluation.missed else "(an estimate"
         assert remark in evaluation.title
         assert remark in str(evaluation).splitlines()[0]
-    for answer in filter(lambda answer: evaluation.holds or answer._own_fix, [plan.headroom(), plan.recovery()]):
+    for answer in filter(
+        lambda answer: evaluation.holds or answer._analysis.own_fix, [plan.headroom(), plan.recovery()]
+    ):
         if answer.change or answer._question == "headroom":
             fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate().missed)
             assert answer.decision.endswith("may be missed, because the CPU cost is a guess") == fails

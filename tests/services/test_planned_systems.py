@@ -4,7 +4,7 @@ import pytest
 from verdicts import causes, failure
 
 from scalemodel.plan import Plan
-from scalemodel.plan.questions.result import in_words
+from scalemodel.plan.questions.tables import in_words
 
 
 def shop(risks=None, **store):

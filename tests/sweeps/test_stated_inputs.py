@@ -382,3 +382,20 @@ def test_an_origin_ends_with_its_object():
     identity = id(cluster().space)
     gc.collect()
     assert identity not in stated._origins
+
+
+@pytest.mark.parametrize(
+    ("module", "name"),
+    [
+        ("_mapping", "FrozenMapping"),
+        ("_files", "HeldData"),
+        ("_check", "NeedsOption"),
+        ("_keys", "MalformedKeys"),
+        ("plan.questions.cache_search", "CacheOption"),
+        ("plan.questions.headroom", "HeadroomRow"),
+        ("plan.questions.consistency", "ConsistencyOption"),
+        ("plan.search.comparison.alternatives", "Figures"),
+    ],
+)
+def test_a_pickle_finds_a_class_in_its_former_module(module, name):
+    assert pickle.loads(f"cscalemodel.{module}\n{name}\n.".encode()).__name__ == name

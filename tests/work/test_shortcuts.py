@@ -12,7 +12,7 @@ from scalemodel.plan import Model, Plan, evaluate, read_plan
 from scalemodel.plan.cluster_model.model import ClusterModel
 from scalemodel.plan.cluster_model.moves.sizes import candidate_sizes
 from scalemodel.plan.cluster_model.moves.volumes import with_included_speeds
-from scalemodel.plan.questions.cache_search import CacheSearch
+from scalemodel.plan.questions.cache_size.search import CacheSearch
 from scalemodel.plan.questions.subject_search import rechecking, shared_evaluation
 from scalemodel.plan.search.designs import optimum
 from scalemodel.services.saturation import recovers_at, recovery
@@ -117,10 +117,10 @@ def test_the_closest_design_is_that_of_all_trials(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.parametrize("alpha", [0, 0.6])
 def test_the_best_cache_is_found_without_sizing_most_rivals(monkeypatch, alpha):
-    sizings = calls_of(monkeypatch, CacheSearch, "_sized")
+    sizings = calls_of(monkeypatch, CacheSearch, "sized")
     answer = on_volumes(alpha=alpha).cache_size()
     best = answer.best
-    assert len(sizings) < len(answer._rivals.indices) / 2
+    assert len(sizings) < len(answer._analysis._rivals.indices) / 2
     assert best == min(answer.curve, key=lambda option: option.cost)
     assert math.isfinite(best.cost)
 
@@ -132,7 +132,7 @@ def test_a_question_does_not_search_again_under_a_guess(monkeypatch, question):
     assert answer.decision
     assert str(answer.evaluation)
     searches = calls_of(monkeypatch, FixSearch, "__init__")
-    sizings = calls_of(monkeypatch, CacheSearch, "_sized")
+    sizings = calls_of(monkeypatch, CacheSearch, "sized")
     guesses = [estimate.variation.name for estimate in answer._deciding_guesses]
     assert all(choice.names == frozenset() for _, _, choice, *_ in searches)
     assert len(sizings) <= 2 * sum(len(ends) for _, ends in answer._guesses_to_try())
@@ -143,8 +143,8 @@ def test_a_question_does_not_search_again_under_a_guess(monkeypatch, question):
 def test_a_recheck_leaves_the_shared_evaluation_as_it_is():
     original = shared_evaluation(on_volumes())
     varied_plan = on_volumes(rate=12_000)
-    with rechecking(original):
+    with rechecking(original._decision):
         recheck = shared_evaluation(varied_plan)
         assert shared_evaluation(varied_plan) is recheck
-    assert recheck._unvaried is original
+    assert recheck._unvaried is original._decision
     assert shared_evaluation(varied_plan)._unvaried is None

@@ -3,14 +3,13 @@
 import math
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
-from copy import copy
 from dataclasses import replace
 from functools import cached_property
 from typing import Any, ClassVar, Generic, cast
 
 from ..._base.lazy import Axes
 from ..._base.reprs import short_repr
-from ..._base.terminal import WIDTH, bullet, table_text, wrap
+from ..._base.terminal import WIDTH, bullet, wrap
 from ..._planner.checks import Check, Target
 from ..._planner.fix import Fix, Search
 from ..._planner.interface import M, needs_quota
@@ -29,7 +28,6 @@ from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import edits_text, origins
 from ..file.tables.timeline import Timeline
 from ..forecasting import wording as forecast
-from ..forecasting.step_wording import key_steps, left_out, shown_step_columns
 from ..values.note import Note, as_notes, summary_texts, texts_of
 from ..values.shape import brief
 from ..values.taught import Taught
@@ -49,6 +47,7 @@ from .estimates.estimate_wording import estimate_sentence, guess_note, headline_
 from .estimates.estimates import Estimate, one_per_decision
 from .option import Option
 from .options import Options, has_changes
+from .verdict_parts import also_missed_text, step_lines, until_event_text, usual_options
 
 ALL_HINT = "Details: --all"
 
@@ -186,30 +185,12 @@ class Verdict(Shown, Taught, Generic[M]):
         """What fails first and why, or how much more load the plan can take."""
         if self.failure is not None:
             failure = wording.failure_text(self.words, self.failure, self.search)
-            return joined(failure, self._also_missed_sentence, self.lasts or self._until_event_sentence)
+            return joined(failure, also_missed_text(self._decision), self.lasts or until_event_text(self._decision))
         if self._decision.lead_time_breach:
             return joined(f"Fails: {self._decision.lead_time_breach}.", self.lasts)
         return joined(
             self._met_sentence, wording.headroom_text(self.words, self.limit, self._decision.data_factor), self.lasts
         )
-
-    @property
-    def _also_missed_sentence(self) -> str:
-        """The storage limits that are missed besides the first failure. They can decide the size of the fix."""
-        missed_limits = [
-            f"{self.words.target(check.target)} (now {self.words.value(check)})"
-            for check in self.missed
-            if check.target.metric.name == "disk" and check is not self.failure and check.met is not None
-        ]
-        return f"Also missed: {', '.join(missed_limits[: wording.MAX_NAMES_LISTED])}." if missed_limits else ""
-
-    @property
-    def _until_event_sentence(self) -> str:
-        """How long the plan is enough, if it fails only at an event that has a date."""
-        outlook = self.outlook
-        if outlook is None or outlook.fails_today or (month := outlook.runs_out()) is None:
-            return ""
-        return f"Today's load meets all targets, and a change is needed {outlook.calendar.when(month)}."
 
     @property
     def _met_sentence(self) -> str:
@@ -318,19 +299,6 @@ class Verdict(Shown, Taught, Generic[M]):
     @property
     def _findings(self) -> list[str]:
         return [joined(self.finding, estimate_sentence(self._decision.estimates)), *self.file_warnings]
-
-    @property
-    def _usual_options(self) -> Options:
-        """The options of the short answer, which has a move to local disks only if that is recommended."""
-        options = copy(self.options)
-        fixes = options.search.options
-        shown_rows = [row for row, fix in enumerate(fixes) if not row or not wording.moves_to_local_disks(fix)]
-        if len(shown_rows) < len(fixes):
-            options[:] = [options[row] for row in shown_rows]
-            shown_search = options.search._replace(options=tuple(fixes[row] for row in shown_rows))
-            full_text, shown_text = map(wording.cheaper_option_text, (options.search, shown_search))
-            options.notes = list(filter(None, (shown_text if note == full_text else note for note in options.notes)))
-        return options
 
     @property
     def _advice_beside_table(self) -> list[str]:
@@ -513,16 +481,6 @@ class Verdict(Shown, Taught, Generic[M]):
         notes += [note for note in self._notes_to_know if note.kind != "file"]
         return [note for note in dict.fromkeys(notes) if note.text]
 
-    @property
-    def _steps(self) -> list[str]:
-        """The lines of the table of dated steps, if there are any."""
-        if (outlook := self._decision.schedule) is None:
-            return []
-        with_costs = not has_changes(self.options)  # which has the same sizes at today's load
-        columns = shown_step_columns(outlook, key_steps(outlook), with_costs=with_costs)
-        table = table_text(columns.items())
-        return ["", table, *filter(None, [left_out(outlook)])]
-
     def __repr__(self) -> str:
         return short_repr(self.title)
 
@@ -548,7 +506,9 @@ class Verdict(Shown, Taught, Generic[M]):
         largest_miss = summary_wording.largest_miss_text(self.words, self.missed, self.failure)
         findings = [joined(self.finding, largest_miss), odds, *self.file_warnings, *self._advice_beside_table]
         options = (
-            [options_text(self.options if everything else self._usual_options)] if has_changes(self.options) else []
+            [options_text(self.options if everything else usual_options(self.options))]
+            if has_changes(self.options)
+            else []
         )
         summary = self._summary(uses_medians=bool(odds))
         if not everything and len(hinted_summary := f"{summary} {ALL_HINT}") <= WIDTH:
@@ -557,7 +517,7 @@ class Verdict(Shown, Taught, Generic[M]):
             head,
             _wrapped(findings),
             [*options, *_wrapped(self._code_edits)],
-            self._steps[1:],
+            step_lines(self._decision, self.options),
             [*closing_lines, wrap(summary, others="  ")],
         ]
         return "\n\n".join("\n".join(block).strip("\n") for block in blocks if block)
@@ -625,7 +585,7 @@ class Verdict(Shown, Taught, Generic[M]):
         text = "<br>".join(map(html_text, filter(None, paragraphs)))
         options = f"{options_html(self.options)}\n" if has_changes(self.options) else ""
         verdict = f'<p><b style="color:{self.colour}">{html_text(self.title)}</b><br>{text}</p>'
-        steps = f"<pre>{html_text(self._steps[1])}</pre>\n" if self._steps else ""
+        steps = "".join(f"<pre>{html_text(table)}</pre>\n" for table in step_lines(self._decision, self.options)[:1])
         return f"{verdict}\n{options}{steps}{self.html}"
 
 

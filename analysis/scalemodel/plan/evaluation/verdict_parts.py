@@ -1,0 +1,51 @@
+"""The parts of a verdict that follow from its decision alone: two sentences, the usual options and the steps."""
+
+from copy import copy
+from typing import Any
+
+from ..._base.terminal import table_text
+from ..forecasting.step_wording import key_steps, left_out, shown_step_columns
+from .decision import Decision
+from .display import wording
+from .options import Options, has_changes
+
+
+def also_missed_text(decision: Decision[Any]) -> str:
+    """Name the storage limits that are missed besides the first failure. They can decide the size of the fix."""
+    missed_limits = [
+        f"{decision.words.target(check.target)} (now {decision.words.value(check)})"
+        for check in decision.missed
+        if check.target.metric.name == "disk" and check is not decision.failure and check.met is not None
+    ]
+    return f"Also missed: {', '.join(missed_limits[: wording.MAX_NAMES_LISTED])}." if missed_limits else ""
+
+
+def until_event_text(decision: Decision[Any]) -> str:
+    """Say how long the plan is enough, if it fails only at an event that has a date."""
+    outlook = decision.outlook
+    if outlook is None or outlook.fails_today or (month := outlook.runs_out()) is None:
+        return ""
+    return f"Today's load meets all targets, and a change is needed {outlook.calendar.when(month)}."
+
+
+def usual_options(all_options: Options) -> Options:
+    """Return the options of the short answer, which has a move to local disks only if that is recommended."""
+    options = copy(all_options)
+    fixes = options.search.options
+    shown_rows = [row for row, fix in enumerate(fixes) if not row or not wording.moves_to_local_disks(fix)]
+    if len(shown_rows) < len(fixes):
+        options[:] = [options[row] for row in shown_rows]
+        shown_search = options.search._replace(options=tuple(fixes[row] for row in shown_rows))
+        full_text, shown_text = map(wording.cheaper_option_text, (options.search, shown_search))
+        options.notes = list(filter(None, (shown_text if note == full_text else note for note in options.notes)))
+    return options
+
+
+def step_lines(decision: Decision[Any], options: Options) -> list[str]:
+    """Return the table of dated steps and the note on those left out. Empty without such steps."""
+    if (outlook := decision.schedule) is None:
+        return []
+    with_costs = not has_changes(options)  # which has the same sizes at today's load
+    columns = shown_step_columns(outlook, key_steps(outlook), with_costs=with_costs)
+    table = table_text(columns.items())
+    return [table, *filter(None, [left_out(outlook)])]
