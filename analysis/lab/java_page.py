@@ -39,15 +39,14 @@ bursts of 600 requests, and are compared within one window. Requests that trickl
 
 {failures}
 
-Five replicas were first run after the model was fixed. Their healthy nodes served quorum reads unevenly, so a failure
+Five replicas were not used to tune the model. Their healthy nodes served quorum reads unevenly, so a failure
 added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s."""
 
 KAFKA = """\
 ## Kafka
 
 `./dev measure kafka` runs {release} in the same way. The plan gets the latency at `acks=1`, and predicts it for
-`acks=all`. A quiet partition receives 3 messages per second. The last two rows were first run after the model was
-fixed.
+`acks=all`. A quiet partition receives 3 messages per second. The last two rows were not used to tune the model.
 
 {acks}
 
@@ -57,7 +56,7 @@ Topics have 36 partitions. Segments and copies are scaled down to megabytes. Kaf
 
 These are the bytes that the busiest of six brokers sends, as a multiple of the ingest, with two consumer groups. Each
 cell is the median of seven sets of topics in their worst failure. A broker or rack that is *back* does not lead yet.
-Five replicas were first run after the model was fixed.
+Five replicas were not used to tune the model.
 
 {failures}"""
 

@@ -15,7 +15,7 @@ from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.questions.subject_search import shared_evaluation
 from scalemodel.plan.questions.system_questions import ANSWERS
 
-MAX_WORDS = 120
+MAX_WORDS = 150
 
 ROOT = Path(__file__).parents[2]
 EXAMPLE_PLANS = sorted([*ROOT.glob("notebooks/*.toml"), *ROOT.glob("data/*/*.toml")])
@@ -25,7 +25,8 @@ TABLE_LINE = re.compile(r"\S  +\S|^[✓✗!] |^ {6}")
 
 def prose(answer, evaluation):
     """Return the default text of an answer without its tables and warnings."""
-    table_lines = set() if answer is evaluation else set(repr(answer.table).splitlines())
+    table = "" if answer is evaluation else repr(answer._short_table)
+    table_lines = set(table.partition("\n- ")[0].splitlines())  # the remarks below a table count as words
     lines = (line for line in str(answer).splitlines() if line not in table_lines and not TABLE_LINE.search(line))
     text = " ".join(word for line in lines for word in line.removeprefix("- ").split())
     warnings = [note.text for note in evaluation._notes if note.kind in ("file", "warning")]

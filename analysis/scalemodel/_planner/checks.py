@@ -8,6 +8,9 @@ from typing import NamedTuple, Protocol
 
 from .situations import Demand, Situation
 
+EQUAL_MISS_RATIO = 1.01
+"""Misses within this factor of each other count as equally large."""
+
 
 @dataclass(frozen=True)
 class Metric:
@@ -201,7 +204,7 @@ def without_cost(model: Measurable) -> list[Target]:
 
 
 def first_failure(missed: Sequence[Check]) -> Check:
-    """Return the missed check to report: of the mildest situation, the target that is missed at the lowest load.
+    """Return the miss that a growing load meets first: in the mildest situation, and at the lowest load.
 
     A check that cannot be measured comes first, and the targets of the whole plan come last.
     """
@@ -218,6 +221,20 @@ def first_failure(missed: Sequence[Check]) -> Check:
     mildest_rank = min(map(rank, missed))
     candidates = [check for check in missed if rank(check) == mildest_rank]
     return candidates[0] if len(candidates) == 1 else min(candidates, key=load)
+
+
+def largest_failure(missed: Sequence[Check]) -> Check:
+    """Return the missed check to report: the one that exceeds its limit by the largest factor.
+
+    Of misses that are about equal, it is the first. An infinite time has no factor, and yields to its cause, which is
+    an overload or a lost quorum. A check that cannot be measured comes before all others.
+    """
+    if unmeasured := [check for check in missed if check.met is None]:
+        return first_failure(unmeasured)
+    causes = [check for check in missed if check.value != math.inf or check.target.metric.name == "utilisation"]
+    candidates = causes or missed
+    largest_factor = max(check.used for check in candidates)
+    return first_failure([check for check in candidates if EQUAL_MISS_RATIO * check.used >= largest_factor])
 
 
 def uncovered(model: Measurable) -> list[Situation]:

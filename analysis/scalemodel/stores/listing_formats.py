@@ -164,8 +164,8 @@ def _serving_rows(all_rows: list[_Row]) -> tuple[list[_Row], tuple[str, ...]]:
     transitional_nodes = [member.name for member, fields in rows if not fields["state"].startswith("N")]
     return rows, (
         *nodes_note(joining_nodes, "Ignored, because joining nodes own no data yet"),
-        *nodes_note(down_nodes, "Down in the listing, but counted as up"),
-        *nodes_note(transitional_nodes, "Joining, leaving or moving in the listing, but counted as normal"),
+        *nodes_note(down_nodes, "Down in the node list, but counted as up"),
+        *nodes_note(transitional_nodes, "Joining, leaving or moving in the node list, but counted as normal"),
         *_possible_copies_note(serving_nodes),
     )
 
@@ -283,7 +283,7 @@ def _parse_etcd_members(text: str) -> Listing:
     unstarted = [voter.name for voter in voters if voter.status == "unstarted"]
     notes = (
         *nodes_note(learners, "Ignored, because learners do not vote"),
-        *nodes_note(unstarted, "Not started in the listing, but counted as up"),
+        *nodes_note(unstarted, "Not started in the node list, but counted as up"),
         *shared_host_note([[voter.address for voter in voters]]),
     )
     return Listing(tuple(Member(voter.name) for voter in voters), notes=notes)

@@ -114,7 +114,7 @@ class Listing:
         if is_listed:
             return self
         note = (
-            f"placement.replicas differs from the listing, which has {self._slot_replicas} per shard including the "
+            f"placement.replicas differs from the node list, which has {self._slot_replicas} per shard including the "
             "primary. The plan has a new layout with even slots."
         )
         return Listing(self.members, notes=(note,))
@@ -331,7 +331,7 @@ def deduplicate(records: Sequence[tuple[str, _Record]]) -> list[_Record]:
     paste_count = min(count_by_name.values(), default=0)
     for name, record in records:
         if record_by_name.setdefault(name, record) != record or count_by_name[name] > paste_count:
-            raise InputError(f"lists {_check.quoted(name)} twice: remove the duplicate, or use a single listing")
+            raise InputError(f"lists {_check.quoted(name)} twice: remove the duplicate, or use a single node list")
     return list(record_by_name.values())
 
 

@@ -134,21 +134,21 @@ def _checked_listing(nodes: Sequence[_Node], ranges: Sequence[_SlotRange]) -> Li
     next_slot = 0
     for span in ranges:
         if span.first < next_slot or not span.first <= span.last < REDIS_SLOT_COUNT:
-            raise InputError(f"assigns slot {span.first} twice or out of range: use the listing of a single cluster")
+            raise InputError(f"assigns slot {span.first} twice or out of range: use the node list of a single cluster")
         if span.first > next_slot:
             break
         if span.nodes[0].failed:
             raise InputError(f"has a failed primary, {span.nodes[0].name}: list the cluster again after its failover")
         next_slot = span.last + 1
     if next_slot < REDIS_SLOT_COUNT:
-        raise InputError(f"has no node for slot {next_slot}: the listing is truncated, or the cluster is incomplete")
+        raise InputError(f"has no node for slot {next_slot}: the node list is truncated, or the cluster is incomplete")
     names = list(dict.fromkeys(node.name for node in nodes if not node.failed))
     index_of = {name: i for i, name in enumerate(names)}
     slot_ranges = [
         TokenRange(span.last, tuple(index_of[node.name] for node in span.nodes if not node.failed)) for span in ranges
     ]
     notes = nodes_note(
-        [node.name for node in nodes if node.failed], "Ignored, because the listing shows them as failed"
+        [node.name for node in nodes if node.failed], "Ignored, because the node list shows them as failed"
     )
     notes += shared_host_note([names[i] for i in span.members] for span in slot_ranges)
     notes += _majority_note({span.nodes[0].name for span in ranges})

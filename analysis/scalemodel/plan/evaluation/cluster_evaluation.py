@@ -163,7 +163,8 @@ class Evaluation(Verdict[ClusterModel]):
 
     def loads(self, situation: planner.Situation) -> dict[str, str]:
         """Write the load of a situation, by its unit."""
-        return {"requests/s": format_count(self.planned.state(situation).rate)}
+        unit = "messages/s, in + out" if self.model.design.placing.sequential else "requests/s"
+        return {unit: format_count(self.planned.state(situation).rate)}
 
     def identifier(self, target: Target) -> str:
         """Return the key of a target."""

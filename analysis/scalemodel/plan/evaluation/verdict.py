@@ -182,7 +182,7 @@ class Verdict(Shown, Taught, Generic[M]):
 
     @cached_property
     def finding(self) -> str:
-        """What fails first and why, or how much more load the plan can take."""
+        """The largest miss and its cause, or how much more load the plan can take."""
         if self.failure is not None:
             failure = wording.failure_text(self.words, self.failure, self.search)
             return joined(failure, also_missed_text(self._decision), self.lasts or until_event_text(self._decision))
@@ -311,7 +311,7 @@ class Verdict(Shown, Taught, Generic[M]):
 
     @property
     def verdict(self) -> str:
-        """What fails first and why, what to do, and the risks that no target covers."""
+        """The largest miss and its cause, what to do, and the risks that no target covers."""
         return joined(*self.paragraphs)
 
     @property
@@ -503,8 +503,7 @@ class Verdict(Shown, Taught, Generic[M]):
         else:
             head = [wrap(self._headline), self._check_table]
             closing_lines = _wrapped([brief(caveat), *self._caveats])
-        largest_miss = summary_wording.largest_miss_text(self.words, self.missed, self.failure)
-        findings = [joined(self.finding, largest_miss), odds, *self.file_warnings, *self._advice_beside_table]
+        findings = [self.finding, odds, *self.file_warnings, *self._advice_beside_table]
         options = (
             [options_text(self.options if everything else usual_options(self.options))]
             if has_changes(self.options)

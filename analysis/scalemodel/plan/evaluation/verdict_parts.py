@@ -11,7 +11,7 @@ from .options import Options, has_changes
 
 
 def also_missed_text(decision: Decision[Any]) -> str:
-    """Name the storage limits that are missed besides the first failure. They can decide the size of the fix."""
+    """Name the storage limits that are missed besides the largest miss. They can decide the size of the fix."""
     missed_limits = [
         f"{decision.words.target(check.target)} (now {decision.words.value(check)})"
         for check in decision.missed

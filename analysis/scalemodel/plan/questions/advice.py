@@ -120,7 +120,8 @@ def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_f
 
 def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminder:
     if analysis.misses_only_other_targets:
-        return Reminder(f"The plan misses a target on another subject. {SEE_VERDICT}")
+        breach = next(iter(analysis.evaluation.breaches), "")
+        return Reminder(f"For another reason, the plan misses its targets{breach and f': {breach}'}. {SEE_VERDICT}")
     advice = _verdict_advice(analysis) if wording.names_verdict_fix(analysis) else SEE_VERDICT
     return Reminder(f"The plan misses its targets. {advice}")
 

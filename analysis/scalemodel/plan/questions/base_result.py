@@ -267,6 +267,11 @@ class Result(Shown, Taught):
         """The main table, formatted for display."""
         return TitledTable("", self.to_frame().rename(columns=dict(self.heads)))
 
+    @property
+    def _short_table(self) -> Shown:
+        """The table of the short answer."""
+        return self.table
+
     def _repr_html_(self) -> None:  # type: ignore[override]  # a notebook shows tables in cells of their own
         return None
 
@@ -300,7 +305,7 @@ class Result(Shown, Taught):
 
     def __str__(self) -> str:
         blocks = list(filter(None, [self._sentences_text(self._short_reasons), options_table(self._analysis)]))
-        table = self.table
+        table = self._short_table
         caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else []))
         free_lines = MAX_ANSWER_LINES - sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)
         table_text = table._text(free_lines) if isinstance(table, ExtraTable) else repr(table)

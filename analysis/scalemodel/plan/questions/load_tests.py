@@ -148,7 +148,7 @@ def _headline(tests: LoadTestAnalysis) -> str:
     if tests.found is None:
         nodes = "one node" if tests.tested == 1 else f"{tests.tested:,} nodes"
         rate = format_count(tests.next_test_rate)
-        return f"Test {nodes} with up to {rate} requests/s, to reproduce the highest load on any node{tests.when}"
+        return f"Test {nodes} with up to {rate} requests/s, which is the load of the busiest node{tests.when}"
     decision = tests.measured_decision
     if (fix := decision.recommended_fix) is not None:
         consequence = f"the cluster needs {changes_text(decision.words, fix)}"

@@ -112,7 +112,8 @@ def _weakened_writes(
 
 def _write_safety_text(table: Guarantees, protected_levels: int) -> str:
     levels, lagging_levels = table.write_safety(protected_levels)
-    risks = [f"a {LEVELS[levels]} fails"] if levels < protected_levels else []
+    cause = f", because one {LEVELS[levels]} can hold all copies of a write" if 0 < levels < protected_levels else ""
+    risks = [f"a {LEVELS[levels]} fails{cause}"] if levels < protected_levels else []
     if lagging_levels < levels:
         risks.append(f"a {LEVELS[lagging_levels]} fails while replicas lag")
     return f"at risk if {' or if '.join(risks)}" if risks else "safe"

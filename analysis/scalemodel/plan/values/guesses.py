@@ -1,9 +1,13 @@
 """The table of guesses: defaults that stand for a fact about the user's system, each with its range and its key."""
 
-from collections.abc import Mapping
-from typing import Literal, NamedTuple
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Any, Generic, Literal, NamedTuple, TypeVar
 
+from ..._base.mapping import FrozenMapping
 from ...stores.resources import CPU_UNCERTAINTY, PAGE_CACHE_SHARE
+
+T = TypeVar("T")
 
 GuessName = Literal[
     "cpu",
@@ -70,6 +74,8 @@ class Guess(NamedTuple):
         For the manual.
     measure : str
         How to find the true value, as an imperative sentence.
+    premise : str
+        The assumed value, as it follows "This assumes". The value in use replaces ``{}``.
     questions : tuple of str
         The questions that always try it. The others try it if it decides the verdict or its advice.
     is_plural : bool
@@ -84,6 +90,7 @@ class Guess(NamedTuple):
     default: str
     range: str
     measure: str
+    premise: str
     questions: tuple[str, ...] = ()
     is_plural: bool = False
     verb: str = "Measure"
@@ -95,11 +102,10 @@ GUESSES: Mapping[GuessName, Guess] = {
         label="CPU cost",
         key="observed.cpu",
         default="that of the store",
-        range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}. Once it is observed: {FAMILY_SPEED_RANGE[0]} to "
-        f"{FAMILY_SPEED_RANGE[1]} times the speed on another family of machines, a quarter of the load may still "
-        "take half the CPU, and at r > 2 times the observed CPU a request may cost √r times as much",
+        range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}; see below once it is observed",
         measure="Read the CPU of the busiest node into observed.cpu, or set cluster.cpu or cluster.capacity from "
         "`scalemodel bench`.",
+        premise="the store's default CPU cost ({})",
         questions=("hot-keys", "recovery"),
     ),
     "hit_ratio": Guess(
@@ -111,6 +117,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         "range of that rule",
         measure="Read the hit ratio of the running cache into observed.hits, or record the requested keys for "
         "workload.trace.",
+        premise="a hit ratio from a formula",
         questions=("cache-size", "cold-cache"),
     ),
     "volume": Guess(
@@ -120,6 +127,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="the most that the machine allows",
         range="down to what a volume includes without surcharge",
         measure="Copy cluster.iops and cluster.disk_bandwidth from the settings of the volume.",
+        premise="a volume with {}",
         is_plural=True,
         verb="Look up",
     ),
@@ -131,6 +139,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         range=f"a page cache that is {PAGE_CACHE_UNCERTAINTY:.0%} smaller, or as much larger with skewed keys; "
         "up to a fully busy disk at the observed load",
         measure="Read the IOPS of the busiest node into observed.iops.",
+        premise="{}",
         is_plural=True,
     ),
     "popularity": Guess(
@@ -140,6 +149,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="uniform",
         range=f"up to a Zipf exponent of {SKEWED_ALPHA:g}",
         measure="Record the requested keys for workload.trace, or set workload.alpha, typically 0.7 to 1.2.",
+        premise="equally popular keys",
         questions=("load-balance", "hot-keys", "cache-size", "cold-cache"),
     ),
     "latency": Guess(
@@ -150,6 +160,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}",
         measure="Read the p99 that clients see into observed.read_p99 and write_p99, or set [latency] from a load "
         "test.",
+        premise="an idle node with {}",
         questions=("tail-latency",),
     ),
     "tail": Guess(
@@ -159,6 +170,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="extrapolated beyond the last stated or observed percentile",
         range=f"÷{LATENCY_UNCERTAINTY:g} to ×{LATENCY_UNCERTAINTY:g}, or as steep as the last two percentiles",
         measure="Run `scalemodel fit` on a log with 10,000 requests.",
+        premise="a latency tail that is {}",
     ),
     "contention": Guess(
         subject="the rise of latency with load",
@@ -168,6 +180,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         range=f"{CONTENTION_RANGE[0]:g} to {CONTENTION_RANGE[1]:g}, if the latency is observed or stated",
         measure="Run `scalemodel fit` on a load test with three or more steps, or choose the latency.contention with "
         "which the plan also has the p99 of a quiet hour.",
+        premise="a contention of {}",
         questions=("tail-latency",),
     ),
     "downtime": Guess(
@@ -177,6 +190,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="0.5% of the time for a node",
         range=f"÷{DOWNTIME_IMPROVEMENT:g} (zones ÷{DOWNTIME_UNCERTAINTY:g}) to ×{DOWNTIME_UNCERTAINTY:g}",
         measure="Set risks.down from your incident records.",
+        premise="a downtime of {}",
         questions=("replicas-and-zones",),
     ),
     "failovers": Guess(
@@ -186,6 +200,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="24 per year",
         range=f"{FAILOVER_RANGE[0]} to {FAILOVER_RANGE[1]}",
         measure="Count last year's failovers for risks.failovers_per_year, including planned restarts.",
+        premise="a failover rate of {}",
         questions=("replicas-and-zones",),
         verb="Look up",
     ),
@@ -196,6 +211,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="1 kB",
         range=f"{OBJECT_SIZE_RANGE[0]} B to {OBJECT_SIZE_RANGE[1] // 1000} kB",
         measure="The size is the bytes sent divided by the requests.",
+        premise="objects of 1,000 bytes",
         questions=("cache-size",),
     ),
     "clients": Guess(
@@ -205,6 +221,7 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="3 attempts without a retry budget; in a system, 1",
         range="1 to 3 attempts",
         measure="Copy the retry settings of your client library into [clients].",
+        premise="3 attempts per request",
         questions=("recovery",),
         is_plural=True,
         verb="Look up",
@@ -216,7 +233,89 @@ GUESSES: Mapping[GuessName, Guess] = {
         default="the fewest that the infrastructure code allows",
         range=f"up to {USUAL_ZONES}",
         measure="Count the zones of the subnets or of the node pool.",
+        premise="{}",
         verb="Look up",
     ),
 }
 """By the values of `estimates[].default` in JSON. An answer names the guesses that decide it in this order."""
+
+
+@dataclass(frozen=True, eq=False)
+class End(Generic[T]):
+    """One end of the range of a guess.
+
+    Attributes
+    ----------
+    label : str
+        The words that follow "with".
+    vary : callable, optional
+        Puts any design at this end, or returns it as it is if the guess does not apply to it.
+    keys : mapping
+        Instead of `vary`, the keys to write into the plan.
+    """
+
+    label: str
+    vary: Callable[[T], T] | None = None
+    keys: Mapping[str, Any] = FrozenMapping({})
+
+
+@dataclass(frozen=True, eq=False)
+class Variation(Generic[T]):
+    """A guess that a plan uses, with the ends of its range.
+
+    Attributes
+    ----------
+    name : str
+        Its row in `GUESSES`.
+    favourable, adverse : End, optional
+        None where the default is that end. An end that can help or harm is both.
+    value : str
+        The value in use. Empty if the guess applies only to other designs or loads.
+    subject, label, key : str
+        By default, those of its row.
+    components : mapping of str to str
+        The components of a system that use the guess, each with its key.
+    affects_verdict : bool
+        False if only the questions of its row try the guess.
+    warning : str
+        Why the value in use is not the likeliest one. Answers show it in full.
+    affects_reads : bool
+        False for a guess about writes alone.
+    affects_timeouts : bool
+        Whether the guess moves the availability, because slow requests time out.
+    metrics : frozenset of str
+        If there are any, the only metrics that the guess affects.
+    premise, measure : str
+        In place of those of its row.
+    """
+
+    name: GuessName
+    favourable: End[T] | None
+    adverse: End[T] | None
+    value: str = ""
+    subject: str = ""
+    label: str = ""
+    key: str = ""
+    components: Mapping[str, str] = FrozenMapping({})
+    affects_verdict: bool = True
+    warning: str = ""
+    affects_reads: bool = True
+    affects_timeouts: bool = False
+    metrics: frozenset[str] = frozenset()
+    premise: str = ""
+    measure: str = ""
+
+    def __post_init__(self) -> None:
+        for name in ("subject", "label", "key"):
+            object.__setattr__(self, name, getattr(self, name) or getattr(GUESSES[self.name], name))
+
+    @property
+    def ends(self) -> list[End[T]]:
+        """The ends that differ from the default, the favourable one first."""
+        return list(dict.fromkeys(end for end in (self.favourable, self.adverse) if end is not None))
+
+    def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> "Variation[Any]":
+        """Return the variation with other ends, such as those of the whole that a store is part of."""
+        favourable = self.favourable and convert(self.favourable)
+        adverse = self.adverse and convert(self.adverse)
+        return replace(self, favourable=favourable, adverse=adverse, **fields)

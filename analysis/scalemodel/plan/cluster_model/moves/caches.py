@@ -10,13 +10,11 @@ from typing import Any
 from ...._planner import moves
 from ...._planner.interface import Remedy
 from ...._planner.rule import MIN_SHARE_SAVED
-from ....display import format_bytes
-from ....units import MB
 from ....workload import Workload
 from ..design.design import Cache, Design
 from ..state.cache_hits import cached_objects, has_measured_hits
 from ..state.state import Model
-from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, RESIZED_CACHE, design_remedy, with_fields
+from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, RESIZED_CACHE, cache_size_text, design_remedy, with_fields
 
 HOT_KEY_CACHE_SIZES = (10, 100, 1000)
 
@@ -122,11 +120,8 @@ def _resized_cache(cache: Cache, factor: float) -> Remedy[Design]:
     size = max(round(factor * cache.size), 1)
     price = cache.price and factor * cache.price
     change: dict[str, Any] = {f"cache.{cache.by}": size} | ({"cache.price": price} if price else {})
-    size_text = format_bytes(size, decimal=is_in_decimal_units(cache)) if cache.by == "bytes" else f"{size:,} objects"
-    apply = partial(with_fields, cache=replace(cache, size=size, price=price))
-    return design_remedy(RESIZED_CACHE.move, f"a cache of {size_text}", change, apply, RESIZED_CACHE.tradeoff)
-
-
-def is_in_decimal_units(cache: Cache | None) -> bool:
-    """Return whether a plan states its cache in GB or MB. Otherwise sizes are in GiB, as memory is sold."""
-    return cache is not None and cache.by == "bytes" and cache.size % MB == 0
+    resized = replace(cache, size=size, price=price)
+    apply = partial(with_fields, cache=resized)
+    return design_remedy(
+        RESIZED_CACHE.move, f"a cache of {cache_size_text(resized)}", change, apply, RESIZED_CACHE.tradeoff
+    )

@@ -10,6 +10,7 @@ from ...._planner.moves import Move
 from ....display import format_bytes, format_count
 from ....stores import store_of
 from ....stores.placing import Consistency
+from ....units import MB
 from ...values.text import counted, listed
 from ..design.design import Cache, Design
 from ..design.machine_families import architecture_of, family_of, is_successor
@@ -117,7 +118,7 @@ def design_changes(current: Design, proposed: Design) -> dict[str, Remedy[Any]]:
     if (count := proposed.placing.partitions) and count != current.placing.partitions:
         changes["partitions"] = partitions_move(current, count).described(f"{count:,} partitions")
     if (cache := proposed.cache) != current.cache:
-        label = "no cache" if cache is None else f"a cache of {format_count(cache.size)} {cache.by}"
+        label = "no cache" if cache is None else f"a cache of {cache_size_text(cache)}"
         changes["cache"] = _cache_move(current, cache).described(label)
     return changes
 
@@ -164,6 +165,18 @@ def partitions_move(current: Design, count: int) -> ClassedMove:
     if placing.searched_shards:
         return ClassedMove(moves.PARTITIONS, "the data must be reindexed")
     return MORE_LOG_PARTITIONS if placing.sequential and count > (placing.partitions or 0) else REPARTITIONING
+
+
+def is_in_decimal_units(cache: Cache | None) -> bool:
+    """Return whether a plan states its cache in GB or MB. Otherwise sizes are in GiB, as memory is sold."""
+    return cache is not None and cache.by == "bytes" and cache.size % MB == 0
+
+
+def cache_size_text(cache: Cache) -> str:
+    """Write the size of a cache: "26 GB", "1.5M objects"."""
+    if cache.by == "bytes":
+        return format_bytes(cache.size, decimal=is_in_decimal_units(cache))
+    return f"{format_count(cache.size)} objects"
 
 
 def _cache_move(current: Design, cache: Cache | None) -> ClassedMove:

@@ -301,7 +301,7 @@ def survival_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantag
     if levels := [level for level in LEVELS if one.survived[level] > other.survived[level]]:
         survived = listed((_failed(one.survived[level], level) for level in levels), "or")
         fatal = listed((_failed(other.survived[level] + 1, level) for level in levels), "or")
-        yield Advantage(f"service with {survived} down", f"requests fail with {fatal} down")
+        yield Advantage(f"uninterrupted service with {survived} down", f"requests fail with {fatal} down")
 
 
 def _failed(count: int, level: Level) -> str:

@@ -1,11 +1,10 @@
 """The guesses that a store's plan leaves in use, and the store at the ends of their ranges."""
 
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cache, partial
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
-from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import BandEnd, CacheUse, ObservedHits
 from ....display import format_bytes, format_count, format_share, format_time
 from ....failures import Failures
@@ -16,13 +15,13 @@ from ...values.guesses import (
     DOWNTIME_IMPROVEMENT,
     DOWNTIME_UNCERTAINTY,
     FAILOVER_RANGE,
-    GUESSES,
     LATENCY_UNCERTAINTY,
     OBJECT_SIZE_RANGE,
     PAGE_CACHE_UNCERTAINTY,
     SKEWED_ALPHA,
     TYPICAL_HIT_RATIO,
-    GuessName,
+    End,
+    Variation,
 )
 from ...values.text import counted, listed
 from ..design.calibration import MAX_SERVED_USE
@@ -54,83 +53,6 @@ MIN_BAND_WIDTH = 1e-6
 
 CHEAPER_CPU = "a third of the default CPU time"
 DEARER_CPU = "three times the default CPU time"
-
-
-@dataclass(frozen=True, eq=False)
-class End(Generic[T]):
-    """One end of the range of a guess.
-
-    Attributes
-    ----------
-    label : str
-        The words that follow "with".
-    vary : callable, optional
-        Puts any design at this end, or returns it as it is if the guess does not apply to it.
-    keys : mapping
-        Instead of `vary`, the keys to write into the plan.
-    """
-
-    label: str
-    vary: Callable[[T], T] | None = None
-    keys: Mapping[str, Any] = FrozenMapping({})
-
-
-@dataclass(frozen=True, eq=False)
-class Variation(Generic[T]):
-    """A guess that a plan uses, with the ends of its range.
-
-    Attributes
-    ----------
-    name : str
-        Its row in `GUESSES`.
-    favourable, adverse : End, optional
-        None where the default is that end. An end that can help or harm is both.
-    value : str
-        The value in use. Empty if the guess applies only to other designs or loads.
-    subject, label, key : str
-        By default, those of its row.
-    components : mapping of str to str
-        The components of a system that use the guess, each with its key.
-    affects_verdict : bool
-        False if only the questions of its row try the guess.
-    warning : str
-        Why the value in use is not the likeliest one. Answers show it in full.
-    affects_reads : bool
-        False for a guess about writes alone.
-    affects_timeouts : bool
-        Whether the guess moves the availability, because slow requests time out.
-    metrics : frozenset of str
-        If there are any, the only metrics that the guess affects.
-    """
-
-    name: GuessName
-    favourable: End[T] | None
-    adverse: End[T] | None
-    value: str = ""
-    subject: str = ""
-    label: str = ""
-    key: str = ""
-    components: Mapping[str, str] = FrozenMapping({})
-    affects_verdict: bool = True
-    warning: str = ""
-    affects_reads: bool = True
-    affects_timeouts: bool = False
-    metrics: frozenset[str] = frozenset()
-
-    def __post_init__(self) -> None:
-        for name in ("subject", "label", "key"):
-            object.__setattr__(self, name, getattr(self, name) or getattr(GUESSES[self.name], name))
-
-    @property
-    def ends(self) -> list[End[T]]:
-        """The ends that differ from the default, the favourable one first."""
-        return list(dict.fromkeys(end for end in (self.favourable, self.adverse) if end is not None))
-
-    def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> "Variation[Any]":
-        """Return the variation with other ends, such as those of the whole that a store is part of."""
-        favourable = self.favourable and convert(self.favourable)
-        adverse = self.adverse and convert(self.adverse)
-        return replace(self, favourable=favourable, adverse=adverse, **fields)
 
 
 def store_variations(model: Model, stated: Stated) -> list[Variation[Model]]:
@@ -232,11 +154,12 @@ def _cpu_of_other_role(model: Model, stated: Stated) -> Iterator[Variation[Model
     yield Variation(
         "cpu",
         None,
-        End(f"a busier {role}", partial(_with_observed_cost, cost=cost)),
+        End(f"a {role} that is {factor:.2g} times as busy", partial(_with_observed_cost, cost=cost)),
         value=f"{format_share(share)} of that of the busiest node",
         subject=f"the {role}'s CPU",
         label=f"the {role}'s CPU",
         key="cluster.cpu",
+        premise=f"that the {role} has {format_share(share)} of the CPU load of the busiest node",
     )
 
 
@@ -274,10 +197,12 @@ def _volume(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     node = model.design.node
     texts = {"iops": f"{node.iops_limits[0] or 0:,.0f} IOPS"}
     texts["disk_bandwidth"] = f"{format_bytes(node.bandwidth_limits[0] or 0)}/s"
+    basic_texts = {"iops": "{:,.0f} IOPS".format, "disk_bandwidth": lambda limit: f"{format_bytes(limit)}/s"}
+    basic_speeds = listed(basic_texts[key](limit) for key, limit in limits.items())
     yield Variation(
         "volume",
         None,
-        End("a basic volume", _on_basic_volume),
+        End(f"a basic volume of {basic_speeds}", _on_basic_volume),
         value=f"{listed(texts[key] for key in limits)}, the most that {model.design.machine} allows",
         subject="" if list(limits) == ["iops"] else "the volume's limits",
         key=", ".join(f"cluster.{key}" for key in limits),
@@ -330,6 +255,7 @@ def _page_cache(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     ]
     uncapped = End("a nearly saturated disk", _without_disk_caps)
     capped_value = "as busy as the observation allows"
+    capped_premise = "that the disk was no busier than the observed nodes"
     if DISK_OPERATIONS in _checked_disk_resources(model) and not _is_observed(model.design, "iops"):
         is_uniform = _has_default_popularity(model, stated)
         larger_cache = partial(_with_page_cache, factor=1 + PAGE_CACHE_UNCERTAINTY, skewed=is_uniform)
@@ -337,12 +263,14 @@ def _page_cache(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
         yield Variation(
             "page_cache",
             End("more hits in the page cache", larger_cache),
-            uncapped if caps else End("a smaller page cache", smaller_cache),
+            uncapped if caps else End("a page cache of half that size", smaller_cache),
+            premise=capped_premise if caps else "",
             value=capped_value if caps else f"a page cache of {format_share(PAGE_CACHE_SHARE)} of the memory",
         )
     elif caps:
         subject = "the bytes written to disk per request"
-        yield Variation("page_cache", None, uncapped, capped_value, subject, "disk writes", "observed.disk_bandwidth")
+        key = "observed.disk_bandwidth"
+        yield Variation("page_cache", None, uncapped, capped_value, subject, "disk writes", key, premise=capped_premise)
 
 
 def _with_page_cache(model: Model, factor: float, *, skewed: bool) -> Model:
@@ -397,6 +325,8 @@ def band_variation(with_hits: Callable[..., T], observed: ObservedHits, use: Cac
         End("the lowest likely hit ratio", partial(with_hits, end="fewest hits")),
         value=value if most - fewest > MIN_BAND_WIDTH else "",
         subject="the new hit ratio",
+        premise="that the hit ratio changes with the memory as in typical caches",
+        measure="Read observed.hits again once the cache or the data has grown.",
         warning=observed.cap_warning(use),
     )
 
@@ -427,7 +357,7 @@ def _popularity(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     yield Variation(
         "popularity",
         None,
-        End[Model]("skewed keys", keys=_as_in_file(model, keys)),
+        End[Model](f"skewed keys (alpha = {SKEWED_ALPHA:g})", keys=_as_in_file(model, keys)),
         value="all keys are equally popular, which is rare" if has_objects else "",
         affects_verdict=has_objects and not (design.placing.everywhere or _is_observed(design, "cpu")),
     )
@@ -502,6 +432,7 @@ def _write_latency(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
         label="write latency",
         key="observed.write_p99" if _has_observed_latency(design) else "latency.write",
         affects_reads=False,
+        premise="that a replica writes as fast as it reads" if observed is None else "the observed speed of writes",
     )
 
 
@@ -528,11 +459,17 @@ def _contention(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     is_known = is_observed or any(stated(f"latency.{side}") is not None for side in ("read", "write"))
     if stated("latency.contention") is not None or not contention or not is_known:
         return
-    low = End("a flatter latency curve", partial(_with_contention, contention=min(CONTENTION_RANGE)))
-    high = End("a steeper latency curve", partial(_with_contention, contention=max(CONTENTION_RANGE)))
-    yield Variation("contention", low, high, value=f"{contention:g}")
+    low = End(
+        "a latency that does not rise before saturation", partial(_with_contention, contention=min(CONTENTION_RANGE))
+    )
+    high = End(
+        f"{1 + max(CONTENTION_RANGE):g} times the idle latency at 50% utilisation",
+        partial(_with_contention, contention=max(CONTENTION_RANGE)),
+    )
+    premise = f"that latency at 50% utilisation is {1 + contention:g} times that of an idle node"
+    yield Variation("contention", low, high, value=f"{contention:g}", premise=premise)
     if is_observed:  # below the observed load, a steeper curve has the lower p99
-        yield Variation("contention", high, low)
+        yield Variation("contention", high, low, premise=premise)
 
 
 def _with_contention(model: Model, contention: float) -> Model:
@@ -564,7 +501,12 @@ def downtime_variation(less: Callable[[T], T], more: Callable[[T], T], down: Map
     shares = (
         f"{format_share(share)} for a {level}" for level, share in down.items() if isinstance(share, float) and share
     )
-    variation = Variation("downtime", End("less downtime", less), End("twice the downtime", more), ", ".join(shares))
+    variation = Variation(
+        "downtime",
+        End("a fifth of the downtime of nodes" if "node" in down else "half the downtime", less),
+        End("twice the downtime", more),
+        listed(shares),
+    )
     if len(down) > 1:
         return variation
     (level,) = down

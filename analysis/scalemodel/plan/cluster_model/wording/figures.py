@@ -229,9 +229,10 @@ def _latency(peak_state: State) -> Iterator[ReportedValue]:
             continue
         for name, share in PERCENTILES.items():
             yield ReportedValue("latency", f"{side} {name}", float(latency.quantile(share)), "s", "at peak")
-        yield ReportedValue(
-            "latency", f"{side} p99 of the hottest key", float(node_latency.hottest.quantile(0.99)), "s", "at peak"
-        )
+        hottest_p99 = float(node_latency.hottest.quantile(0.99))
+        is_all_cached = math.isinf(hottest_p99) and peak_state.hit_ratio and peak_state.utilisation.median < 1
+        if not is_all_cached:
+            yield ReportedValue("latency", f"{side} p99 of the hottest key", hottest_p99, "s", "at peak")
 
 
 def _remote_latency(peak_state: State) -> Iterator[ReportedValue]:

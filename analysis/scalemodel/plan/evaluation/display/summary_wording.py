@@ -1,43 +1,11 @@
-"""The sentences that only the terminal has: the largest miss, and the closing summary."""
+"""The closing summary, which only the terminal has."""
 
-import math
 from collections.abc import Sequence
 
 from ...._planner.checks import Check
 from ...._planner.situations import Situation
-from ...values.text import counted, joined
+from ...values.text import counted
 from .check_table import is_plan_wide
-from .wording import Wording
-
-MIN_LARGER_MISS = 1.01
-"""Factor by which a miss must exceed the first one to be named."""
-
-
-def largest_miss(missed: Sequence[Check]) -> Check:
-    """Return the check that exceeds its limit by the largest factor.
-
-    An infinite latency has no such factor. It stands for the largest finite miss of its situation, which causes it.
-    """
-    finite_checks = [check for check in missed if math.isfinite(check.used)]
-    situations = {check.situation for check in missed if math.isinf(check.used)}
-    causes = [check for check in finite_checks if check.situation in situations and not is_plan_wide(check)]
-    return max(causes or missed, key=lambda check: check.used)
-
-
-def largest_miss_text(words: Wording, missed: Sequence[Check], first: Check | None) -> str:
-    """Name the largest miss, unless it is the first one or no larger."""
-    if first is None or first.met is None:
-        return ""
-    largest = largest_miss(missed)
-    is_same_situation = largest.situation == first.situation or is_plan_wide(first)
-    is_larger = largest.used > MIN_LARGER_MISS * first.used or (math.isinf(first.used) and not is_same_situation)
-    if not is_larger or (math.isinf(first.used) and math.isinf(largest.used)):
-        return ""
-    if largest.target == first.target:
-        return f"Largest miss: {joined(words.value(largest), largest.situation.when)}."
-    if not largest.target.limit:  # the clause has the value
-        return f"Largest miss: {words.breach(largest)}."
-    return f"Largest miss: {words.breach(largest)} ({words.value(largest)})."
 
 
 def outcome_clauses(

@@ -108,7 +108,7 @@ def headroom_text(words: Wording, limit: LoadLimit, data_factor: float = math.in
 
 
 def failure_text(words: Wording, failure: Check, search: Search[Any]) -> str:
-    """Say what fails first and why, and why nodes do not help if they do not."""
+    """Say which check fails and why, and why nodes do not help if they do not."""
     changes = filter(None, (search.fix or search.over_budget, *search.alternatives))
     nodes_help = failure.met is None or any(change.only_resizes for change in changes)
     fixed = search.recommended and search.recommended.model

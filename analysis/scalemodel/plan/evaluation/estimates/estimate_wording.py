@@ -29,8 +29,8 @@ def title_suffix(estimates: Sequence[Estimate]) -> str:
 
 def shortfall_clause(estimate: Estimate) -> str:
     """Write the end of a decision whose design misses a target at the adverse end of a guess."""
-    guess = "are guesses" if GUESSES[estimate.variation.name].is_plural else "is a guess"
-    return f"A target may be missed, because {subject_of(estimate)} {guess}"
+    verb = "are" if GUESSES[estimate.variation.name].is_plural else "is"
+    return f"A target may be missed if {subject_of(estimate)} {verb} worse than assumed"
 
 
 def named_estimates(estimates: Sequence[Estimate]) -> list[Estimate]:
@@ -43,16 +43,19 @@ def named_estimates(estimates: Sequence[Estimate]) -> list[Estimate]:
 
 
 def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) -> str:
-    """Write the caveat of an answer: what happens at the end of a guess, and what to measure.
+    """Write the caveat of an answer: the assumed value of a guess, what happens at its end, and what to measure.
 
-    The outcome under the second guess is a detail, unless only that guess makes the advised design miss a target.
-    After a headline that names such a miss, so is the opening. The text is empty if no guess decides the answer.
+    The second guess is a detail, unless only that guess makes the advised design miss a target. The text is empty if
+    no guess decides the answer.
     """
     named = named_estimates(estimates)
     if not named:
         return ""
     result = "The advice" if all(estimate.decides == "advice" for estimate in estimates) else "This"
-    first_outcomes, *other_outcomes = (_outcomes_text(estimates, estimate.variation) for estimate in named)
+    first_outcomes, *other_outcomes = (
+        joined(f"{opening} {_premise_of(estimate)}.", _outcomes_text(estimates, estimate.variation))
+        for opening, estimate in zip((f"{result} assumes", "It also assumes"), named, strict=False)
+    )
     harmful_guesses = {estimate.variation for estimate in estimates if estimate.is_shortfall}
     if named[0].variation in harmful_guesses or named[-1].variation not in harmful_guesses:
         other_outcomes = list(map(Detail, other_outcomes))
@@ -61,8 +64,18 @@ def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) 
         key = f"({_key_of(estimate.variation, estimate.components)})" if with_keys else ""
         subjects_by_verb.setdefault(GUESSES[estimate.variation.name].verb, []).append(joined(subject_of(estimate), key))
     actions = (f"{verb} {listed(subjects)}." for verb, subjects in subjects_by_verb.items())
-    opening = f"{result} is an estimate."
-    return paragraph(Detail(opening) if harmful_guesses else opening, first_outcomes, *other_outcomes, *actions)
+    return paragraph(first_outcomes, *other_outcomes, *actions)
+
+
+def _premise_of(estimate: Estimate) -> str:
+    """Name the assumed value of a guess. Without a single value, as for several components, name only the guess."""
+    variation = estimate.variation
+    template = GUESSES[variation.name].premise
+    has_one_value = variation.value and len(variation.components) < 2
+    if not variation.premise and "{}" in template and not has_one_value:
+        return f"the default for {subject_of(estimate)}"
+    premise = variation.premise or template.format(variation.value)
+    return premise + _of(estimate.components).replace(" of ", " for ", 1)
 
 
 def _outcomes_text(estimates: Sequence[Estimate], variation: Variation[Any]) -> str:
@@ -83,7 +96,8 @@ def guess_note(variation: Variation[Any]) -> Note:
     components = list(variation.components)
     label = variation.label + (_of(components) if len(components) > 1 else "")  # the key names a single one
     key = _key_of(variation, components)
-    advice = joined(guess.measure, "" if key in guess.measure else f"Set {key}.")
+    measure = variation.measure or guess.measure
+    advice = joined(measure, "" if key in measure else f"Set {key}.")
     return assumed(label, key, variation.value, "" if components else advice)  # the advice has the keys of a cluster
 
 

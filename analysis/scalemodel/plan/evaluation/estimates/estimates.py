@@ -87,7 +87,14 @@ def zone_variations(links: Sequence[CodeLink]) -> Iterator[Variation[Any]]:
             value = f"the fewest that {link.resource.name} allows"
             label = counted(link.guessed_zones, "zone")
             yield Variation(
-                "zones", end, end, value, label=label, key=key, components=dict.fromkeys(link.table[1:], key)
+                "zones",
+                end,
+                end,
+                value,
+                label=label,
+                key=key,
+                premise=f"{label}, {value}",
+                components=dict.fromkeys(link.table[1:], key),
             )
 
 

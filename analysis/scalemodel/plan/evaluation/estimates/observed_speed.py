@@ -16,6 +16,8 @@ from ...values.guesses import FAMILY_SPEED_RANGE
 MIN_LOAD_DROP = 0.01
 """Share by which the load per node must be below the observed one to count as lower."""
 
+SAME_CPU_TIME = "that a request takes as much CPU time as at the observed load"
+
 MAX_CERTAIN_CPU_RISE = 2.0
 """Multiple of the observed CPU up to which the cost of a request counts as measured."""
 
@@ -26,19 +28,27 @@ def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variat
         End[M](f"{speed:g} times the speed per vCPU", partial(with_speed, speed=speed)) for speed in FAMILY_SPEED_RANGE
     )
     value = "a vCPU is as fast as an observed one" if is_in_use else ""
-    return Variation("cpu", fast, slow, value, subject="the speed of the new machine family", label="vCPU speed")
+    return Variation(
+        "cpu",
+        fast,
+        slow,
+        value,
+        subject="the speed of the new machine family",
+        label="vCPU speed",
+        premise="that a vCPU of another family is as fast as an observed one",
+    )
 
 
 def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
     end = End("more CPU time per request", slowed)
-    return Variation("cpu", None, end, subject="the CPU cost at a lower load")
+    return Variation("cpu", None, end, subject="the CPU cost at a lower load", premise=SAME_CPU_TIME)
 
 
 def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
     end = End("more CPU time per request", slowed)
-    return Variation("cpu", None, end, subject="the CPU cost at a higher load")
+    return Variation("cpu", None, end, subject="the CPU cost at a higher load", premise=SAME_CPU_TIME)
 
 
 def peak_cpu(cluster: MeasuredCluster) -> float:

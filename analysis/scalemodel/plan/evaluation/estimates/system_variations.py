@@ -92,6 +92,7 @@ def _retry_variations(system: System, stated: Stated) -> Iterator[Variation[Syst
             "most clients retry",
             "the retries",
             "a single attempt",
+            premise="a single attempt per request",
             components=keys,
             affects_verdict=False,
         )

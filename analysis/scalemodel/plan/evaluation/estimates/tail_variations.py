@@ -82,8 +82,8 @@ def _tails(
         prefixes = [f"{side}_" for side in sides] or ["", "lag_"]
         yield Variation(
             "tail",
-            End("a shorter latency tail", vary_by(1 / LATENCY_UNCERTAINTY)),
-            End("a longer latency tail", vary_by(LATENCY_UNCERTAINTY)),
+            End("a third of the extrapolated latency", vary_by(1 / LATENCY_UNCERTAINTY)),
+            End("three times the extrapolated latency or more", vary_by(LATENCY_UNCERTAINTY)),
             value=f"extrapolated beyond p{100 * last_share:g}",
             subject=f"the {percentile}",
             label=f"estimated {percentile}",

@@ -19,6 +19,7 @@ from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space, default_space
 from ...cluster_model.model import ClusterModel, with_split_partitions
+from ...cluster_model.moves.changes import cache_size_text
 from ...cluster_model.moves.sizes import size_text
 from ...cluster_model.moves.volumes import with_volumes_for
 from ...cluster_model.state.corrections import calibrated
@@ -245,7 +246,7 @@ class ClusterDescription(BaseDescription):
         zones_text = f"{design.zones} zones" if design.zones > 1 else "one zone"
         if len(design.regions) > 1:
             zones_text += f" in each of {', '.join(design.regions)}"
-        cache_text = "" if design.cache is None else f", cache of {format_count(design.cache.size)} {design.cache.by}"
+        cache_text = "" if design.cache is None else f", cache of {cache_size_text(design.cache)}"
         if design.cache is not None and design.cache.by == "bytes":
             cache_text = f", cache of {format_bytes(design.cache.size, decimal=design.cache.size % MB == 0)}"
         machine_text = f" of {design.machine}" if design.machine else ""

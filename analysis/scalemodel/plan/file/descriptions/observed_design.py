@@ -156,7 +156,8 @@ def refuse_missing(examples: Mapping[str, Any]) -> None:
     keys = listed([f"observed.{name}" for name in examples])
     advice = "are missing: set the values" if len(examples) > 1 else "is missing: set the value"
     lines = ", ".join(f"{name} = {toml(value)}" for name, value in examples.items() if value is not None)
-    raise InputError(f"{keys} {advice} at the time of the measurement{lines and f', such as {lines}'}")
+    absence = f'. If the cache had no TTL then, write cache.ttl = "{NOT_SET}"' if "cache.ttl" in examples else ""
+    raise InputError(f"{keys} {advice} at the time of the measurement{lines and f', such as {lines}'}{absence}")
 
 
 def _missing_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:

@@ -250,7 +250,7 @@ class PlanTables(StrictTable):
             listing = listing._with_replicas(self.placement.replicas)
         if keys := [key for key in self._overridden_keys(listing) if key not in defaults]:
             note = (
-                f"The listing places the data, and overrides {listed(keys)}. For a new layout, set cluster.from = []."
+                f"The node list places the data, and overrides {listed(keys)}. For a new layout, set cluster.from = []."
             )
             listing = replace(listing, notes=(*listing.notes, note))
         return self._in_stated_zones(listing), shard_count
@@ -279,11 +279,11 @@ class PlanTables(StrictTable):
         if zones < listed_zones or "zone" in self.targets().lost or isinstance(cluster.zones, dict):
             if not any(member.zone for member in listing.members):
                 raise InputError(
-                    f"cluster.zones has {zones} zones, but the listing has none: add a table with the columns node and "
-                    'zone, as in cluster.from = ["listing.txt", "zones.csv"]'
+                    f"cluster.zones has {zones} zones, but the node list has none: add a table with the columns "
+                    'node and zone, as in cluster.from = ["listing.txt", "zones.csv"]'
                 )
             raise InputError(_layout_conflict("zones", counted(zones, "zone"), str(listed_zones)))
-        note = f"The plan states {zones} zones, but its listing has {listed_zones}. The listed zones count."
+        note = f"The plan states {zones} zones, but its node list has {listed_zones}. The listed zones count."
         return replace(listing, notes=(*listing.notes, note))  # fewer zones err on the safe side
 
     def _listed_sizes(self, listing: Listing) -> tuple[tuple[int, ...], ...]:
@@ -373,7 +373,7 @@ class PlanTables(StrictTable):
 
 def _layout_conflict(key: str, stated: str, listed: str) -> str:
     return (
-        f"cluster.{key} has {stated}, but the listing has {listed}: remove cluster.{key}, or plan a new layout with "
+        f"cluster.{key} has {stated}, but the node list has {listed}: remove cluster.{key}, or plan a new layout with "
         "cluster.from = [] and cluster.nodes"
     )
 

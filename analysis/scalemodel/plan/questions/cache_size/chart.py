@@ -8,7 +8,7 @@ import numpy as np
 from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_count
 from ....units import GB, GiB
-from ...cluster_model.moves.caches import is_in_decimal_units
+from ...cluster_model.moves.changes import is_in_decimal_units
 from ...evaluation.figures import unit_of
 from .analysis import CacheAnalysis
 from .search import RESIZE_FACTORS, CacheOption

@@ -15,8 +15,7 @@ from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.design import Cache
 from ...cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ...cluster_model.model import ClusterModel
-from ...cluster_model.moves.caches import is_in_decimal_units
-from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, RESIZED_CACHE
+from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, RESIZED_CACHE, is_in_decimal_units
 from ...cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
 from ...cluster_model.moves.volumes import with_included_speeds
 from ...cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits

@@ -61,10 +61,13 @@ def _steps(sizing: CacheAnalysis) -> list[str]:
     cache_step = _cache_step(sizing)
     node_count = node_count_text(sizing)
     if sizing.measures_first:
-        return [cache_step, f"Measure it before you resize to {node_count}"]
+        return [
+            cache_step,
+            f"If it does reach {format_share(sizing.best.hit_ratio)}, you can resize the cluster to {node_count}",
+        ]
     if sizing.own_fix_is_recommended:
         return [cache_step + resize_clause(sizing)]
-    return [cache_step, node_count and f"It needs {node_count}"]
+    return [cache_step, node_count and f"With that cache, the cluster needs {node_count}"]
 
 
 def _cache_step(sizing: CacheAnalysis) -> str:
@@ -153,7 +156,7 @@ def _resize_text(sizing: CacheAnalysis) -> str:
         return f"At peak, the current cache has an estimated hit ratio of {hits_now}."
     half, twice = map(sizing.peak_with_resized_cache, (0.5, 2.0))
     utilisations = f"{format_share(half.utilisation.median)} and {format_share(twice.utilisation.median)}"
-    node_text = f"With no failure, today's nodes then reach {utilisations} utilisation."
+    node_text = f"With all nodes up, the busiest one then runs at {utilisations} utilisation, respectively."
     return joined(
         f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
         f"half the memory and {format_share(twice.hit_ratio)} with twice as much.",
@@ -170,7 +173,9 @@ def _next_step(sizing: CacheAnalysis) -> str:
     if max(sizes) < MIN_SIZE_SPREAD * min(sizes):
         return ""
     size_range = f"{sizing.size_label(min(sizes))} to {sizing.size_label(max(sizes))}"
-    return Essential(f"Measure workload.alpha first: within ±{ALPHA_ERROR}, the best size is {size_range}.")
+    return Essential(
+        f"Measure the key popularity first. If workload.alpha is off by {ALPHA_ERROR}, the best size is {size_range}."
+    )
 
 
 def gist(sizing: CacheAnalysis) -> Gist:

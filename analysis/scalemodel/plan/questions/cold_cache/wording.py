@@ -2,7 +2,8 @@
 
 import math
 
-from ....display import format_count, format_share, format_time
+from ....display import format_share, format_time
+from ...cluster_model.moves.changes import cache_size_text
 from ...cluster_model.moves.sizes import size_text
 from ...cluster_model.wording.transient_warnings import MAX_HARMLESS_REFRESHES, NEGLIGIBLE_WAIT, stampede_text
 from ...values.shape import Essential
@@ -60,7 +61,7 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
     assert cache is not None
     texts = []
     if analysis.is_for_advised_cache:
-        cheapest_cache = f"{format_count(cache.size)} {cache.by} in front of {size_text(analysis.design)}"
+        cheapest_cache = f"{cache_size_text(cache)} in front of {size_text(analysis.design)}"
         texts.append(f"The plan has no cache, so this answer assumes the cheapest one: {cheapest_cache}.")
     if (wait := analysis.warm_up.longest_wait) > analysis.timeout:
         duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"

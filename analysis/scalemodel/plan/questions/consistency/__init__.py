@@ -12,6 +12,7 @@ from ...file.descriptions.cluster_description import ClusterDescription
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
+from ..tables import TitledTable
 from .analysis import LevelAnalysis
 from .chart import draw_levels
 from .levels import ConsistencyOption
@@ -89,6 +90,12 @@ class ConsistencyChoice(Result):
             }
             for choice in self.ranked
         )
+
+    @property
+    def _short_table(self) -> TitledTable:
+        """The table with one word on the targets, in place of the drawbacks."""
+        verdicts = ["missed" if choice.missed else "met" for choice in self.ranked]
+        return TitledTable("", self.to_frame().drop(columns="drawback").assign(targets=verdicts))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the read and write p99 of each choice."""

@@ -5,8 +5,7 @@ from functools import cached_property
 
 from ...._planner.fix import Fix
 from ...._planner.moves import CONSISTENCY, KeyChange
-from ...._planner.situations import LEVELS
-from ....services.components import Level
+from ...._planner.situations import LEVELS, Level
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ...cluster_model.state.consistency import level_name, waits_of

@@ -48,7 +48,7 @@ def _choice_text(analysis: LevelAnalysis) -> str:
     if analysis.misses_only_other_targets:
         return f"The fastest consistency level that keeps today's guarantees is {analysis.ranked[0].name}"
     if not analysis.decision.holds:
-        return f"No consistency level meets the targets without weakening the guarantees of {current.name}"
+        return f"No consistency level meets the targets without weakening today's guarantees ({current.name})"
     if risk := _lost_writes_risk(current):
         return f"{keep}. {risk}"
     if any(is_clearly_faster(level, current) for level in analysis.levels):
@@ -82,7 +82,9 @@ def _freshness_text(level: ConsistencyOption) -> str:
     if level.fresh == FRESH:
         return "Every read sees the latest write."
     if level.fresh == FRESH_IN_REGION:
-        return Essential(f"Reads see the latest write from their own region, but {stale_reads_clause(level)}.")
+        return Essential(
+            f"Reads see the latest write from their own region. Across regions, {stale_reads_clause(level)}."
+        )
     return Essential(sentence(stale_reads_clause(level)))
 
 
@@ -92,7 +94,8 @@ def _hints_text(analysis: LevelAnalysis) -> str:
         return ""
     text = f"After a {lost} returns, reads at ONE can be stale until the hints are replayed"
     if replay := replay_per_outage(analysis.plan.design, analysis.plan.workload, lost):
-        text += f": at least {format_time(replay * minutes)} per minute of the outage, at the default throttle"
+        duration = format_time(replay * minutes)
+        text += f". At the default throttle, that takes at least {duration} for each minute of the outage"
     return Essential(f"{text}.")
 
 

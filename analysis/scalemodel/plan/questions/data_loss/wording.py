@@ -59,7 +59,8 @@ def _measure_text(analysis: LossAnalysis) -> str:
         return "No measure clearly lowers the loss from all causes" if loss.total >= NEGLIGIBLE_LOSSES else ""
     text = analysis.checked_measures[analysis.advised_measure].measure.do + resize_clause(analysis)
     if loss.largest == MISTAKES:
-        text += f", because a mistake or attack is assumed {format_frequency(loss.per_year[MISTAKES])}"
+        frequency = format_frequency(loss.per_year[MISTAKES])
+        text += f", because replicas do not protect against a mistake or an attack (assumed {frequency})"
     return text
 
 

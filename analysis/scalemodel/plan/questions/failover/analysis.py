@@ -11,12 +11,12 @@ from ...._base.arrays import Ints
 from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import ELECTION_TIMERS, KeyChange
+from ...._planner.situations import Level
 from ....cluster.operations import work
 from ....cluster.tables import Cluster, Shards
 from ....display import format_time
 from ....failures import write_stalls_per_year
 from ....latency import LogNormal
-from ....services.components import Level
 from ...cluster_model.checks.situations import domains
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.key_availability import counted_failovers, replicas_that_stall_writes

@@ -32,7 +32,7 @@ def retry_advice(failover: FailoverAnalysis) -> str:
     """Say for how long clients must retry, as a clause."""
     basis = "twice the mean time" if failover.timeline is None else "the p99 of the time"
     seconds = format_time(failover.retry_seconds)
-    return f"retry for more than {seconds}, {basis} to replace a failed {failover.leader_term}"
+    return f"retry for more than {seconds}, which is {basis} to replace a failed {failover.leader_term}"
 
 
 def findings(failover: FailoverAnalysis) -> tuple[str, ...]:
@@ -83,7 +83,7 @@ def _timers_text(failover: FailoverAnalysis) -> str:
     current = failover.election
     if current is None:
         return ""
-    basis = f"counting {format_time(failover.disruption)} for each false failover"
+    basis = f"if each needless failover disrupts the clients for {format_time(failover.disruption)}"
     if (advised := failover.advised_election) is None:
         timeout = format_time(current.low[0])
         return f"Keep the election timeout of {timeout}. No other timers clearly cut the downtime, {basis}."

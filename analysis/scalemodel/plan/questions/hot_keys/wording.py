@@ -34,7 +34,7 @@ def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
     if hot.own_fix_is_recommended:
         effect = f"the busiest {hot.unit} drops from {before} to {after} utilisation"
         is_new_cache = hot.caches != (hot.plan.design.cache,)
-        condition = " in each client, if their reads may be stale" if is_new_cache else ""
+        condition = " in each client, if stale reads of these keys are acceptable" if is_new_cache else ""
         return joined(f"Use {hot.best_remedy}{condition}{resize_clause(hot)}: {effect}", situation.when)
     alternative = " and ".join(filter(None, (hot.best_remedy, node_count_text(hot))))
     load = joined(f"hot keys take the busiest {hot.unit} to {before} utilisation", situation.when)

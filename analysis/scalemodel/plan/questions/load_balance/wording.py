@@ -17,7 +17,10 @@ MIN_EXCESS_SHOWN = 0.005
 def headline(balance: BalanceAnalysis) -> str:
     """State the recommended change, or the cause of the imbalance."""
     if balance.is_only_assumed_even:
-        return "The balance is unknown, because the listing has no ownership: use nodetool status KEYSPACE"
+        return (
+            "The balance is unknown, because the node list does not say how much data each node owns: "
+            "use nodetool status KEYSPACE"
+        )
     if balance.cure is not None and (fixed_peak := balance.fixed_peak) is not None:
         before, after = (format_share(state.utilisation.median) for state in (balance.peak, fixed_peak))
         effect = f"peak utilisation of the busiest node drops from {before} to {after}"
@@ -92,7 +95,7 @@ def gist(balance: BalanceAnalysis) -> Gist:
     if change := change_gist(balance):
         return change
     if balance.is_only_assumed_even:
-        return Gist("unknown", "the listing has no ownership")
+        return Gist("unknown", "the node list has no ownership")
     if balance.is_even:
         return Gist("even", _excess_clause(balance))
     return Gist("hot keys" if balance.is_due_to_hot_keys else "uneven", _excess_clause(balance), balance.excess)

@@ -31,7 +31,7 @@ def headline(analysis: LayoutAnalysis) -> str:
     current = analysis.current
     best = analysis.best
     if best is not None and analysis.own_fix is not None:
-        effect = f"availability per key becomes {availability_text(best.down)}"
+        effect = f"the availability of the worst-placed key becomes {availability_text(best.down)}"
         return f"Use {best} (now {current}){resize_clause(analysis)}: {effect}"
     availability = _availability_clause(analysis)
     if (clients := analysis.plan.design.clients) is not None and clients._timeout:
@@ -50,7 +50,8 @@ def headline(analysis: LayoutAnalysis) -> str:
 
 
 def _availability_clause(analysis: LayoutAnalysis) -> str:
-    return f"availability per key is {availability_text(analysis.current.down, analysis.allowed_unavailability)}"
+    availability = availability_text(analysis.current.down, analysis.allowed_unavailability)
+    return f"the availability of the worst-placed key is {availability}"
 
 
 def findings(analysis: LayoutAnalysis) -> tuple[str, ...]:
@@ -65,7 +66,7 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     target = "The target" if analysis.has_target else "A typical target"
     digits = max(digits_of(analysis, current), 3) if current.down < 1.01 * allowed else 3
     return (
-        f"Today's downtime per key is {yearly_downtime_text(current.down, digits)} per year. "
+        f"Today, that key is down for {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
     )
 
@@ -75,15 +76,13 @@ def _main_cause_text(causes: "pd.DataFrame") -> str:
         return ""
     name = causes["cause"].iloc[0]
     cause, remedy = CAUSES.get(name, (name, ""))
-    return joined(sentence(f"{format_share(percent / 100)} of the downtime involves {cause}"), remedy)
+    return joined(sentence(f"{cause} play a part in {format_share(percent / 100)} of the downtime"), remedy)
 
 
 def _risks_text(analysis: LayoutAnalysis) -> str:
     failure, unavailability = analysis.unavailability_by_failure[-1]
     is_outage = unavailability > OUTAGE
-    effect = (
-        "some keys are unavailable" if is_outage else f"availability per key is {availability_text(unavailability)}"
-    )
+    effect = "some keys are unavailable" if is_outage else f"the availability is {availability_text(unavailability)}"
     surprise = _surprise_text(analysis)
     text = joined(f"While {failure} is down, {effect}.", replica_setting_cause(analysis.current.design), surprise)
     return Essential(text) if is_outage or isinstance(surprise, Essential) else text
@@ -96,7 +95,7 @@ def _surprise_text(analysis: LayoutAnalysis) -> str:
         return ""
     if analysis.gains_by_single_copies(layout):
         count = layout.design.replicas
-        return Essential(f"{count} replicas have less downtime only because one alone may acknowledge a write.")
+        return Essential(f"With {count} replicas, the downtime is lower only because a write may then be on one alone.")
     if not analysis.newly_fails_with_zone(layout):
         return ""
     cause = "they would lose their quorum when a single zone fails"

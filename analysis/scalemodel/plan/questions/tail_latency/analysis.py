@@ -17,6 +17,7 @@ from ....cluster.loaded import MANAGED_SERVERS
 from ....cluster.responses import coordinator_hop
 from ....latency import Histogram, Latency, fan_out
 from ....resilience import SpeculativeReads
+from ....resilience.speculative_reads import LATENCY_TOLERANCE
 from ...cluster_model.checks.highest_rates import highest_rates
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.design import Design
@@ -39,7 +40,6 @@ from ...cluster_model.state.uncertain_defaults import with_speed
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import SubjectAnalysis
 from ..answer_estimates import varied_cluster
-from ..measured_node import LATENCY_TOLERANCE
 from ..subject_search import cached_by_identity, nodes_alone
 
 IDLE_SHARE = 1e-6

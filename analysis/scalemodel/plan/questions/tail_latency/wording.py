@@ -48,13 +48,16 @@ def _delay_text(tail: TailAnalysis) -> str:
 def _hedge_advice(tail: TailAnalysis) -> str:
     """Advise the hedge, and name a situation in which it gains nothing."""
     timing = "with every read" if tail.hedges_every_read else f"after {_delay_text(tail)}"
-    senders = "(driver and table)" if is_forwarded(tail.plan.design) else "(from the client)"
     gain = f"to lower the read p99 at peak to {format_time(tail.hedged_read_p99)}"
-    advice = f"Send a speculative read {timing} {senders} {gain}"
+    advice = f"Let the client send a speculative read {timing} {gain}"
+    if is_forwarded(tail.plan.design):
+        advice = f"Send a speculative read {timing}, set in both the driver and the table, {gain}"
     if (without_spare := tail.situation_without_spare) is None:
         return advice
     situation, state = without_spare
-    return f"{advice}. No replica is spare {situation.when}, so the p99 is then {format_time(p99_of(state, 'read'))}"
+    return (
+        f"{advice}. No spare replica is left {situation.when}, so the p99 is then {format_time(p99_of(state, 'read'))}"
+    )
 
 
 def findings(tail: TailAnalysis) -> tuple[str, ...]:
@@ -103,8 +106,8 @@ def _gains_text(tail: TailAnalysis) -> str:
     gain_text = f"At peak, the p99 falls {listed(gains, 'or')}." if gains else ""
     idle_p99 = tail.idle_p99
     if idle_p99 >= clearly_lower:
-        return joined(gain_text, f"The load causes less than {format_share(MIN_GAIN)} of the p99 at peak.")
-    gain_text = gain_text or f"To lower the p99, relieve the {tail.peak.bottleneck} of the busiest node."
+        return joined(gain_text, f"Even without load, the p99 would be less than {format_share(MIN_GAIN)} lower.")
+    gain_text = gain_text or f"The bottleneck of the busiest node is {tail.peak.bottleneck}."
     return joined(gain_text, f"Without load, the p99 is {format_time(idle_p99)}.")
 
 
@@ -147,7 +150,9 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
         _settings_text(tail.plan.design, tail.hedge_delay),
         "" if tail.own_fix else Detail(_keys_text(tail)),  # a change has its keys in the advice
         _larger_budget_text(tail),
-        "" if states_shape else "The gain rests on an assumed shape of the tail (latency.read).",
+        ""
+        if states_shape
+        else "The gain depends on the slowest responses, which are assumed. State their percentiles in latency.read.",
     )
 
 
@@ -155,7 +160,8 @@ def _larger_budget_text(tail: TailAnalysis) -> str:
     if (hedge := tail.over_budget) is None:
         return ""
     budget = format_share(math.ceil(100 * hedge.extra_load) / 100)
-    return f"With {budget} more load (budget), the p99 at peak would be {format_time(hedge.read_p99)}."
+    p99 = format_time(hedge.read_p99)
+    return f"If speculative reads may add {budget} of load (option budget), the p99 at peak falls to {p99}."
 
 
 def _keys_text(tail: TailAnalysis) -> str:
@@ -171,13 +177,16 @@ def _keys_text(tail: TailAnalysis) -> str:
 def _settings_text(design: Design, delay: float) -> str:
     """Say what makes a real system send speculative reads after some seconds."""
     if not design.tables.reads.coordinated:
-        return "The client must send each to another replica, and use the first response."
+        return "The client must send each speculative read to another replica, and use the first response."
     driver_advice = "Enable the driver's speculative execution of idempotent reads"
     if not is_forwarded(design):
         return f"{driver_advice}. The table option speculative_retry cannot hide a paused coordinator."
     milliseconds = float(f"{1e3 * delay:.2g}")
     value = f"{milliseconds:g}ms" if delay > MIN_HEDGE_DELAY else "ALWAYS"
-    return f"{driver_advice}, and set the table's speculative_retry = '{value}'. Neither alone hides a pause."
+    return (
+        f"{driver_advice}, and set the table's speculative_retry = '{value}'. "
+        "Both are needed, because the coordinator or another replica can be the one that pauses."
+    )
 
 
 def gist(tail: TailAnalysis) -> Gist:

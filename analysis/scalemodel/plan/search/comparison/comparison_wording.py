@@ -3,6 +3,7 @@
 import math
 from collections.abc import Iterator, Sequence
 
+from ...._planner.moves import NODES
 from ...._planner.situations import LEVELS
 from ....display import format_share
 from ....stores.resources import CPU_UNCERTAINTY
@@ -216,6 +217,10 @@ def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
     yield from (advantage.gain for advantage in store_advantages(guarantees, best.guarantees))
     figures = option.figures
     best_figures = best.figures
+    data_lost = figures.region_failure.data_lost
+    needs_backup = best_figures.region_failure.data_lost == math.inf
+    if needs_backup and data_lost and math.isfinite(data_lost):
+        yield "a copy in another region (so a region failure loses only the latest writes, not all since the backup)"
     if figures.availability and best_figures.availability:
         unavailability = credible_unavailability(figures.availability, figures.stores.values())
         if _clearly_less(unavailability, 1 - best_figures.availability):
@@ -281,6 +286,13 @@ def _downtimes(option: EvaluatedOption) -> dict[str, object]:
         return dict(model.system.down)
     failures = model.design.risks.failures
     return {} if failures is None else {"node": failures.node, **failures.levels}
+
+
+def sizing_text(moves: Sequence[str]) -> str:
+    """Say what was adjusted to size the options. Empty if they were not sized."""
+    if list(moves) == [NODES.name]:
+        return "Only the node count was adjusted."
+    return f"The sizing could change these settings of each option: {listed(moves)}." if moves else ""
 
 
 def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:

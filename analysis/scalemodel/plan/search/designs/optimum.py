@@ -11,12 +11,13 @@ from typing import TYPE_CHECKING, Any
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ...._planner.checks import Check, Target, holds, missed_checks
-from ....display import Shown, format_count, html_table, small
+from ....display import Shown, html_table, small
 from ....errors import InputError
 from ....workload import Workload
 from ...cluster_model.checks.targets import MEASURES, Targets, measure_of
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import Space
+from ...cluster_model.moves.changes import cache_size_text
 from ...cluster_model.moves.sizes import MAX_NODES, by_region, least_nodes, min_valid_size, when_idle
 from ...cluster_model.wording.wording import MissedTarget, first_broken
 from ...evaluation.cluster_evaluation import Evaluation
@@ -53,7 +54,7 @@ def design_text(design: Design) -> str:
     machine = f" of {design.machine}" if design.machine else ""
     regions = f" ({by_region(design)})" if by_region(design) else ""
     nodes = "" if design.splits else f"{counted(design.nodes, 'node')}{machine}{regions}, "
-    cache = "" if design.cache is None else f", a cache of {format_count(design.cache.size)} {design.cache.by}"
+    cache = "" if design.cache is None else f", a cache of {cache_size_text(design.cache)}"
     return f"{nodes}{counted(design.replicas, 'replica')}, {design.consistency}{cache}"
 
 

@@ -222,7 +222,7 @@ class SearchResult:
 
     @property
     def _moves_note(self) -> str:
-        return f"Moves tried: {listed(self.moves)}." if self.moves else ""
+        return f"The search could change these settings: {listed(self.moves)}." if self.moves else ""
 
     @property
     def _change_heading(self) -> str:
