@@ -74,7 +74,7 @@ def taught_expressions():
         classes[f"plan.{method}()"] = getattr(module, getattr(Plan, method).__annotations__["return"])
     for method in ("tail_latency", "headroom", "recovery", "failures"):
         classes[f"system.{method}()"] = getattr(SystemPlan, method).__annotations__["return"]
-    return [f"{owner}.{name}" for owner, cls in classes.items() for name in cls._taught]
+    return [f"{owner}.{name}" for owner, cls in classes.items() for name in cls._documented_names]
 
 
 @pytest.mark.slow

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 class BasePlan(BaseDescription, Taught):
     """The methods that a cluster and a whole system share. Each imports its module on first use."""
 
-    _taught: ClassVar[tuple[str, ...]] = (
+    _documented_names: ClassVar[tuple[str, ...]] = (
         *("of", "replace", "value", "title", "evaluate", "forecast", "compare", "optimize", "pareto", "sensitivity"),
         *("summary", "interactive", "report", "tail_latency", "headroom", "recovery"),
     )

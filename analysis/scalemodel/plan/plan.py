@@ -76,7 +76,7 @@ class Plan(ClusterDescription, BasePlan):
     (True, 'LOCAL_QUORUM')
     """
 
-    _taught = (
+    _documented_names = (
         *("workload", "design", "targets", "load_balance", "moving_data", "hot_keys", "consistency", "quorum_systems"),
         *("leader_placement", "cache_size", "cold_cache", "replicas_and_zones", "failover", "data_loss", "load_tests"),
     )

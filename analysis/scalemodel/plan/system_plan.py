@@ -55,7 +55,7 @@ class SystemPlan(SystemDescription, BasePlan):
         The file from which the plan was read.
     """
 
-    _taught = ("system", "latency", "failures")
+    _documented_names = ("system", "latency", "failures")
 
     @property
     @printable

@@ -27,7 +27,7 @@ class LatencyCause(NamedTuple):
     share: float
 
     @property
-    def several(self) -> bool:
+    def is_parallel_group(self) -> bool:
         """Whether the cause is a step of parallel calls."""
         return len(self.names) > 1
 

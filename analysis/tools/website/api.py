@@ -187,7 +187,9 @@ def _class_directive(name: str, member: type, name_by_id: dict[int, str]) -> str
 
 def _taught_directive(name: str, member: type[Taught]) -> str:
     """Document the taught names of a class. Its docstring describes those that are fields."""
-    names = ", ".join(taught for taught in member._taught if taught not in getattr(member, "__dataclass_fields__", ()))
+    names = ", ".join(
+        taught for taught in member._documented_names if taught not in getattr(member, "__dataclass_fields__", ())
+    )
     return f".. autoclass:: {name}()\n   :members: {names}\n   :member-order: alphabetical\n"
 
 

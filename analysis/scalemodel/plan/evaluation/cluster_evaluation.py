@@ -114,7 +114,7 @@ class Evaluation(Verdict[ClusterModel]):
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
     _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
 
-    _taught = ("explain",)
+    _documented_names = ("explain",)
 
     @cached_property
     def planned(self) -> ClusterModel:

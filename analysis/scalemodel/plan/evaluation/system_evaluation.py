@@ -73,7 +73,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     situations_across = True
     _plan_wide_situation = MEAN
-    _taught = ("requests", "components")
+    _documented_names = ("requests", "components")
 
     @property
     def name(self) -> str:  # type: ignore[override]

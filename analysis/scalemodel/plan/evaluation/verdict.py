@@ -64,7 +64,7 @@ class Verdict(Shown, Taught, Generic[M]):
     name: str
     _timeline: Timeline
     _links: tuple[CodeLink, ...]
-    _taught: ClassVar[tuple[str, ...]] = (
+    _documented_names: ClassVar[tuple[str, ...]] = (
         *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
         *("checks", "resources", "plot", "plot_samples", "to_frame", "to_dict"),
     )

@@ -127,15 +127,16 @@ def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminde
 
 
 def _verdict_advice(analysis: SubjectAnalysis) -> str:
+    """Repeat the change that `evaluate` recommends."""
     decision = analysis.decision
-    fix = analysis.verdict_fix and decision.recommended_fix
-    if fix is None:
+    fix = decision.recommended_fix
+    if fix is None or analysis.verdict_fix is None:  # no change passes all checks, and the verdict says why
         return analysis.evaluation.advice or analysis.evaluation.finding
     return change_text(decision.words, "Fix", fix, decision.cost)
 
 
 def _other_recommendation(analysis: SubjectAnalysis, own_fix: Fix[Any]) -> str:
-    """Name the recommended option, unless the question's own change includes it."""
+    """Say how the question's own change relates to the top-ranked option. Empty if it includes that option."""
     if analysis.misses_only_other_targets:
         return Detail("For other ways to meet the targets, see `scalemodel evaluate`.")
     recommended = analysis.ranked_fixes[0]
@@ -153,6 +154,6 @@ def options_table(analysis: Analysis) -> str:
     own_fix = analysis.own_fix
     if own_fix is None or analysis.misses_only_other_targets or len(options := analysis.options) < 2:
         return ""
-    # The advice has the trade-offs of the question's own change, and today's cost.
+    # `advice_text` already states the trade-offs of the question's own change, so its row leaves them out.
     rows = (replace(option, tradeoffs=[]) if option.change == own_fix.change else option for option in options)
     return str(Options(rows, currency=options.currency, counts_nodes=options.counts_nodes))

@@ -120,7 +120,7 @@ class SubjectAnalysis(Analysis):
     A question only suggests a move. `checked_fix` asks the planner whether the plan then meets all targets.
     """
 
-    subject_moves: ClassVar[tuple[Move, ...]] = ()
+    suggested_moves: ClassVar[tuple[Move, ...]] = ()
     """The moves that the question suggests, besides nodes."""
 
     def keys_of(self, design: Design) -> dict[str, Any]:
@@ -166,7 +166,7 @@ class SubjectAnalysis(Analysis):
     @property
     def moves(self) -> list[str]:
         """The names of the moves that the question tries."""
-        return [move.name for move in (NODES, *self.subject_moves)]
+        return [move.name for move in (NODES, *self.suggested_moves)]
 
     @property
     def resized_design(self) -> Design | None:

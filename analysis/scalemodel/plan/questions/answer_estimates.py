@@ -51,7 +51,7 @@ class Gist(NamedTuple):
     figure: float | None = None
     compatible_choices: tuple[Hashable, ...] = ()
 
-    def kept_on_a_miss(self) -> "Gist":
+    def also_valid_if_targets_missed(self) -> "Gist":
         """Return the gist of a verdict whose advice stands if a guess only makes the plan miss its targets."""
         return self._replace(compatible_choices=(False,))
 

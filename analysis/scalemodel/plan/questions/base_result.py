@@ -48,7 +48,7 @@ class Result(Shown, Taught):
     _question = ""
     _ask: "Callable[[Any], Result] | None" = None
     _wording: AnswerWording[Any] = AnswerWording(headline=lambda _: "")
-    _taught: ClassVar[tuple[str, ...]] = (
+    _documented_names: ClassVar[tuple[str, ...]] = (
         "applies",
         "decision",
         "reasons",

@@ -18,7 +18,7 @@ class Figure(Generic[T]):
 
     def __set_name__(self, owner: Any, name: str) -> None:
         self._name = name
-        owner._taught = (*vars(owner).get("_taught", ()), name)
+        owner._documented_names = (*vars(owner).get("_documented_names", ()), name)
 
     @overload
     def __get__(self, answer: None, owner: type) -> Self: ...

@@ -153,7 +153,7 @@ class Forecast(ForecastFigures, inherits_names=False):
     on_demand: float = DEFAULT_ON_DEMAND_RATIO
     _evaluation: Any = field(default=None, repr=False)
 
-    _taught = (
+    _documented_names = (
         *("decision", "reasons", "runs_out", "runs_out_early", "runs_out_late", "months", "order_by", "steps", "cost"),
         *("recommended", "options", "notes", "paths", "parts", "plot", "to_frame", "to_dict"),
     )

@@ -35,8 +35,8 @@ from .subject_search import holds_with, options_of, ranked_fixes
 from .tables import NotApplicable, TitledTable
 
 
-def _measured_keys(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]:
-    """Return the keys of a plan that a load test has measured. Without steps, the plan keeps its contention."""
+def _measured_settings(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]:
+    """Return the settings that a load test has measured. A test with only one load cannot measure the contention."""
     keys = {"cluster.capacity": node.planned_capacity.estimate.value}
     latencies = {f"latency.{name}": value for name, value in node.tables.get("latency", {}).items()}
     if node._contention is None:
@@ -47,55 +47,52 @@ def _measured_keys(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]
 
 @dataclass(frozen=True, eq=False, repr=False)
 class LoadTestAnalysis(Analysis):
-    """The figures of `LoadTests`, for the node that a test of some nodes has `found`, or for no results."""
+    """The figures of `LoadTests`. `measured_node` is None if no load test has been run yet."""
 
-    found: FittedNode | None
-    tested: int
+    measured_node: FittedNode | None
+    tested_nodes: int
+
+    @cached_property
+    def measured_settings(self) -> dict[str, Any]:
+        """The plan's settings that the test has measured, such as `cluster.capacity`."""
+        return {} if self.measured_node is None else _measured_settings(self.measured_node, self.plan)
 
     @cached_property
     def measured_plan(self) -> ClusterDescription:
         """The plan with the measured capacity and latencies of a node."""
-        if self.found is None:
-            return self.plan
-        return self.plan.with_values(_measured_keys(self.found, self.plan))
+        return self.plan.with_values(self.measured_settings) if self.measured_settings else self.plan
 
     @cached_property
     def measured_evaluation(self) -> Evaluation:
         """The evaluation of that plan."""
-        return self.evaluation if self.found is None else evaluate(self.measured_plan)
+        return self.evaluation if self.measured_node is None else evaluate(self.measured_plan)
 
     @property
     def measured_decision(self) -> Decision[ClusterModel]:
         """The figures of that evaluation."""
         return self.measured_evaluation._decision
 
-    def _with_measured_keys(self, fix: Fix[Any]) -> Fix[Any]:
-        return (
-            fix if self.found is None else replace(fix, change=_measured_keys(self.found, self.plan) | dict(fix.change))
-        )
-
     @cached_property
     def fix(self) -> Fix[Any] | None:
-        """The measured node, with the change that it needs."""
-        fix = None if self.found is None else self.measured_decision.fix
+        """The change with which the measured node meets the targets. It also sets the measured values."""
+        fix = None if self.measured_node is None else self.measured_decision.fix
         if fix is None or not holds_with(self.measured_plan, fix.change):
             return None
-        return self._with_measured_keys(fix)
+        return replace(fix, change={**self.measured_settings, **fix.change})
 
     @property
     def moves(self) -> list[str]:
         """The names of the moves that the question tries: with measurements, all."""
-        return [NODES.name] if self.found is None else self.measured_decision.moves
+        return [NODES.name] if self.measured_node is None else self.measured_decision.moves
 
     @cached_property
     def options(self) -> Options:
         """The options of the plan with the measured node. Each change includes the measured values."""
         decision = self.measured_decision
-        if self.found is None:
+        if self.measured_node is None:
             return options_of(decision, ranked_fixes(decision, None, is_optional=False), self.moves)
         options = copy(decision.options)
-        fixes = map(self._with_measured_keys, options.search.options)
-        options[:] = [replace(option, change=dict(fix.change)) for option, fix in zip(options, fixes, strict=True)]
+        options[:] = [replace(option, change={**self.measured_settings, **option.change}) for option in options]
         return options
 
     @cached_property
@@ -121,7 +118,7 @@ class LoadTestAnalysis(Analysis):
     def next_test(self) -> LoadCourse:
         """The next test, which puts that load on each tested node."""
         planned_rate = max(moment.rate for moment in LoadCourse(self.plan).moments)
-        return LoadCourse(self.plan, float(f"{self.busiest_node_rate * self.tested / planned_rate:.3g}"))
+        return LoadCourse(self.plan, float(f"{self.busiest_node_rate * self.tested_nodes / planned_rate:.3g}"))
 
     @property
     def next_test_rate(self) -> float:
@@ -136,7 +133,7 @@ class LoadTestAnalysis(Analysis):
     @cached_property
     def nodes_at_low_end(self) -> int | None:
         """The fewest nodes at the low end of the measured capacity."""
-        estimate = self.found and self.found.planned_capacity.estimate
+        estimate = self.measured_node and self.measured_node.planned_capacity.estimate
         slow_design = replace(
             self.at_horizon.model.design, capacity=estimate.low if estimate else self.plan.design.capacity
         )
@@ -145,8 +142,8 @@ class LoadTestAnalysis(Analysis):
 
 def _headline(tests: LoadTestAnalysis) -> str:
     """State the change that the measurements require, or the test to run if there are no measurements."""
-    if tests.found is None:
-        nodes = "one node" if tests.tested == 1 else f"{tests.tested:,} nodes"
+    if tests.measured_node is None:
+        nodes = "one node" if tests.tested_nodes == 1 else f"{tests.tested_nodes:,} nodes"
         rate = format_count(tests.next_test_rate)
         return f"Test {nodes} with up to {rate} requests/s, which is the load of the busiest node{tests.when}"
     decision = tests.measured_decision
@@ -165,13 +162,13 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
     """State the measured capacity, the first missed target, and the command for the next test."""
     export_command = f"scalemodel export PLAN --to locust --share {tests.next_test.share:g}"
     planned_capacity = format_count(tests.plan.design.capacity)
-    if tests.found is None:
+    if tests.measured_node is None:
         return (
             f"The plan assumes {planned_capacity} operations/s per node. To verify that, add load until latency rises.",
             Essential(f"Generate the test in the table with `{export_command}`."),
             Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
         )
-    low, value, high = tests.found.planned_capacity.estimate
+    low, value, high = tests.measured_node.planned_capacity.estimate
     interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
     rate = format_count(tests.next_test_rate)
     return (
@@ -200,7 +197,7 @@ class LoadTests(Result):
     tested: int
 
     _wording = AnswerWording(_headline, _findings)
-    _taught = ("nodes",)
+    _documented_names = ("nodes",)
     capacity = Figure[float | None]("The measured operations per second of a node. None without a log.")
     capacity_low = Figure[float | None]("The lower end of its interval.")
     capacity_high = Figure[float | None]("The upper end of its interval.")

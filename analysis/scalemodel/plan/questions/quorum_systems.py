@@ -45,7 +45,7 @@ class QuorumAnalysis(SubjectAnalysis):
 
     older: float
 
-    subject_moves = (CONSISTENCY,)
+    suggested_moves = (CONSISTENCY,)
 
     @cached_property
     def replicas(self) -> int:
@@ -158,7 +158,7 @@ def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
 
 
 def _gist(quorums: QuorumAnalysis) -> Gist:
-    return change_gist(quorums) or verdict_gist(quorums).kept_on_a_miss()
+    return change_gist(quorums) or verdict_gist(quorums).also_valid_if_targets_missed()
 
 
 @dataclass(frozen=True, eq=False, repr=False)

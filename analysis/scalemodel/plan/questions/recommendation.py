@@ -98,12 +98,13 @@ class RecommendationAnalysis(Analysis):
         }
 
     def _is_clearly_cheaper(self, design: Design, *others: Design) -> bool:
-        """Return whether a design is cheaper than all others that meet the targets."""
+        """Return whether a design costs at most `MAX_COST_RATIO` of each other one that meets the targets."""
         cost = self._objective(design)
         passing_designs = [other for other in others if evaluate(other, self.workload, self.plan.targets).holds]
         return all(cost <= MAX_COST_RATIO * self._objective(other) for other in passing_designs)
 
     def _objective(self, design: Design) -> float:
+        """Return the cost of a design, or its node count if there are no prices."""
         return Model(design, self.workload).cost or float(design.nodes)
 
     @property
@@ -173,7 +174,7 @@ class Recommendation(Result):
         return RecommendationAnalysis(self.plan, self._question)
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
-        """Yield nothing, because the title of the evaluation has them."""
+        """Yield nothing, because the title of the evaluation already says if the advice may not be enough."""
         yield from ()
 
     @property

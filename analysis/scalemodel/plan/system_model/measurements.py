@@ -27,7 +27,7 @@ from ..cluster_model.state.state import Model
 from .bills import bills_of, named_bill, with_priced_speeds, with_sized_volumes
 from .connections import connection_use, is_described
 from .store_component import StoreRules, seen_from, store_cluster
-from .subsystems import islands
+from .subsystems import unconnected_groups
 
 PERCENTILES = {"p50": 0.5, "p99": 0.99, "p999": 0.999}
 
@@ -86,7 +86,7 @@ class MeasuredSystem:
     @cached_property
     def _subgroups(self) -> tuple[Self, ...]:
         """Empty for a single group. A reference to itself would keep its arrays until a full garbage collection."""
-        groups = islands(self.system)
+        groups = unconnected_groups(self.system)
         return () if len(groups) == 1 else tuple(type(self)(group, self.demand) for group in groups)
 
     @cached_property

@@ -7,7 +7,7 @@ from dataclasses import replace
 from ...services.components import Request, Steps, System
 
 
-def islands(system: System) -> list[System]:
+def unconnected_groups(system: System) -> list[System]:
     """Return the groups of components that no call connects, each with its requests and without the cost target."""
     group_by_component = {name: {name} for name in system.parts}
     links = [(part.name, call.to) for part in system.parts.values() for call in system.called_by(part)]

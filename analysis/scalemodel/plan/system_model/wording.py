@@ -152,7 +152,9 @@ class SystemWording:
         cause = cause_of(state, check.target.subject)
         if cause is None or cause.share < MIN_CAUSE_SHARE:
             return ""
-        subject = f"The parallel calls to {cause} account" if cause.several else f"The time in {cause} accounts"
+        subject = (
+            f"The parallel calls to {cause} account" if cause.is_parallel_group else f"The time in {cause} accounts"
+        )
         pool_note = pool_wait_sentence(state, reached(state.system, self.model.requests[check.target.subject]))
         return joined(f"{subject} for {format_share(cause.share)} of this latency.", pool_note)
 

@@ -11,22 +11,24 @@ T = TypeVar("T")
 
 
 class Taught:
-    """An object whose completion and API page show only the names in `_taught`. Its other names work as well.
+    """An object whose completion and API page show only the names in `_documented_names`. Its other names work as well.
 
     A subclass lists the names that it adds to those of its base, unless it sets ``inherits_names=False``.
     """
 
-    _taught: ClassVar[tuple[str, ...]] = ()
+    _documented_names: ClassVar[tuple[str, ...]] = ()
 
     __getstate__ = uncached_state
 
     def __init_subclass__(cls, *, inherits_names: bool = True, **options: Any) -> None:
         super().__init_subclass__(**options)
-        inherited = next(base._taught for base in cls.__bases__ if issubclass(base, Taught)) if inherits_names else ()
-        cls._taught = (*inherited, *vars(cls).get("_taught", ()))
+        inherited = (
+            next(base._documented_names for base in cls.__bases__ if issubclass(base, Taught)) if inherits_names else ()
+        )
+        cls._documented_names = (*inherited, *vars(cls).get("_documented_names", ()))
 
     def __dir__(self) -> list[str]:
-        return [*self._taught, *(name for name in super().__dir__() if name.startswith("_"))]
+        return [*self._documented_names, *(name for name in super().__dir__() if name.startswith("_"))]
 
 
 def forwarded(holder: str, figure: Callable[[Any], T]) -> T:

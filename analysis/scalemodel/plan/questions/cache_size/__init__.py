@@ -41,7 +41,7 @@ class CacheSize(Result):
     object_bytes: float
 
     _wording = WORDING
-    _taught = ("pays", "cost", "sizes")
+    _documented_names = ("pays", "cost", "sizes")
     cache_objects = Figure[float]("The objects in the cheapest cache.")
     cache_bytes = Figure[float]("The size of that cache.")
     hit_ratio = Figure[float]("The share of the reads that it serves.")
@@ -50,7 +50,7 @@ class CacheSize(Result):
     cost_without_cache = Figure[float | None]("The cost per year without a cache.")
     workload = from_analysis(CacheAnalysis.workload)
     curve = from_analysis(CacheAnalysis.curve)
-    around = from_analysis(CacheAnalysis.around)
+    around = from_analysis(CacheAnalysis.nearby_sizes)
     best = from_analysis(CacheAnalysis.best)
     cache = from_analysis(CacheAnalysis.cache)
     without = from_analysis(CacheAnalysis.without_cache)
@@ -62,9 +62,10 @@ class CacheSize(Result):
         return CacheAnalysis(self.plan, self._question, self.object_bytes)
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
-        """Yield the guesses with which the change fails, except for the hit ratio that the decision already names."""
+        """Yield the uncertain defaults that can make the advised cache miss a target, unless the headline says so."""
+        headline_warns_of_hits = self._analysis.failure_with_fewer_hits is not None
         for estimate in super()._find_shortfalls():
-            if estimate.variation.name != "hit_ratio" or self._analysis.failure_with_fewer_hits is None:
+            if not (estimate.variation.name == "hit_ratio" and headline_warns_of_hits):
                 yield estimate
 
     def _gist_of(self, plan: ClusterDescription) -> Gist:

@@ -87,15 +87,18 @@ def _infeasible(option: CacheOption) -> CacheOption:
 
 @dataclass(frozen=True, eq=False, repr=False)
 class CacheSearch(SubjectAnalysis):
-    """The search for the cheapest cache. All sizes are estimated, and the planner sizes those that may win."""
+    """The search for the cheapest cache.
+
+    Each cache size gets a quick estimate of its nodes. Only the sizes that may win get the planner's exact count.
+    """
 
     object_bytes: float
 
-    subject_moves = (CACHE,)
+    suggested_moves = (CACHE,)
 
     @property
     def workload(self) -> Workload:
-        """The plan's workload. An assumed object size prices only the cache, so that costs are those of `evaluate`."""
+        """The plan's workload. It does not get `object_bytes`, so that the nodes cost the same as in `evaluate`."""
         return self.plan.workload
 
     @property
@@ -291,7 +294,10 @@ class CacheSearch(SubjectAnalysis):
         return Rivals(sorted(rivals), best)
 
     def _costs_more(self, index: int, cost: float) -> bool:
-        """Return whether a larger cache rules out a rival. The larger ones are bisected, so one rules out many."""
+        """Return whether a cache size is sure to exceed a cost, without a search for its nodes.
+
+        A cache needs at least the nodes of any larger one. This tries larger caches, each time halving the distance.
+        """
         largest_rival = max(other for other, estimate in enumerate(self._estimates) if estimate.cost < cost)
         larger = min((other for other in self._sized_caches if other >= index), default=largest_rival)
         while larger > index:
@@ -329,7 +335,7 @@ class CacheSearch(SubjectAnalysis):
         return [exact_options.get(index, estimate) for index, estimate in enumerate(self._estimates)]
 
     @cached_property
-    def around(self) -> list[CacheOption]:
+    def nearby_sizes(self) -> list[CacheOption]:
         """The cheapest cache, and the smallest and largest of its rivals."""
         smallest, largest = (self._comparable(self._sized_at(self._rivals.indices[end])) for end in (0, -1))
         return list(dict.fromkeys([smallest, self.best, largest]))

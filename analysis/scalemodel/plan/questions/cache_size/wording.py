@@ -204,7 +204,7 @@ def assumptions(sizing: CacheAnalysis) -> list[Note]:
     observed = observed_hits(sizing.plan.design)
     if observed is None:
         return []
-    largest = max(sizing.around, key=lambda option: option.objects)
+    largest = max(sizing.nearby_sizes, key=lambda option: option.objects)
     for option in (sizing.best, largest):
         if (use := sizing.use_of(option)) is not None and (text := observed.cap_warning(use)):
             kind: NoteKind = "warning" if option is sizing.best else "other"

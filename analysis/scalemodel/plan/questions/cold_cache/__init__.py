@@ -41,7 +41,7 @@ class ColdCache(Result):
     lost: float
 
     _wording = WORDING
-    _taught = ("survives", "worst")
+    _documented_names = ("survives", "worst")
     nodes = Figure[int]("The nodes behind the cache.")
     hit_ratio = Figure[float]("The hit ratio of the warm cache.")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node with a warm cache.")

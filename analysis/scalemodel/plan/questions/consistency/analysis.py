@@ -23,7 +23,7 @@ class LevelAnalysis(SubjectAnalysis):
 
     levels: tuple[ConsistencyOption, ...]
 
-    subject_moves = (CONSISTENCY,)
+    suggested_moves = (CONSISTENCY,)
 
     @property
     def current(self) -> ConsistencyOption:

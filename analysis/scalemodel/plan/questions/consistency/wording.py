@@ -161,7 +161,7 @@ def drawbacks_text(analysis: LevelAnalysis, level: ConsistencyOption) -> str:
 
 def gist(analysis: LevelAnalysis) -> Gist:
     """Return the advised level, or else whether the plan passes."""
-    return change_gist(analysis) or verdict_gist(analysis).kept_on_a_miss()
+    return change_gist(analysis) or verdict_gist(analysis).also_valid_if_targets_missed()
 
 
 WORDING = AnswerWording(

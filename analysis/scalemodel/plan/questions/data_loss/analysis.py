@@ -65,7 +65,7 @@ class LossAnalysis(SubjectAnalysis):
     outages: float
     restore_fails: float
 
-    subject_moves = (REPLICAS, TOKENS)
+    suggested_moves = (REPLICAS, TOKENS)
 
     # ---- the plan as it is
 

@@ -44,7 +44,7 @@ class Failover(Result):
     disruption: float = 1.0
 
     _wording = WORDING
-    _taught = ("takeover", "timers")
+    _documented_names = ("takeover", "timers")
     downtime_per_year = Figure[float]("Seconds without a leader per year.")
     share_of_target = Figure[float | None]("The share of the error budget that failovers use.")
     retry_seconds = Figure[float]("The time for which clients should retry, which covers the p99 of failovers.")

@@ -52,7 +52,7 @@ class FailoverAnalysis(SubjectAnalysis):
     pause: float
     disruption: float
 
-    subject_moves = (ELECTION_TIMERS,)
+    suggested_moves = (ELECTION_TIMERS,)
 
     @property
     def leader_term(self) -> str:

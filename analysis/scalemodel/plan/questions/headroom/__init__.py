@@ -47,7 +47,7 @@ class Headroom(Result):
     duration: float
 
     _wording = WORDING
-    _taught = ("capacity",)
+    _documented_names = ("capacity",)
     headroom = Figure[float | None]("The share by which the load can grow before a target is missed.")
     situation = Figure[str | None]("The situation in which a target is missed first.")
     first_missed = Figure[str | None]("The target that is missed first.")

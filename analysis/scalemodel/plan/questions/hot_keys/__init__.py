@@ -36,7 +36,7 @@ class HotKeys(Result):
     cached: int
 
     _wording = WORDING
-    _taught = ("pieces", "ways")
+    _documented_names = ("pieces", "ways")
     hottest_key_rate = Figure[float]("Requests per second for the hottest key.")
     hottest_key_utilisation = Figure[float]("The share of a node's capacity that the hottest key needs.")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node.")

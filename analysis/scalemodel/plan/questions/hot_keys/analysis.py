@@ -50,7 +50,7 @@ class HotKeyAnalysis(SubjectAnalysis):
 
     cached_keys: int
 
-    subject_moves = (HOT_KEY_CACHE, CONSISTENCY)
+    suggested_moves = (HOT_KEY_CACHE, CONSISTENCY)
 
     @property
     def unit(self) -> str:

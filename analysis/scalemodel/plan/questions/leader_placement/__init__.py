@@ -34,7 +34,7 @@ class LeaderPlacement(Result):
     homes: tuple[LeaderRegion, ...]
 
     _wording = WORDING
-    _taught = ("homes", "reading")
+    _documented_names = ("homes", "reading")
     region = Figure[str]("The recommended region of the leader.")
     region_now = Figure[str]("The plan's region of the leader.")
     mean_p50 = Figure[float]("The clients' mean p50 with the recommended region, in seconds.")

@@ -67,7 +67,7 @@ class LeaderAnalysis(SubjectAnalysis):
 
     candidates: tuple[LeaderRegion, ...]
 
-    subject_moves = (LEADER_REGION,)
+    suggested_moves = (LEADER_REGION,)
 
     @property
     def current(self) -> LeaderRegion:

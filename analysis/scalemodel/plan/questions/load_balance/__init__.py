@@ -32,7 +32,7 @@ class LoadBalance(Result):
     plan: ClusterDescription = field(repr=False)
 
     _wording = WORDING
-    _taught = ("unit", "busy")
+    _documented_names = ("unit", "busy")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak.")
     mean_utilisation = Figure[float]("The mean utilisation of the nodes at peak.")
     busiest_utilisation_if_keys_were_alike = Figure[float]("The same for equally popular keys.")
@@ -63,7 +63,7 @@ class LoadBalance(Result):
             "mean_utilisation": self.busy.mean(),
             "busiest_utilisation_if_keys_were_alike": self.busy_if_alike[0],
             "fullest_to_mean": data_per_node.max() / data_per_node.mean() if tokens is None else tokens.fullest,
-            "better_tokens": None if tokens is None else tokens.better,
+            "better_tokens": None if tokens is None else tokens.better_choice,
         }
 
     def to_frame(self) -> "pd.DataFrame":
@@ -116,7 +116,7 @@ class Tokens(ExtraTable):
     data = forwarded("_choices", TokenChoices.fullest_by_name)
     busiest = forwarded("_choices", TokenChoices.busiest_by_name)
     fullest = forwarded("_choices", TokenChoices.fullest)
-    better = forwarded("_choices", TokenChoices.better)
+    better = forwarded("_choices", TokenChoices.better_choice)
 
     @property
     def _choices(self) -> TokenChoices:

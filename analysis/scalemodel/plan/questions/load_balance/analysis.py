@@ -25,7 +25,7 @@ MAX_EVEN_EXCESS = 0.1
 class BalanceAnalysis(SubjectAnalysis):
     """The figures of `LoadBalance`. Lists of utilisations are at peak, and start with the busiest node."""
 
-    subject_moves = (TOKENS, REBALANCING, PARTITIONS)
+    suggested_moves = (TOKENS, REBALANCING, PARTITIONS)
 
     @property
     def unit(self) -> str:

@@ -22,7 +22,7 @@ def draw_utilisations(balance: BalanceAnalysis, ax: "Axes | None") -> "Axes":
     ax.plot(rank, uniform, marker=marker, markersize=4, color=PALETTE[0], label="uniform key popularity")
     fixed_peak = balance.fixed_peak
     if balance.cure and fixed_peak and fixed_peak.model.design.nodes == balance.plan.design.nodes:
-        better_tokens = balance.token_choices and balance.token_choices.better
+        better_tokens = balance.token_choices and balance.token_choices.better_choice
         label = f"planned key popularity, {better_tokens or balance.cure.label}"
         ax.plot(rank, 100 * balance.utilisations_in(fixed_peak), color=PALETTE[2], label=label)
     plural = "primaries" if balance.unit == "primary" else f"{balance.unit}s"

@@ -75,7 +75,7 @@ class TokenChoices(Watched):
         return {name: self._peak_with(name).utilisation.median for name in self.options_by_name}
 
     @property
-    def better(self) -> str | None:
+    def better_choice(self) -> str | None:
         """The token assignment that clearly reduces the load of the busiest node, or None."""
         utilisations = self.busiest_by_name
         best = min(utilisations, key=utilisations.__getitem__)
@@ -84,15 +84,20 @@ class TokenChoices(Watched):
     @property
     def better_change(self) -> KeyChange | None:
         """The move to that assignment."""
-        if self.better is None:
+        if self.better_choice is None:
             return None
         design = self.peak.model.design
-        options = self.options_by_name[self.better]
+        options = self.options_by_name[self.better_choice]
         change = {f"placement.{name}": value for name, value in options.items()}
-        ring = design._listed_ring
-        if ring and ring._with_num_tokens(options.get("num_tokens")) is ring:  # the listing would keep its tokens
-            change |= resized(design, replace(design, listing=None))
-        return KeyChange(TOKENS, f"{self.better} per node", change, "new tokens move data between all nodes")
+        if _imported_ring_ignores(design, options.get("num_tokens")):
+            change |= resized(design, replace(design, listing=None))  # states the node counts in place of the ring
+        return KeyChange(TOKENS, f"{self.better_choice} per node", change, "new tokens move data between all nodes")
+
+
+def _imported_ring_ignores(design: Design, num_tokens: int | None) -> bool:
+    """Return whether the plan imports a real ring, whose tokens would stay as they are with this `num_tokens`."""
+    ring = design._listed_ring
+    return ring is not None and ring._with_num_tokens(num_tokens) is ring
 
 
 def token_choices(peak: State) -> TokenChoices | None:

@@ -36,7 +36,7 @@ class MovingData(Result):
     bandwidth: float
 
     _wording = WORDING
-    _taught = ("bandwidth",)
+    _documented_names = ("bandwidth",)
     data_bytes = Figure[float | None]("The size of the data, if the plan states it.")
     failure_seconds = Figure[float]("The time to copy the data of a failed node.")
     growth_seconds = Figure[float]("The time to copy data to new nodes.")

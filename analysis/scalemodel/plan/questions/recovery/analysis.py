@@ -51,7 +51,7 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     outage: float
 
-    subject_moves = (CLIENT_SETTINGS,)
+    suggested_moves = (CLIENT_SETTINGS,)
 
     # ---- the plan as it is
 

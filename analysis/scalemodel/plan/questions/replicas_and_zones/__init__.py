@@ -39,7 +39,7 @@ class ReplicasAndZones(Result):
     layouts: tuple[Layout, ...]
 
     _wording = WORDING
-    _taught = ("nodes", "allowed")
+    _documented_names = ("nodes", "allowed")
     replicas = Figure[int | None]("The recommended number of replicas.")
     zones = Figure[int | None]("The recommended number of zones.")
     unavailability = Figure[float | None]("The unavailability of a key with these.")

@@ -33,7 +33,7 @@ class LayoutAnalysis(SubjectAnalysis):
 
     layouts: tuple[Layout, ...]
 
-    subject_moves = (REPLICAS, ZONES)
+    suggested_moves = (REPLICAS, ZONES)
 
     @property
     def current(self) -> Layout:

@@ -42,7 +42,7 @@ class TailLatency(Result):
     budget: float
 
     _wording = WORDING
-    _taught = ("read_p99", "page_p50", "speculative")
+    _documented_names = ("read_p99", "page_p50", "speculative")
     busiest_utilisation = Figure[float]("The utilisation of the busiest node at peak.")
     ask_one_more_after = Figure[float | None]("Seconds until a speculative read, if that helps.")
     read_p99_with_one_more = Figure[float | None]("The read p99 with speculative reads, in seconds.")

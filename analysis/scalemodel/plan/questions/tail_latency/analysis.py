@@ -71,7 +71,7 @@ class TailAnalysis(SubjectAnalysis):
     correlation: float
     budget: float
 
-    subject_moves = (HEDGE,)
+    suggested_moves = (HEDGE,)
 
     # ---- the plan as it is
 

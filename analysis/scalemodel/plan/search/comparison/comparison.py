@@ -90,7 +90,18 @@ class Comparison(Shown, Taught):
     _first_guarantees: dict[str, Guarantees] = field(default_factory=dict)
     _plan_name: str = ""
 
-    _taught = ("title", "decision", "reasons", "best", "options", "checks", "notes", "plot", "to_frame", "to_dict")
+    _documented_names = (
+        "title",
+        "decision",
+        "reasons",
+        "best",
+        "options",
+        "checks",
+        "notes",
+        "plot",
+        "to_frame",
+        "to_dict",
+    )
 
     @cached_property
     def _records(self) -> list[EvaluatedOption]:
