@@ -136,6 +136,19 @@ def test_a_scrape_may_have_quoted_names(tmp_path, lines):
     assert read(path).requests == 10
 
 
+@pytest.mark.parametrize("label", ["http_status", '"http.status"', '"status"', '"http.response.status_code"'])
+def test_a_quoted_status_label_marks_failures(tmp_path, label):
+    counts = {"200": 90, "503": 10}
+    lines = [
+        f'took_seconds_bucket{{{label}="{status}",le="{bound}"}} {count}'
+        for status, count in counts.items()
+        for bound in ("0.1", "+Inf")
+    ]
+    path = tmp_path / "now.prom"
+    path.write_text("\n".join([*lines, ""]))
+    assert read(path).failures == 10
+
+
 def test_a_range_that_is_too_short_names_its_options():
     with pytest.raises(ValueError, match=r"--last must cover at least two steps of 5 min\w* \(got 3 min"):
         observe(PLAN, "http://localhost:1", last=180)

@@ -90,10 +90,20 @@ def test_a_hit_crosses_zones_as_a_miss_does():
         workload={"rate": 1_000, "read_fraction": 1, "objects": 10**6, "object_bytes": 1_000},
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.large"},
     )
-    plans = [plan, plan.with_values({"cache.objects": 1_000}), plan.with_values({"cache.objects": 10**6})]
+    plans = [plan, plan.with_values({"cache.objects": 10_000}), plan.with_values({"cache.objects": 10**6})]
     two_thirds_of_the_reads = 2 / 3 * 1_000 * 1_000 * years * 0.02 / GB
     for variant in plans:
         assert variant.evaluate().bill.parts["traffic"] == pytest.approx(two_thirds_of_the_reads, rel=0.08)
+
+
+def test_a_hit_of_a_cache_in_the_clients_crosses_no_zone():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 1_000, "read_fraction": 1, "objects": 10**6, "object_bytes": 1_000, "hot_keys": {"a": 0.5}},
+        cluster={"nodes": 6, "zones": 3, "machine": "i4i.large"},
+    )
+    cached = plan.with_values({"cache.objects": 10, "cache.policy": "lfu"})
+    assert cached.evaluate().bill.parts["traffic"] == pytest.approx(plan.evaluate().bill.parts["traffic"] / 2, rel=0.01)
 
 
 @pytest.mark.slow

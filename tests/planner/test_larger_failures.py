@@ -85,3 +85,18 @@ def test_the_worst_zone_is_chosen_for_each_placement(system, replicas, zones, ho
     assert zone_down.utilisation.median == pytest.approx(np.median(worst_by_placement), rel=0.01)
     assert zone_down.utilisation.median >= 0.99 * node_down.utilisation.median
     assert zone_down.reads.quantile(0.99) >= 0.97 * node_down.reads.quantile(0.99)
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("zones", [3, 6])
+def test_equal_regions_have_about_the_same_latency_with_a_zone_down(zones):
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 135_000, "read_fraction": 0.9, "objects": 10**8, "alpha": 1.1},
+        cluster={"nodes": 48, "zones": zones, "capacity": 20_000, "regions": ["us-east-1", "us-west-2"]},
+        placement={"replicas": 6},
+        latency={"read": "2 ms"},
+    )
+    state = Model(plan.design, plan.workload).under(135_000, "zone")
+    east, west = (max(case.quantile(0.99) for case in state.latencies_from("reads", region)) for region in (0, 1))
+    assert east == pytest.approx(west, rel=0.25)

@@ -1,9 +1,11 @@
 """A cluster under a load: the utilisation of its nodes and the latency of its requests, for one table or several."""
 
 import math
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
+from typing import Any
 
 import numpy as np
 
@@ -17,7 +19,7 @@ from .fetched_writes import with_fetches
 from .hedged_reads import ReadHedge
 from .load import Band, Profile, band_of
 from .responses import ClusterLatency, Sample, latency, sample
-from .tables import Route
+from .tables import Cluster, Route
 
 MIN_ROUNDED_SERVERS = 4
 """From this number on, the servers of a node are rounded to an integer."""
@@ -214,30 +216,45 @@ def together(parts: Sequence[tuple[float, Profile]]) -> tuple[Profile, ...]:
 
 
 def worst_cases(cases: Sequence[Loaded], kept: int) -> tuple[Loaded, ...]:
-    """Return the first `kept` losses and the worst one, which comes first.
+    """Return the worst loss, followed by the first `kept` ones and by the worst loss within each region.
 
     Hot keys land in another zone in each placement. The worst case therefore takes the utilisation of whichever loss is
-    the worst in each placement. Its latency comes from those of its own placements that are as busy.
+    the worst in each placement. The latency of a region comes from the placements that are as busy as its own losses.
     """
+    by_region = defaultdict(list)
+    for case in cases:
+        by_region[_partly_lost_regions(case.profile.cluster)].append(case)
+    worst_by_region = [_worst_loss(rivals) for rivals in by_region.values()]
+    worst = max(worst_by_region, key=lambda tables: next(iter(tables.values())).profile.busiest.median)
+    most = np.maximum.reduce([case.profile.most for case in cases])
+    others = {id(case): case for case in cases[:kept]}
+    for tables in worst_by_region:
+        others |= tables
+    first = [_with_busiest(others.pop(identity), most) for identity in worst]
+    return *first, *sorted(others.values(), key=lambda case: case.utilisation.median, reverse=True)
+
+
+def _partly_lost_regions(cluster: Cluster) -> frozenset[int]:
+    region = cluster.nodes.region
+    return frozenset(region[cluster.down].tolist()).intersection(region[~cluster.down].tolist())
+
+
+def _worst_loss(cases: Sequence[Loaded]) -> dict[int, Loaded]:
+    """Return the tables of the worst loss by the identity of their case, as busy as the worst in each placement."""
     worst = max((case.profile for case in cases), key=lambda profile: profile.busiest.median)
     most = np.maximum.reduce([case.profile.most for case in cases])
-    busiest = band_of(most)
-    rank = max(float(np.mean(worst.most < busiest.median * (1 - 1e-9))), 0.5)
-    worst_tables = []
-    other_cases = []
-    for index, case in enumerate(cases):
-        profile = case.profile
-        if profile.busiest == worst.busiest and np.array_equal(profile.cluster.down, worst.cluster.down):
-            worst_tables.append(replace(case, profile=_with_busiest(profile, most, rank)))
-        elif index < kept:
-            other_cases.append(case)
-    return *worst_tables, *sorted(other_cases, key=lambda case: case.utilisation.median, reverse=True)
+    rank = max(float(np.mean(worst.most < band_of(most).median * (1 - 1e-9))), 0.5)
+    return {
+        id(case): _with_busiest(case, most, _typical_rank=rank)
+        for case in cases
+        if case.profile.busiest == worst.busiest and np.array_equal(case.profile.cluster.down, worst.cluster.down)
+    }
 
 
-def _with_busiest(profile: Profile, most: Floats, rank: float) -> Profile:
-    if np.array_equal(profile.most, most):
-        return profile
-    return replace(profile, busiest=band_of(most), most=most, _typical_rank=rank)
+def _with_busiest(case: Loaded, most: Floats, **fields: Any) -> Loaded:
+    if np.array_equal(case.profile.most, most):
+        return case
+    return replace(case, profile=replace(case.profile, busiest=band_of(most), most=most, **fields))
 
 
 def loaded_tables(cases: Sequence[Loaded]) -> Iterator[tuple[Loaded, Floats]]:

@@ -86,7 +86,7 @@ class Predicted(Shown):
         ax.hlines(positions, low, high, colors=colours, linewidth=5, alpha=0.3)
         ax.scatter(100 * rows["difference"], positions, color=colours, s=25, zorder=3)
         ax.axvline(0, color="black", linewidth=1)
-        labels = rows["experiment"].str.replace("_", " ") + ": " + rows["quantity"]
+        labels = rows["experiment"].str.removesuffix("_held_out").str.replace("_", " ") + ": " + rows["quantity"]
         ax.set_yticks(positions, [fill(label, 50, break_on_hyphens=False) for label in labels], fontsize=8)
         axis_limit = max(60.0, 110 * rows["difference"].abs().max())
         ax.set(xlabel="prediction error (%)", xlim=(-axis_limit, axis_limit))

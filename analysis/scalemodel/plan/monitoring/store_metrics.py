@@ -178,6 +178,8 @@ def metrics_of(plan: Plan, metrics: Metrics | None, window: str = "5m") -> Metri
 
 def sent_bytes_query(plan: Plan, metrics: Metrics, window: str) -> str:
     """Return the query for the bytes per second that each node sends; empty if the exporter does not count them."""
+    if metrics.names_histogram and plan.value("selector"):
+        metrics = replace(metrics, where="")  # these labels are the clients'
     candidates = [metrics.nodes] if isinstance(metrics, StoreMetrics) else nodes_of(plan, metrics)
     return candidates[0].total(candidates[0].exporter.sent_bytes, window) if candidates else ""
 

@@ -216,7 +216,8 @@ class _PlanWriter:
         if self.kind.has_full_copies or self.kind.placement["replicas"] == 1:
             return None
         if self._measured_replicas is not None:
-            return Line("replicas", self._measured_replicas, "copies of the data")
+            meaning = "copies per byte written, rounded up" if self.kind.is_log else "copies of the data"
+            return Line("replicas", self._measured_replicas, meaning)
         return _marked("replicas", min(self.kind.placement["replicas"], self.survey.nodes), "copies of the data")
 
     def _machine_line(self) -> Line:
@@ -233,6 +234,8 @@ class _PlanWriter:
             return
         yield Line("rate", _rounded(peak.rate), "per second at the peak, in the whole cluster")
         yield Line("nodes", peak.nodes, "at that moment")
+        if peak.nodes != self.survey.nodes and isinstance(racks := self._zones_line.value, dict):
+            yield Line("zones", len(racks), "their sizes at that moment are unknown")
         yield self._machine_line()
         if self._replicas_line:
             yield self._replicas_line
@@ -250,11 +253,13 @@ class _PlanWriter:
             yield _marked("cpu", f"{MAX_CPU:.0%}", "saturated; observe a lower load")
         else:
             yield Line("cpu", f"{100 * peak.cpu:.3g}%", node_text)
-        if peak.sent_bytes:
+        reads_per_byte = self.survey.log.reads_per_byte
+        receives_more = reads_per_byte is not None and reads_per_byte < 1 - ROUNDING_SLACK
+        if peak.sent_bytes and not receives_more:  # the key stands for the busier direction
             yield Line("network", f"{_bytes_text(peak.sent_bytes)}/s", "sent by the busiest node")
         for key, seconds in (("read_p99", peak.read_p99), ("write_p99", peak.write_p99)):
             if seconds:
-                yield Line(key, f"{_rounded(1000 * seconds)} ms", "at the coordinators; clients wait longer")
+                yield _marked(key, f"{_rounded(1000 * seconds)} ms", "clients wait longer than these coordinators")
         if kind.is_log:
             return
         if peak.iops and kind.has_disks and not kind.is_small:

@@ -11,12 +11,12 @@ from ...._planner import moves
 from ...._planner.interface import Remedy
 from ...._planner.rule import MIN_SHARE_SAVED
 from ....workload import Workload
-from ..design.design import Cache, Design
+from ..design.design import MAX_OBJECTS_IN_CLIENT, Cache, Design
 from ..state.cache_hits import cached_objects, has_measured_hits
 from ..state.state import Model
 from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, RESIZED_CACHE, cache_size_text, design_remedy, with_fields
 
-HOT_KEY_CACHE_SIZES = (10, 100, 1000)
+HOT_KEY_CACHE_SIZES = (10, 100, MAX_OBJECTS_IN_CLIENT)
 
 MIN_HOT_KEY_LOAD = 1e-4
 """Share of an average node's requests below which the hottest key is not worth a cache."""

@@ -12,7 +12,7 @@ from ....units import GB, MiB, years
 from ....workload import Workload
 from ...values.catalogue import Volume
 from ...values.price_list import VOLUME_PRICE, machines, memory_price
-from ..design.design import Design
+from ..design.design import MAX_OBJECTS_IN_CLIENT, Design
 from ..design.load_profiles import overall_read_fraction
 from .resources import (
     DISK_BANDWIDTH,
@@ -214,16 +214,23 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
 
 
 def _traffic_price(design: Design, read_fraction: float, miss_ratio: float) -> float:
-    """Return the price of the traffic for each byte of a request to one table. A region's zones share its cache."""
+    """Return the price of the traffic for each byte of a request to one table."""
     node_read_fraction = read_fraction * miss_ratio
     reads, writes = crossed(design.tables)
     write_fraction = 1 - read_fraction
     free_copies = writes.replicated if service_terms(design).free_replication else 0.0
     cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
-    cross_zone_transfers += (read_fraction - node_read_fraction) * (1 - 1 / design.zones)
+    if _has_shared_cache(design):
+        cross_zone_transfers += (read_fraction - node_read_fraction) * (1 - 1 / design.zones)
     cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions
     prices = design.traffic_prices
     return cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)
+
+
+def _has_shared_cache(design: Design) -> bool:
+    """Return whether the zones of a region share a cache, so that its hits cross zones."""
+    cache = design.cache
+    return cache is not None and not (cache.by == "objects" and cache.size <= MAX_OBJECTS_IN_CLIENT)
 
 
 def billed_by_units(design: Design) -> bool:

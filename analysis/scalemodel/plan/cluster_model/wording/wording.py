@@ -154,9 +154,9 @@ class ClusterWording:
             if check.target.metric.name == "recovery":
                 duration = f"more than {format_time(MAX_RECOVERY_TIME)}" if check.value == math.inf else value
                 return f"Fails: {measure.words} takes {duration} (target: {limit})."
-            subject = {"fullest disk": "usage of the fullest disk", "cost": "the cost"}.get(
-                measure.words, measure.words
-            )
+            subject = "usage of the fullest disk" if measure.words == "fullest disk" else measure.words
+            if check.target.metric.name in ("cost", "availability"):
+                subject = f"the {subject}"
             return f"Fails: {joined(subject, 'is', value, horizon)} (target: {limit})."
         max_load = self.cluster.max_load(check.target, situation) or 0.0
         if not max_load:

@@ -1,0 +1,66 @@
+"""The plans that `init` writes from a survey of Cassandra or Kafka, and the alerts that follow from them."""
+
+import numpy as np
+
+from scalemodel.plan import Metrics, Plan, export, read_plan
+from scalemodel.plan.file.starters.starters import store_kind
+from scalemodel.plan.monitoring.survey import Log, Peak, Survey, TimeSeries
+from scalemodel.plan.monitoring.survey_plan import _PlanWriter
+
+TIMES = 1.79e9 + 300.0 * np.arange(50)
+
+
+def written_plan(folder, system, nodes, peak, zones=(), log=None):
+    kind = store_kind(system)
+    survey = Survey(
+        exporter=kind.store.exporters[0],
+        window=300,
+        load=TimeSeries(TIMES, np.full(len(TIMES), 5e4)),
+        data=TimeSeries(TIMES, np.full(len(TIMES), 1e12)),
+        peak=Peak(TIMES[-1], 5e4, nodes, 0.4, None, 2e11, None)._replace(**peak),
+        mean_rate=5e4,
+        read_fraction=None if kind.is_log else 0.7,
+        object_bytes=1000 if kind.is_log else None,
+        nodes=nodes,
+        most_nodes=nodes,
+        primaries=None,
+        vcpus=8,
+        max_connections=None,
+        has_fixed_pools=False,
+        replica_reads=0,
+        max_data=None,
+        evicts=False,
+        zones=zones,
+        log=log or Log(),
+    )
+    path = folder / "plan.toml"
+    path.write_text(_PlanWriter(path, system, kind, survey, "").files()[path])
+    return read_plan(path)
+
+
+def test_unequal_racks_may_have_grown_since_the_peak(tmp_path):
+    plan = written_plan(tmp_path, "cassandra", 10, {"nodes": 9}, zones=(("a", 4), ("b", 3), ("c", 3)))
+    assert (plan.design.nodes, plan.value("observed.nodes")) == (10, 9)
+
+
+def test_the_bytes_sent_are_the_observed_network_only_if_they_exceed_the_bytes_received(tmp_path):
+    def network(reads_per_byte):
+        log = Log(4, 36, reads_per_byte, 2.0)
+        return written_plan(tmp_path, "kafka", 9, {"sent_bytes": 3e7}, log=log).value("observed.network")
+
+    assert network(2.0) == 3e7
+    assert network(0.0) is None
+
+
+def test_the_network_alert_selects_brokers_by_the_plan_if_the_labels_are_those_of_clients():
+    plan = Plan.of(
+        system="kafka",
+        selector='job="brokers"',
+        workload={"rate": 10_000, "object_bytes": 1000},
+        cluster={"nodes": 6, "zones": 3, "machine": "m6i.2xlarge"},
+        targets={"utilisation": "70%"},
+    )
+    rules = export(plan, "rules", Metrics(requests="send_seconds", where='job="app"'))
+    queries = [line for line in str(rules).splitlines() if "bytesout" in line]
+    assert queries
+    assert all("brokers" in query and "app" not in query for query in queries)
