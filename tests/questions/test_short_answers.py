@@ -83,7 +83,7 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
         assert remark in evaluation.title
         assert remark in str(evaluation).splitlines()[0]
     for answer in filter(
-        lambda answer: evaluation.holds or answer._analysis.own_fix, [plan.headroom(), plan.recovery()]
+        lambda answer: evaluation.holds or answer._analysis.proposed_fix, [plan.headroom(), plan.recovery()]
     ):
         if answer.change or answer._question == "headroom":
             fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate().missed)

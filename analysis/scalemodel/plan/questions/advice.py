@@ -58,7 +58,7 @@ class AnswerWording(NamedTuple, Generic[A]):
 
 def change_gist(analysis: Analysis) -> Gist | None:
     """Return the gist of a question's own change, if it has one."""
-    fix = analysis.own_fix
+    fix = analysis.proposed_fix
     if fix is None:
         return None
     return Gist(tuple(remedy.move for remedy in fix.remedies), f"the advice is {fix.label}", fix.nodes)
@@ -103,7 +103,7 @@ def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_f
     The short answer does not say that the change meets all targets if it `may_fall_short` under some guess.
     """
     decision = analysis.decision
-    fix = analysis.own_fix
+    fix = analysis.proposed_fix
     if fix is None:
         return "" if decision.holds else _reminder(analysis, wording)
     outcome = "" if decision.holds else "The plan then meets all its targets."
@@ -135,25 +135,25 @@ def _verdict_advice(analysis: SubjectAnalysis) -> str:
     return change_text(decision.words, "Fix", fix, decision.cost)
 
 
-def _other_recommendation(analysis: SubjectAnalysis, own_fix: Fix[Any]) -> str:
+def _other_recommendation(analysis: SubjectAnalysis, proposed_fix: Fix[Any]) -> str:
     """Say how the question's own change relates to the top-ranked option. Empty if it includes that option."""
     if analysis.misses_only_other_targets:
         return Detail("For other ways to meet the targets, see `scalemodel evaluate`.")
     recommended = analysis.ranked_fixes[0]
     if not recommended.change:
         return paragraph("The change is optional.", Detail("The plan meets its targets without it."))
-    if recommended.change.items() <= own_fix.change.items():
+    if recommended.change.items() <= proposed_fix.change.items():
         return ""
-    if rank_of(recommended.disruption) < rank_of(own_fix.disruption):
+    if rank_of(recommended.disruption) < rank_of(proposed_fix.disruption):
         return f"The recommended option is {recommended.label}, because that is less disruptive."
     return f"The recommended option is {recommended.label} instead."
 
 
 def options_table(analysis: Analysis) -> str:
     """Write the table of options, if the question has a change of its own to compare. Otherwise empty."""
-    own_fix = analysis.own_fix
-    if own_fix is None or analysis.misses_only_other_targets or len(options := analysis.options) < 2:
+    proposed_fix = analysis.proposed_fix
+    if proposed_fix is None or analysis.misses_only_other_targets or len(options := analysis.options) < 2:
         return ""
     # `advice_text` already states the trade-offs of the question's own change, so its row leaves them out.
-    rows = (replace(option, tradeoffs=[]) if option.change == own_fix.change else option for option in options)
+    rows = (replace(option, tradeoffs=[]) if option.change == proposed_fix.change else option for option in options)
     return str(Options(rows, currency=options.currency, counts_nodes=options.counts_nodes))

@@ -62,7 +62,7 @@ class Analysis(Watched):
     # ---- the change
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change within the subject of this question, after it has passed the checks."""
         return None
 
@@ -141,22 +141,22 @@ class SubjectAnalysis(Analysis):
     @property
     def fix(self) -> Fix[Any] | None:
         """The question's own change, or else that of the verdict."""
-        return self.own_fix or self.verdict_fix
+        return self.proposed_fix or self.verdict_fix
 
     @property
-    def own_fix_is_optional(self) -> bool:
+    def proposed_fix_is_optional(self) -> bool:
         """Whether the question's own change is disruptive, and only saves money."""
         return False
 
     @cached_property
     def ranked_fixes(self) -> list[Fix[Any]]:
         """The changes that the answer lists, the recommended one first."""
-        return ranked_fixes(self.decision, self.own_fix, is_optional=self.own_fix_is_optional)
+        return ranked_fixes(self.decision, self.proposed_fix, is_optional=self.proposed_fix_is_optional)
 
     @property
-    def own_fix_is_recommended(self) -> bool:
+    def proposed_fix_is_recommended(self) -> bool:
         """Whether the question has a change, and no other is ranked before it."""
-        return self.own_fix is not None and self.own_fix.change == self.ranked_fixes[0].change
+        return self.proposed_fix is not None and self.proposed_fix.change == self.ranked_fixes[0].change
 
     @cached_property
     def options(self) -> Options:
@@ -172,27 +172,27 @@ class SubjectAnalysis(Analysis):
     def resized_design(self) -> Design | None:
         """The design of the question's own change, if that has another number of nodes."""
         current = self.plan.design
-        if self.own_fix is None or self.own_fix.model.design.nodes == current.nodes or current.splits:
+        if self.proposed_fix is None or self.proposed_fix.model.design.nodes == current.nodes or current.splits:
             return None
-        return self.own_fix.model.design
+        return self.proposed_fix.model.design
 
     @cached_property
     def sized_until(self) -> int | None:
         """The month of the forecast whose load the question's own change is sized for. None for today's load."""
-        return None if self.own_fix is None else sized_until(self.decision, self.own_fix)
+        return None if self.proposed_fix is None else sized_until(self.decision, self.proposed_fix)
 
     @property
     def shows_size(self) -> bool:
         """Whether the answer states a size that meets all targets, and so depends on all defaults."""
-        if self.own_fix is not None:
+        if self.proposed_fix is not None:
             return self.resized_design is not None
         return self.misses_own_target and self.fix is not None
 
-    def shortfalls_of_own_fix(self) -> Iterator[Estimate]:
+    def shortfalls_of_proposed_fix(self) -> Iterator[Estimate]:
         """Yield the guesses within whose range the question's own change misses a target."""
-        assert self.own_fix is not None
+        assert self.proposed_fix is not None
         advised = self.decision.trial(
-            self.own_fix.sized_for, self.own_fix.change, is_grown=self.sized_until is not None
+            self.proposed_fix.sized_for, self.proposed_fix.change, is_grown=self.sized_until is not None
         )
         guesses = self.decision.relevant_variations
         return filter(None, (shortfall(guess, advised, "the change is not enough", "answer") for guess in guesses))

@@ -180,8 +180,8 @@ class Result(Shown, Taught):
         Without a change, that is the plan itself, and only the guesses that also change the decision count.
         """
         analysis = self._analysis
-        if isinstance(analysis, SubjectAnalysis) and analysis.own_fix is not None:
-            yield from analysis.shortfalls_of_own_fix()
+        if isinstance(analysis, SubjectAnalysis) and analysis.proposed_fix is not None:
+            yield from analysis.shortfalls_of_proposed_fix()
             return
         failures = analysis.decision.verdict_estimates if self.applies and not analysis.decision.missed else []
         for failure in failures:

@@ -116,7 +116,7 @@ class QuorumAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended quorums."""
         return self._choice_and_fix[1]
 

@@ -108,16 +108,16 @@ def nodes_alone(decision: Decision[Any]) -> Fix[Any] | None:
     return next((fix for fix in decision.search.options if fix.change and fix.only_resizes), None)
 
 
-def ranked_fixes(decision: Decision[Any], own_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:
+def ranked_fixes(decision: Decision[Any], proposed_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:
     """Return the changes that an answer lists, the recommended one first.
 
     A plan that needs a change gets the verdict's recommendation. One that lasts gets the question's own change, unless
     that is optional: a migration or a redesign that only saves money.
     """
     if decision.search.options or not decision.holds:
-        return _distinct([decision.search.recommended, own_fix, nodes_alone(decision)])
+        return _distinct([decision.search.recommended, proposed_fix, nodes_alone(decision)])
     unchanged = Fix(decision.planned, decision.planned, {}, grown_model=decision.at_horizon)
-    return _distinct([unchanged, own_fix] if is_optional else [own_fix, unchanged])
+    return _distinct([unchanged, proposed_fix] if is_optional else [proposed_fix, unchanged])
 
 
 def options_of(decision: Decision[Any], fixes: Sequence[Fix[Any]], moves: Iterable[str]) -> Options:

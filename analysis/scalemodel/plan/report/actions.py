@@ -130,12 +130,12 @@ def _warning(urgency: Urgency, text: str, warning: str) -> Action:
 
 def own_change(analysis: Analysis) -> Mapping[str, Any]:
     """Return the keys that a question proposes itself, and not as a repetition of the verdict's fix."""
-    return {} if analysis.own_fix is None else analysis.own_fix.change
+    return {} if analysis.proposed_fix is None else analysis.proposed_fix.change
 
 
 def _own_remedies(analysis: Analysis) -> Sequence[Remedy[Any]]:
     """Return a question's own change without the nodes that complete it."""
-    return () if analysis.own_fix is None else analysis.own_fix.remedies
+    return () if analysis.proposed_fix is None else analysis.proposed_fix.remedies
 
 
 def _subject_change(analysis: Analysis) -> dict[str, Any]:

@@ -139,7 +139,7 @@ def judged(
 
 def _comparison(section: ReportSection, numbers: Mapping[str, Any], analysis: Analysis) -> ReportSection:
     """State the figures of an answer's own design, in place of the advice to use it."""
-    fix = analysis.own_fix
+    fix = analysis.proposed_fix
     assert fix is not None
     decision = analysis.decision
     option = decision.option_of(fix, is_recommended=False)

@@ -97,7 +97,7 @@ class CacheAnalysis(CacheSearch):
         return advised_fix(self.decision, (self.best_cache if self.pays else self.no_cache).search)
 
     @cached_property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the best cache or to none, unless a plan that lasts would save little with it."""
         has_cache = self.plan.design.cache is not None
         fix = self._cheapest_fix
@@ -111,20 +111,20 @@ class CacheAnalysis(CacheSearch):
         return fix if holds_with(self.plan, fix.change) else None
 
     @property
-    def own_fix_is_optional(self) -> bool:
+    def proposed_fix_is_optional(self) -> bool:
         """Whether the change is more than a resize, or lets requests fail in a new situation."""
-        fix = self.own_fix
+        fix = self.proposed_fix
         return fix is not None and (fix.disruption != "resize" or bool(fix.no_longer_served))
 
     @property
     def advises_cache(self) -> bool:
         """Whether the change is to the best cache, and not to none."""
-        return self.own_fix is not None and self.pays
+        return self.proposed_fix is not None and self.pays
 
     @property
     def needs_measurement(self) -> bool:
         """Whether the plan keeps its cache only because the hit ratio is not measured."""
-        if self.own_fix is not None or math.isinf(self.best.cost):
+        if self.proposed_fix is not None or math.isinf(self.best.cost):
             return False
         return self.has_unknown_load or (self.has_assumed_hits and not self.pays)
 
@@ -140,7 +140,7 @@ class CacheAnalysis(CacheSearch):
     @cached_property
     def failure_with_fewer_hits(self) -> FailureWithFewerHits | None:
         """How the advised design fails at its lowest likely hit ratio. None if it passes, or has no such range."""
-        ends = [] if self.own_fix is None else self.at_ends_of_band(self.own_fix.model)
+        ends = [] if self.proposed_fix is None else self.at_ends_of_band(self.proposed_fix.model)
         if not ends or not (missed_target := first_missed_target(self.plan, ends[0].design)):
             return None
         situation, state = max(ends[0].binding_states, key=lambda pair: pair[1].utilisation.median)

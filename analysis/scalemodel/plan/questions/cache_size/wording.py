@@ -24,7 +24,7 @@ def headline(sizing: CacheAnalysis) -> str:
     holds = sizing.decision.holds
     if sizing.advises_cache:
         return _sentences(*_steps(sizing), _fewer_hits_text(sizing))
-    if sizing.own_fix is not None:
+    if sizing.proposed_fix is not None:
         return f"Run without a cache{resize_clause(sizing)}: {no_gain}"
     if sizing.needs_measurement:
         return f"Measure the hit ratio before you shrink or remove the current cache, which has {_current_hits(sizing)}"
@@ -65,7 +65,7 @@ def _steps(sizing: CacheAnalysis) -> list[str]:
             cache_step,
             f"If it does reach {format_share(sizing.best.hit_ratio)}, you can resize the cluster to {node_count}",
         ]
-    if sizing.own_fix_is_recommended:
+    if sizing.proposed_fix_is_recommended:
         return [cache_step + resize_clause(sizing)]
     return [cache_step, node_count and f"With that cache, the cluster needs {node_count}"]
 
@@ -76,7 +76,7 @@ def _cache_step(sizing: CacheAnalysis) -> str:
     hits = f"a hit ratio of about {format_share(best.hit_ratio)}"
     if sizing.current_objects:
         hits += f" (now {format_share(sizing.peak.hit_ratio)})"
-    if not sizing.own_fix_is_recommended:
+    if not sizing.proposed_fix_is_recommended:
         return f"The best cache ({size}) has {hits}"
     if not sizing.current_objects:
         return f"Add a cache of {size} for {hits}"
@@ -186,7 +186,7 @@ def gist(sizing: CacheAnalysis) -> Gist:
     if sizing.advises_cache:
         objects = sizing.best.objects
         return Gist("cache", f"a cache of {sizing.size_label(objects)} costs less", objects * sizing.object_bytes)
-    if sizing.own_fix is not None:
+    if sizing.proposed_fix is not None:
         return Gist("remove", "the plan is cheaper without its cache")
     if sizing.has_observed_hits:
         return Gist("keep", "another cache size does not pay off") if holds else verdict_gist(sizing)

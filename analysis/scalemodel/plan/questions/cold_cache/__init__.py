@@ -162,7 +162,7 @@ def _with_advised_cache(sizing: Result, lost: float) -> Result:
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
         return DoesNotApply(plan, "the plan has no cache", "headroom")
-    if (fix := sizing._analysis.own_fix) is None:
+    if (fix := sizing._analysis.proposed_fix) is None:
         return DoesNotApply(
             plan, "the plan has no cache, and none is worth its cost", "cache-size", _rests_on_guess=True
         )

@@ -110,14 +110,14 @@ class LevelAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended level."""
         return self._choice_and_fix[1]
 
     @property
     def fix_with_guarantees(self) -> Fix[ClusterModel] | None:
         """The recommended fix, if it keeps today's level and a guarantee that the question's own change gives up."""
-        if self.own_fix is None or self.decision.holds or not self.own_fix._gives_up_guarantee:
+        if self.proposed_fix is None or self.decision.holds or not self.proposed_fix._gives_up_guarantee:
             return None
         fix = self.ranked_fixes[0]
         keeps_level = level_name(fix.model.design) == self.current.name
@@ -128,7 +128,7 @@ class LevelAnalysis(SubjectAnalysis):
     @property
     def safest_passing_level(self) -> ConsistencyOption | None:
         """For a plan that only weaker levels fix: the one that keeps most."""
-        if self.own_fix is not None or not self.best.missed:
+        if self.proposed_fix is not None or not self.best.missed:
             return None
         weaker_levels = [level for level in self.ranked if self.gives_up_guarantee(level) and not level.missed]
 

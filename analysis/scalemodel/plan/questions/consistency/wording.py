@@ -20,12 +20,12 @@ MAX_WORDS_OF_NAMED_LEVEL = 4
 def headline(analysis: LevelAnalysis) -> str:
     """State the latencies of the levels, and the level to use. A change comes first."""
     sentences = [_latencies_text(analysis), _choice_text(analysis)]
-    return ". ".join(filter(None, sentences if analysis.own_fix is None else reversed(sentences)))
+    return ". ".join(filter(None, sentences if analysis.proposed_fix is None else reversed(sentences)))
 
 
 def _latencies_text(analysis: LevelAnalysis) -> str:
     """State the p99 of today's level, and that of the advised one, or else of the fastest other one."""
-    is_advised = analysis.own_fix is not None
+    is_advised = analysis.proposed_fix is not None
     other = analysis.best if is_advised else min(analysis.levels[1:], key=lambda level: level.wait)
     levels_by_label = {"today": analysis.current}
     if is_advised or len(other.name.split()) <= MAX_WORDS_OF_NAMED_LEVEL:
@@ -43,7 +43,7 @@ def _choice_text(analysis: LevelAnalysis) -> str:
     keep = f"Keep the consistency level ({current.name})"
     if (safer_fix := analysis.fix_with_guarantees) is not None:
         return f"{keep} with {safer_fix.label}, or weaken it to {analysis.best.name}{resize_clause(analysis)}"
-    if analysis.own_fix is not None:
+    if analysis.proposed_fix is not None:
         return f"Change the consistency level to {analysis.best.name} (now {current.name}){resize_clause(analysis)}"
     if analysis.misses_only_other_targets:
         return f"The fastest consistency level that keeps today's guarantees is {analysis.ranked[0].name}"

@@ -213,7 +213,7 @@ class LossAnalysis(SubjectAnalysis):
         return next(iter(self.helpful_measures), None) if self.planned_loss.total >= NEGLIGIBLE_LOSSES else None
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change that the advised measure needs."""
         return None if self.advised_measure is None else self.checked_measures[self.advised_measure].fix
 

@@ -35,7 +35,7 @@ def headline(analysis: LossAnalysis) -> str:
 
 def _is_about_mistakes(analysis: LossAnalysis) -> bool:
     """Return whether mistakes are the main cause and no other design is advised, so that backups are the answer."""
-    return analysis.planned_loss.largest == MISTAKES and analysis.own_fix is None
+    return analysis.planned_loss.largest == MISTAKES and analysis.proposed_fix is None
 
 
 def _design_loss_text(analysis: LossAnalysis) -> str:

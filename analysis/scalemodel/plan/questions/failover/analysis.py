@@ -209,7 +209,7 @@ class FailoverAnalysis(SubjectAnalysis):
         return replace(self, disruption=0.0).advised_election
 
     @cached_property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the advised timers."""
         current = self.election
         best = self.advised_election

@@ -13,7 +13,7 @@ def headline(failover: FailoverAnalysis) -> str:
     """Say which timers to set, or for how long clients must retry."""
     current = failover.election
     advised = failover.advised_election
-    if current is not None and advised is not None and failover.own_fix is not None:
+    if current is not None and advised is not None and failover.proposed_fix is not None:
         return (
             f"Set the heartbeat to {format_time(advised.heartbeat)} "
             f"and the election timeout to {format_time(advised.low[0])} "
@@ -87,7 +87,7 @@ def _timers_text(failover: FailoverAnalysis) -> str:
     if (advised := failover.advised_election) is None:
         timeout = format_time(current.low[0])
         return f"Keep the election timeout of {timeout}. No other timers clearly cut the downtime, {basis}."
-    if failover.own_fix is None:
+    if failover.proposed_fix is None:
         return ""
     before, after = (format_time(failover.yearly_downtime_with(election)) for election in (current, advised))
     return f"The new timers cut the downtime from {before} to {after} per year, {basis}."

@@ -185,7 +185,7 @@ class HotKeyAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended remedy."""
         return self._choice_and_fix[1]
 

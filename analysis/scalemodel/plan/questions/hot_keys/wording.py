@@ -12,8 +12,8 @@ from .analysis import HotKeyAnalysis
 
 def headline(hot: HotKeyAnalysis) -> str:
     """Say whether to split the hottest key, to cache some keys, or neither."""
-    if hot.own_fix is not None:
-        return _remedy_text(hot, hot.own_fix)
+    if hot.proposed_fix is not None:
+        return _remedy_text(hot, hot.proposed_fix)
     demand = joined(_demand_clause(hot), hot.hottest_key.when)
     if hot.sub_keys_needed > 1 and hot.fix is None:
         return f"Split the hottest key into {hot.sub_keys_needed:,} sub-keys: it {demand}"
@@ -31,7 +31,7 @@ def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
     situation, state = hot.worst
     before = format_share(state.utilisation.median)
     after = format_share(situation.of(fix.model.model).utilisation.median)
-    if hot.own_fix_is_recommended:
+    if hot.proposed_fix_is_recommended:
         effect = f"the busiest {hot.unit} drops from {before} to {after} utilisation"
         is_new_cache = hot.caches != (hot.plan.design.cache,)
         condition = " in each client, if stale reads of these keys are acceptable" if is_new_cache else ""
@@ -57,7 +57,7 @@ def findings(hot: HotKeyAnalysis) -> tuple[str, ...]:
     rate_text = f"The hottest key gets {format_count(rate)} requests/s at peak, {share} of all requests."
     if hot.best_remedy is None:
         return rate_text, f"Caching the hottest keys would barely reduce the load on the busiest {hot.unit}."
-    if hot.own_fix is not None:
+    if hot.proposed_fix is not None:
         return (rate_text,)
     situation, state = hot.worst
     before = format_share(state.utilisation.median)
@@ -76,7 +76,7 @@ def gist(hot: HotKeyAnalysis) -> Gist:
 
 def change_heading(hot: HotKeyAnalysis) -> str:
     """Return the word before the keys of the remedy."""
-    return "Change" if hot.own_fix_is_recommended else "Alternative"
+    return "Change" if hot.proposed_fix_is_recommended else "Alternative"
 
 
 WORDING = AnswerWording(headline, findings, gist, change_heading=change_heading)

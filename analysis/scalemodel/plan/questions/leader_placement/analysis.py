@@ -111,7 +111,7 @@ class LeaderAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The move to the recommended region."""
         return self._choice_and_fix[1]
 

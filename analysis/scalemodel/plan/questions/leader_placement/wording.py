@@ -13,7 +13,7 @@ def headline(leader: LeaderAnalysis) -> str:
     """Say where to put the leader."""
     current_region = leader.current.region
     leader_term = leader.plan.design.placing.head
-    if leader.own_fix is not None:
+    if leader.proposed_fix is not None:
         return f"Move the {leader_term} to {leader.best.region} (now {current_region}){resize_clause(leader)}"
     fastest = leader.ranked[0]
     if leader.misses_only_other_targets and math.isfinite(leader.mean_p50(fastest)):

@@ -149,17 +149,17 @@ class BalanceAnalysis(SubjectAnalysis):
         return None
 
     @cached_property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The cure, if the plan meets its targets with it."""
         return None if self.cure is None else self.checked_fix(self.cure)
 
     @property
     def fixed_peak(self) -> State | None:
         """The cluster at its peak with that change."""
-        return None if self.own_fix is None else self.own_fix.model.model.under(self.peak.rate)
+        return None if self.proposed_fix is None else self.proposed_fix.model.model.under(self.peak.rate)
 
     @property
-    def own_fix_is_optional(self) -> bool:
+    def proposed_fix_is_optional(self) -> bool:
         """Whether the change is to the partitions. Their keys move, which a plan that passes need not risk."""
         return self.cure is not None and self.cure.move.name == PARTITIONS.name
 

@@ -283,7 +283,7 @@ class CopyingAnalysis(SubjectAnalysis):
         return self.disks is not None and self.rebuild_growth is None and self.lacks_room
 
     @cached_property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The nodes with which the store can rebuild a failed node within the disk target, if it cannot now."""
         if self.rebuild_growth is None or self.disk_after is None or self.disk_after <= self.disk_limit:
             return None

@@ -32,7 +32,7 @@ def _room_text(copying: CopyingAnalysis) -> str:
         f"{storage} usage on the fullest node "
         f"would rise from {format_share(usage_before)} to {format_share(usage_after)}"
     )
-    if copying.own_fix is not None:
+    if copying.proposed_fix is not None:
         node_count = node_count_text(copying)
         action = f"Use {node_count} to make" if node_count else "Make"
         return f"{action} room for a failed node's data. At the current size, {rise}"

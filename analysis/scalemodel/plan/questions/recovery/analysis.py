@@ -171,6 +171,6 @@ class RecoveryAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended setting."""
         return self._choice_and_fix[1]

@@ -126,7 +126,7 @@ class LayoutAnalysis(SubjectAnalysis):
         return self._choice_and_fix[0]
 
     @property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The change to the recommended layout."""
         return self._choice_and_fix[1]
 
@@ -138,7 +138,7 @@ class LayoutAnalysis(SubjectAnalysis):
     @cached_property
     def sized_design(self) -> Design | None:
         """The recommended layout at the node count that meets all targets, or None if there is no such count."""
-        if self.own_fix is None and self.other_layout is not None:
+        if self.proposed_fix is None and self.other_layout is not None:
             fix = self.checked_fix(self._suggestion(self.other_layout), add_nodes=True)
         elif self.decision.holds:
             return self.plan.design

@@ -30,7 +30,7 @@ def headline(analysis: LayoutAnalysis) -> str:
     """State the recommended number of replicas and zones."""
     current = analysis.current
     best = analysis.best
-    if best is not None and analysis.own_fix is not None:
+    if best is not None and analysis.proposed_fix is not None:
         effect = f"the availability of the worst-placed key becomes {availability_text(best.down)}"
         return f"Use {best} (now {current}){resize_clause(analysis)}: {effect}"
     availability = _availability_clause(analysis)
@@ -108,7 +108,7 @@ def gist(analysis: LayoutAnalysis) -> Gist:
     """Return today's availability, with the layout that the plan needs or is offered."""
     best = analysis.best
     clause = _availability_clause(analysis)
-    if best is not None and analysis.own_fix is not None:
+    if best is not None and analysis.proposed_fix is not None:
         return Gist(str(best), f"{clause} and the plan needs {best}")
     if analysis.has_target and analysis.current.down > analysis.allowed_unavailability:
         clause += " and misses its target"

@@ -191,7 +191,7 @@ class TailAnalysis(SubjectAnalysis):
         )
 
     @cached_property
-    def own_fix(self) -> Fix[ClusterModel] | None:
+    def proposed_fix(self) -> Fix[ClusterModel] | None:
         """The hedge that meets a missed target for reads, if it needs fewer nodes than more nodes alone."""
         decision = self.decision
         read_targets = read_latency_targets(decision.planned)
@@ -207,8 +207,8 @@ class TailAnalysis(SubjectAnalysis):
     @cached_property
     def hedge_delay(self) -> float | None:
         """The delay of the advised hedge, which spends the budget. None if reads cannot be hedged."""
-        if self.own_fix is not None:
-            return clients_of(self.own_fix.model.design).policy.hedge
+        if self.proposed_fix is not None:
+            return clients_of(self.proposed_fix.model.design).policy.hedge
         return hedge_delay(self.unhedged, self.budget) if self.speculative else None
 
     @property
@@ -219,8 +219,8 @@ class TailAnalysis(SubjectAnalysis):
     @property
     def needs_retry_budget(self) -> bool:
         """Whether the advised hedge could keep the nodes overloaded after an outage."""
-        if self.own_fix is not None:
-            return "clients.budget" in self.own_fix.change
+        if self.proposed_fix is not None:
+            return "clients.budget" in self.proposed_fix.change
         return needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
 
     @cached_property

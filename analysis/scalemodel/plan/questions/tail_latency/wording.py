@@ -148,7 +148,7 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
     return paragraph(
         Detail(effect),
         _settings_text(tail.plan.design, tail.hedge_delay),
-        "" if tail.own_fix else Detail(_keys_text(tail)),  # a change has its keys in the advice
+        "" if tail.proposed_fix else Detail(_keys_text(tail)),  # a change has its keys in the advice
         _larger_budget_text(tail),
         ""
         if states_shape
