@@ -34,14 +34,14 @@ COLUMN_NAMES = {
     "reads survive": "node failures tolerated by reads",
     "writes survive": "by writes",
 }
-"""The column names of the answer, by those of `QuorumWays`."""
+"""Maps the column names of `QuorumWays` to those that the answer shows."""
 
 FRAGILE_TRADEOFF = "requests tolerate fewer node failures than with a majority"
 
 
 @dataclass(frozen=True, eq=False, repr=False)
 class QuorumAnalysis(SubjectAnalysis):
-    """The figures of `QuorumChoice`, which documents `older`."""
+    """The figures of `QuorumChoice`. `older` is the relative capacity of an older node."""
 
     older: float
 
@@ -56,7 +56,8 @@ class QuorumAnalysis(SubjectAnalysis):
     def node_requests(self) -> tuple[float, float]:
         """The reads and writes that reach a region's nodes, per client request."""
         read_fraction = self.plan.workload.read_fraction
-        return read_fraction * (1 - self.peak.hit_ratio) / len(self.plan.design.held), 1 - read_fraction
+        region_count = len(self.plan.design.held)  # regions share the reads, but each gets all writes
+        return read_fraction * (1 - self.peak.hit_ratio) / region_count, 1 - read_fraction
 
     @cached_property
     def majority_rate(self) -> float:
@@ -69,15 +70,17 @@ class QuorumAnalysis(SubjectAnalysis):
     def _ways(self, capacities: Sequence[float]) -> QuorumWays:
         """Return the quorum systems for replicas with these relative capacities."""
         reads, writes = self.node_requests
-        majority_capacity = 1 / (reads * (self.replicas // 2 + 1) / self.replicas + writes)
+        majority = self.replicas // 2 + 1
+        # The throughput of one replica set of unit capacity. Every replica gets every write.
+        majority_capacity = 1 / (reads * majority / self.replicas + writes)
         resilience = min(replicas_at_risk(self.plan), (self.replicas - 1) // 2)
         peak = self.plan.workload.load.peak()
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
         return QuorumWays(
             capacities,
-            reads / (reads + writes),
-            peak,
-            self.majority_rate / majority_capacity / (reads + writes),
+            read_fraction=reads / (reads + writes),
+            rate=peak,
+            sets=self.majority_rate / majority_capacity / (reads + writes),
             resilience=resilience,
         )
 
@@ -96,12 +99,13 @@ class QuorumAnalysis(SubjectAnalysis):
         """The quorum system with the highest throughput that the store offers, and that passes the checks."""
         majority, *other_ways = (way for way in self.ways.all if way.who != CUSTOM_CLIENT_ONLY)
         design = self.plan.design
-        if len(design.held) > 1:  # no level waits for more than a majority within a region
+        if len(design.regions) > 1:  # no level waits for more than a majority within a region
             return majority, None
         for way in reversed(other_ways):
-            resilience = way.system.read_resilience, way.system.write_resilience
-            changed_design = replace(design, consistency=Consistency(*(self.replicas - nodes for nodes in resilience)))
-            if waits_of(changed_design) == waits_of(design):
+            resilience = way.system.read_resilience, way.system.write_resilience  # tolerated node failures
+            read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
+            changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
+            if waits_of(changed_design) == waits_of(design):  # the plan already uses these quorums
                 return way, None
             is_more_fragile = min(resilience) < min(majority.system.read_resilience, majority.system.write_resilience)
             tradeoff = FRAGILE_TRADEOFF if is_more_fragile else OTHER_WAITS_TRADEOFF
@@ -233,8 +237,9 @@ def quorum_systems(plan: ClusterDescription, older: float) -> Result:
     if not 0 < _check.share(older, "older") <= 1:
         raise InputError("older must be above 0%: it is the relative capacity of an older node, such as 50%")
     design = plan.design
-    replicas = next(iter(plan.design.held.values()))
-    if design.placing.led and design.replicas > 1:
+    replicas = next(iter(design.held.values()))  # in the first region
+    has_leader = design.placing.led
+    if has_leader and design.replicas > 1:
         return DoesNotApply(
             plan, f"a {design.placing.head} orders the writes, so clients cannot choose quorums", "consistency"
         )

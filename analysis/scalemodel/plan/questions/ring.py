@@ -17,7 +17,9 @@ if TYPE_CHECKING:
     from ...placement import Placement
 
 SAMPLED_TOKEN_COUNTS = (1, 4, 16, 64)
-"""The tokens per node of the random rings that may stand for a listed ring, from very uneven to nearly even."""
+"""The tokens per node to try in place of an imported ring's unknown tokens, from very uneven to nearly even."""
+
+DEFAULT_NUM_TOKENS = 16
 
 RANDOM_RINGS = 20
 """The number of token assignments that are sampled if tokens are random."""
@@ -25,25 +27,26 @@ RANDOM_RINGS = 20
 
 @lru_cache(maxsize=32)
 def fullest_region(design: Design) -> Design:
-    """Return the region whose nodes hold most keys, as a design of its own."""
+    """Return the region with the most data per node, as a single-region design."""
     if len(design.regions) < 2:
         return replace(design, others=())
-    index = max(range(len(design.sizes)), key=lambda i: list(design.held.values())[i] / sum(design.sizes[i]))
-    region, replicas = list(design.held.items())[index]
-    listing = design.listed or design._listed_ring
+    replicas_by_region = design.held
+    zone_sizes = dict(zip(replicas_by_region, design.sizes, strict=False))
+    region = max(zone_sizes, key=lambda name: replicas_by_region[name] / sum(zone_sizes[name]))
+    imported_nodes = design.listed or design._listed_ring
     return replace(
         design,
         regions=(region,),
-        nodes=sum(design.sizes[index]),
-        zones=len(design.sizes[index]),
-        nodes_in=(design.sizes[index],),
-        replicas=replicas,
+        nodes=sum(zone_sizes[region]),
+        zones=len(zone_sizes[region]),
+        nodes_in=(zone_sizes[region],),
+        replicas=replicas_by_region[region],
         replicas_in=(),
         sent_from=(),
         consistency=Consistency.of(1),  # the plan's level may need replicas in other regions
         round_trips=None,
         others=(),
-        listing=listing and listing.within(region),
+        listing=None if imported_nodes is None else imported_nodes.within(region),
     )
 
 
@@ -66,15 +69,15 @@ def data_per_node(design: Design, ring: "Placement") -> Floats:
 @array_cache(maxsize=32)
 def fullest_node_ratios(design: Design) -> Floats:
     """Return the data on the fullest node as a multiple of the mean, for each random token assignment."""
-    if np.ptp(design.tables.shards.share) > 0:  # the verdict has a known imbalance
+    if np.ptp(design.tables.shards.share) > 0:  # the shards have known, unequal shares
         return np.array([design.nodes * fullest(design.tables)])
     return np.array([data_per_node(design, ring).max() for ring in _possible_rings(design)])
 
 
 def typical_ring(design: Design) -> "Placement":
-    """Return the ring of a design. If its tokens are unknown, choose one whose fullest node is like the verdict's."""
-    is_listed = design._listed_ring is not None and design.placing.scheme == "cassandra"
-    lacks_tokens = is_listed and not (design.listed and design.listed.tokens)
+    """Return the ring of a design. If its tokens are unknown, pick a ring with the imbalance that `evaluate` uses."""
+    is_imported = design._listed_ring is not None and design.placing.scheme == "cassandra"
+    lacks_tokens = is_imported and not _has_imported_tokens(design)
     if not (lacks_tokens or _has_random_tokens(design)):
         return design.placement
     typical_ratio = design.nodes * fullest(design.tables)
@@ -83,16 +86,22 @@ def typical_ring(design: Design) -> "Placement":
 
 
 def _rings_of_any_balance(design: Design) -> Iterator["Placement"]:
-    """Yield an allocated ring, and random rings with several numbers of tokens up to that of the design."""
-    max_count = design.placing.options.get("num_tokens", 16)
-    yield with_options(design, {"num_tokens": min(max_count, 16), "allocation": "replicas"}).placement
+    """Yield a ring from Cassandra's token allocator, and random rings with up to the design's tokens per node."""
+    max_count = design.placing.options.get("num_tokens", DEFAULT_NUM_TOKENS)
+    allocated_count = min(max_count, DEFAULT_NUM_TOKENS)
+    yield with_options(design, {"num_tokens": allocated_count, "allocation": "replicas"}).placement
     for count in sorted({min(count, max_count) for count in SAMPLED_TOKEN_COUNTS}):
         ring = with_options(design, {"num_tokens": count, "allocation": "random"}).placement
         yield from map(ring.with_seed, range(RANDOM_RINGS))
 
 
+def _has_imported_tokens(design: Design) -> bool:
+    return bool(design.listed and design.listed.tokens)
+
+
 def _has_random_tokens(design: Design) -> bool:
-    return bool(np.isfinite(design.tables.shards.tokens)) and not (design.listed and design.listed.tokens)
+    is_divided_exactly = np.isinf(design.tables.shards.tokens)
+    return not is_divided_exactly and not _has_imported_tokens(design)
 
 
 def _possible_rings(design: Design) -> Iterator["Placement"]:

@@ -50,12 +50,12 @@ class CacheSize(Result):
     cost_without_cache = Figure[float | None]("The cost per year without a cache.")
     workload = from_analysis(CacheAnalysis.workload)
     curve = from_analysis(CacheAnalysis.curve)
-    around = from_analysis(CacheAnalysis.nearby_sizes)
+    around = from_analysis(CacheAnalysis.nearby_sizes)  # the best size and its neighbours
     best = from_analysis(CacheAnalysis.best)
     cache = from_analysis(CacheAnalysis.cache)
-    without = from_analysis(CacheAnalysis.without_cache)
-    pays = from_analysis(CacheAnalysis.pays)
-    cases = from_analysis(CacheAnalysis.cases)
+    without = from_analysis(CacheAnalysis.without_cache)  # the option with no cache
+    pays = from_analysis(CacheAnalysis.pays)  # whether the best cache is worth its cost
+    cases = from_analysis(CacheAnalysis.best_by_assumption)  # the best cache under other assumptions
 
     @cached_property
     def _analysis(self) -> CacheAnalysis:
@@ -69,10 +69,10 @@ class CacheSize(Result):
                 yield estimate
 
     def _gist_of(self, plan: ClusterDescription) -> Gist:
-        return self._checked_for(plan)._gist
+        return self._rechecked_for(plan)._gist
 
-    def _checked_for(self, plan: ClusterDescription) -> Result:
-        """Return the answer for the plan under another guess, without a search for the best size."""
+    def _rechecked_for(self, plan: ClusterDescription) -> Result:
+        """Answer for a copy of the plan in which an uncertain default has another value, without a new search."""
         assert self._ask is not None
         answer = self._ask(plan)
         return _CheckedCacheSize(plan, answer.object_bytes, self) if isinstance(answer, CacheSize) else answer
@@ -81,7 +81,7 @@ class CacheSize(Result):
     def numbers(self) -> Mapping[str, Any]:
         """The cache size, the node count and the costs per year."""
         best = self.best
-        uncached = self.without
+        uncached = self._analysis.without_cache
         return {
             "pays": self.pays,
             "cache_objects": best.objects,
@@ -95,7 +95,7 @@ class CacheSize(Result):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return a row each for no cache, a smaller cache, the best cache and a larger cache."""
-        return self._table([self.without, *self.around])
+        return self._table([self._analysis.without_cache, *self._analysis.nearby_sizes])
 
     @property
     def sizes(self) -> "pd.DataFrame":
@@ -130,13 +130,16 @@ class CacheSize(Result):
         return {"doubts": CacheSensitivity(self)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Draw the total cost of the cache and the nodes against the cache size, with the band of observed hits."""
+        """Draw the total cost of the cache and the nodes against the cache size."""
         return draw_costs(self._analysis, ax)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
 class _CheckedCacheSize(CacheSize):
-    """The answer under another guess, which checks the size that the original answer chose."""
+    """The answer for a copy of the plan in which an uncertain default, such as the key skew, has another value.
+
+    For speed, it only tests whether the cache size of the `original` answer is still a good choice.
+    """
 
     original: CacheSize
 
@@ -168,11 +171,12 @@ def cache_size(plan: ClusterDescription, object_bytes: float | None) -> Result:
     workload = plan.workload
     planned_size = None if workload.object_size is None else workload.mean_object_size
     size = _check.positive(object_bytes or planned_size or DEFAULT_OBJECT_BYTES, "object_bytes", " of bytes")
-    if plan.design.placing.in_memory:
+    placing = plan.design.placing
+    if placing.in_memory:
         return DoesNotApply(plan, "the nodes already keep all data in memory", "hot-keys")
-    if plan.design.placing.fresh:
+    if placing.fresh:
         return DoesNotApply(plan, "reads must see the latest write, which a cache cannot guarantee", "headroom")
-    if plan.design.placing.sequential:
+    if placing.sequential:
         return DoesNotApply(plan, "reads are sequential, so a cache would have no hits", "headroom")
     if not workload.read_fraction:
         return DoesNotApply(plan, "the plan has no reads", "headroom")

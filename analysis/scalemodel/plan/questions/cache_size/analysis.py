@@ -25,7 +25,7 @@ SMALL_CACHE_SHARE = 0.01
 """The share of the objects in the cache whose hit ratio shows whether caching is promising."""
 
 CHECKED_SHARES = (0.0001, 0.01, 0.1, 0.5, 1.0)
-"""The shares of the objects in the caches with which the chosen one is compared under another guess."""
+"""The cache sizes, as shares of all objects, that `CheckedCacheAnalysis` compares with the chosen size."""
 
 MAX_WRITE_THROUGH_RATIO = 0.9
 """Write-through caching is mentioned if it reduces the cost to below this share."""
@@ -46,12 +46,12 @@ class FailureWithFewerHits(NamedTuple):
 
 
 class CacheAnalysis(CacheSearch):
-    """The figures of `CacheSize`."""
+    """The figures of `CacheSize`: whether to add, resize, keep or remove a cache."""
 
     @property
     def backend_units(self) -> str:
         """The units behind the cache: "nodes" or "partitions"."""
-        return "partitions" if self.plan.design.placing.partition else "nodes"
+        return "partitions" if self.is_serverless else "nodes"
 
     @property
     def has_observed_hits(self) -> bool:
@@ -67,29 +67,34 @@ class CacheAnalysis(CacheSearch):
     # ---- the decision
 
     @property
-    def _beats_nodes(self) -> bool:
-        return self.best.cost < MAX_COST_RATIO * (math.inf if self.without_cache is None else self.without_cache.cost)
+    def _is_cheaper_than_no_cache(self) -> bool:
+        uncached_cost = math.inf if self.without_cache is None else self.without_cache.cost
+        return self.best.cost < MAX_COST_RATIO * uncached_cost
 
     @cached_property
     def cheaper_fix(self) -> Fix[ClusterModel] | None:
-        """The option that `evaluate` recommends, if a new cache beats more nodes, but not that option."""
-        if self.plan.design.cache is not None or not self._beats_nodes:
+        """The change that `evaluate` recommends, if a new cache is cheaper than more nodes but not than that change."""
+        if self.plan.design.cache is not None or not self._is_cheaper_than_no_cache:
             return None
         search = self.decision.search
         fix = search.recommended
         if fix is None or fix.model.cost is None or (self.best_cache.lasts_horizon and not search.lasts_horizon):
             return None
-        max_cost = fix.model.cost * (MAX_COST_RATIO if fix.model.design.cache is None else 1.0)
+        fix_avoids_cache = fix.model.design.cache is None  # then a cache must be clearly cheaper to win
+        max_cost = fix.model.cost * (MAX_COST_RATIO if fix_avoids_cache else 1.0)
         return fix if self.best.cost > max_cost else None
 
     @property
     def pays(self) -> bool:
-        """Whether the best cache saves at least 5% against nodes alone, and a new one against the verdict's option."""
-        return self._beats_nodes and self.cheaper_fix is None
+        """Whether the best cache saves at least 5% compared with no cache, and there is no `cheaper_fix`."""
+        return self._is_cheaper_than_no_cache and self.cheaper_fix is None
 
     @property
     def _cheapest_fix(self) -> Fix[ClusterModel] | None:
-        """The best cache if it pays, otherwise no cache, with the nodes. None if that is over budget or unsafe."""
+        """The change to the best cache if it is worth its cost, or else to no cache.
+
+        None if the change is over budget, or would remove or shrink a cache whose effect is not measured.
+        """
         if self.has_assumed_hits and not self.pays:
             return None
         if self.has_unknown_load and self.best.objects <= math.ceil(self.current_objects):
@@ -98,7 +103,7 @@ class CacheAnalysis(CacheSearch):
 
     @cached_property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the best cache or to none, unless a plan that lasts would save little with it."""
+        """The cheapest change of the cache, unless the plan already meets its targets and would save little."""
         has_cache = self.plan.design.cache is not None
         fix = self._cheapest_fix
         if fix is None or not (has_cache or self.pays):
@@ -118,7 +123,7 @@ class CacheAnalysis(CacheSearch):
 
     @property
     def advises_cache(self) -> bool:
-        """Whether the change is to the best cache, and not to none."""
+        """Whether the advice is to add or resize a cache, rather than to remove it or change nothing."""
         return self.proposed_fix is not None and self.pays
 
     @property
@@ -129,8 +134,8 @@ class CacheAnalysis(CacheSearch):
         return self.has_unknown_load or (self.has_assumed_hits and not self.pays)
 
     @property
-    def measures_first(self) -> bool:
-        """Whether the change removes nodes on the strength of a hit ratio that may not be reached."""
+    def must_measure_before_downsizing(self) -> bool:
+        """Whether the advice removes nodes, but relies on a hit ratio that the cache may not reach."""
         design = self.resized_design
         if design is None or not self.pays or design.nodes > self.plan.design.nodes:
             return False
@@ -140,12 +145,14 @@ class CacheAnalysis(CacheSearch):
     @cached_property
     def failure_with_fewer_hits(self) -> FailureWithFewerHits | None:
         """How the advised design fails at its lowest likely hit ratio. None if it passes, or has no such range."""
-        ends = [] if self.proposed_fix is None else self.at_ends_of_band(self.proposed_fix.model)
-        if not ends or not (missed_target := first_missed_target(self.plan, ends[0].design)):
+        if self.proposed_fix is None or not (extremes := self.at_hit_ratio_extremes(self.proposed_fix.model)):
             return None
-        situation, state = max(ends[0].binding_states, key=lambda pair: pair[1].utilisation.median)
-        exceeds_limit = state.utilisation.median > (ends[0].limits.utilisation or 1.0)
-        node_is_too_busy = exceeds_limit and not self.plan.design.placing.partition
+        with_fewest_hits = extremes[0]
+        if not (missed_target := first_missed_target(self.plan, with_fewest_hits.design)):
+            return None
+        situation, state = max(with_fewest_hits.binding_states, key=lambda pair: pair[1].utilisation.median)
+        exceeds_limit = state.utilisation.median > (with_fewest_hits.limits.utilisation or 1.0)
+        node_is_too_busy = exceeds_limit and not self.is_serverless
         return FailureWithFewerHits(missed_target, situation, state, node_is_too_busy=node_is_too_busy)
 
     # ---- other sizes and assumptions
@@ -170,18 +177,18 @@ class CacheAnalysis(CacheSearch):
         return 0.0 if hits is None else hits.hit_ratio
 
     def cost_range(self, option: CacheOption) -> tuple[float, float]:
-        """Return the lowest and the highest cost of a size, with the nodes for either end of its hit ratio."""
-        ends = self.at_ends_of_band(self.cluster_with(self.cache_of(option.objects), self.workload))
+        """Return the lowest and the highest total cost of a cache size over its likely hit ratios."""
+        ends = self.at_hit_ratio_extremes(self.cluster_with(self.cache_of(option.objects), self.workload))
         costs = [option.cost, *(self.estimate_for(end).cost for end in ends)]
         return min(costs), max(costs)
 
     def use_of(self, option: CacheOption) -> CacheUse | None:
-        """Return the size and the insertions of a cache at peak, by which it compares with an observed one."""
+        """Return the size of a cache and its insertions at peak, for comparison with the observed cache."""
         load = self.cluster_with(self.cache_of(option.objects), self.workload).model._cache_load(self.peak.rate)
         return None if load is None else load.use
 
     @cached_property
-    def cases(self) -> Mapping[str, CacheOption]:
+    def best_by_assumption(self) -> Mapping[str, CacheOption]:
         """The cheapest cache for other key popularities, with write-through, and for other eviction policies."""
         if self.has_observed_hits:  # every policy would get the observed hits
             return {"as planned": self.best}
@@ -196,7 +203,7 @@ class CacheAnalysis(CacheSearch):
 
     @cached_property
     def options_by_skew(self) -> Mapping[str, CacheOption]:
-        """The cheapest cache if the exponent of the popularity is lower or higher."""
+        """The cheapest caches if the Zipf exponent of the key popularity is lower or higher."""
         current_popularity = self.workload.popularity
         if not isinstance(current_popularity, Zipf) or self.has_observed_hits:
             return {}
@@ -225,20 +232,23 @@ class CacheAnalysis(CacheSearch):
 
     @property
     def own_variations(self) -> list[Variation[Any]]:
-        """The guesses of the plan. A size that the question was given is none."""
-        has_own_size = self.object_bytes != DEFAULT_OBJECT_BYTES
-        return [item for item in super().own_variations if item.name != "object_size" or not has_own_size]
+        """The uncertain defaults to vary. The object size is one of them only while it has its default value."""
+        is_size_stated = self.object_bytes != DEFAULT_OBJECT_BYTES
+        return [item for item in super().own_variations if item.name != "object_size" or not is_size_stated]
 
 
 @dataclass(frozen=True, eq=False, repr=False)
 class CheckedCacheAnalysis(CacheAnalysis):
-    """The analysis under another guess. It sizes only one cache, which spares a search for each guess."""
+    """The analysis for another value of an uncertain default.
+
+    For speed, it compares the original cache of `chosen_bytes` with only a few other sizes.
+    """
 
     chosen_bytes: float
 
     @cached_property
     def best_cache(self) -> SizedCache:
-        """The size that was chosen under the default guess, unless the estimate for another is clearly lower."""
+        """The originally chosen size, unless the estimated cost of another size is clearly lower."""
         popularity = self.workload.popularity
         assert popularity is not None
         sizes = self.chosen_bytes / self.object_bytes, *(share * popularity.n for share in CHECKED_SHARES)

@@ -31,6 +31,7 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     ax.plot(sizes, costs, color=PALETTE[0], label="with a cache")
 
     uncached_cost = 0.0 if sizing.without_cache is None else sizing.without_cache.cost
+    # The band shows the costs over the likely hit ratios, which are extrapolated from an observed one.
     has_band = bool(options) and sizing.has_observed_hits
     highest_cost = TOP_MARGIN * max(costs) if has_band else _highest_visible_cost(costs, uncached_cost)
     if has_band:
@@ -62,7 +63,7 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
 
 
 def _plotted_options(sizing: CacheAnalysis) -> list[CacheOption]:
-    """Return the feasible sizes. An observed hit ratio holds only near its own size, but the best size is shown."""
+    """Return the feasible sizes. With an observed hit ratio, keep the range around today's size and the best size."""
     options = [option for option in sizing.curve if math.isfinite(option.cost)]
     if not sizing.has_observed_hits:
         return options

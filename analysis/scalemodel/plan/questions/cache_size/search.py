@@ -25,7 +25,7 @@ from ..analysis import SubjectAnalysis
 from ..subject_search import search_with
 
 NEIGHBOUR_STEPS = 3
-"""The distance from the best size to its neighbours that are shown."""
+"""How many sizes below and above the cheapest estimate its two shown neighbours are."""
 
 RESIZE_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
 """The multiples of its size that are tried for a cache with an observed hit ratio."""
@@ -58,24 +58,24 @@ def _cache_option(cluster: ClusterModel) -> CacheOption:
 
 
 class SizedCache(NamedTuple):
-    """The figures of a cache size, and the planner's search for its nodes."""
+    """A cache size with its exact node count and cost, and the planner's search for them."""
 
     option: CacheOption
     search: Search[ClusterModel]
 
     @property
     def rank(self) -> tuple[bool, float]:
-        """The order of preference: a design that lasts until the horizon, then the lower cost."""
+        """The sort key: caches that last until the planning horizon first, then the cheaper ones."""
         return not self.lasts_horizon, self.option.cost
 
     @property
     def lasts_horizon(self) -> bool:
-        """Whether some number of nodes is enough until the horizon."""
+        """Whether some number of nodes meets the targets until the planning horizon, as the load grows."""
         return math.isfinite(self.option.cost) and self.search.lasts_horizon
 
 
 class Rivals(NamedTuple):
-    """The indices of the estimates that compete for the lowest cost, and that of the winner."""
+    """The cache sizes that may be the cheapest, and the one that is, as indices into `CacheSearch._estimates`."""
 
     indices: list[int]
     best: int
@@ -102,6 +102,11 @@ class CacheSearch(SubjectAnalysis):
         return self.plan.workload
 
     @property
+    def is_serverless(self) -> bool:
+        """Whether the store has a provider's partitions in place of nodes, as DynamoDB does."""
+        return self.plan.design.placing.partition is not None
+
+    @property
     def current_objects(self) -> float:
         """The size of the plan's cache in objects; 0 without one."""
         return cached_objects(self.plan.design.cache, self.workload)
@@ -118,24 +123,24 @@ class CacheSearch(SubjectAnalysis):
 
     @property
     def has_unknown_load(self) -> bool:
-        """Whether the load on the nodes behind a smaller cache is unknown, so that no such cache is tried."""
+        """Whether the nodes were observed only behind a cache of unknown hit ratio. No smaller cache is then tried."""
         return self.has_assumed_hits and rests_on_assumed_hits(self.plan.design, self.workload.popularity)
 
     @cached_property
-    def _sizing_base(self) -> ClusterModel:
-        """The plan under the demand for which nodes are estimated: the horizon's, unless no cache lasts so long."""
+    def _plan_at_design_load(self) -> ClusterModel:
+        """The plan at the load of the planning horizon, or at today's load if even a full cache cannot last so long."""
         planned = self.decision.planned
         grown = self.decision.at_horizon
         if grown is planned:
             return planned
         assert self.workload.popularity is not None
         fully_cached = grown.having(replace(planned.design, cache=self.cache_of(self.workload.popularity.n)))
-        has_fixed_share = planned.design.placing.everywhere or planned.design.placing.partition
-        return planned if has_fixed_share and math.isinf(self._likely_nodes(fully_cached)) else grown
+        has_scaling_limit = planned.design.placing.everywhere or self.is_serverless  # more nodes may not help
+        return planned if has_scaling_limit and math.isinf(self._likely_nodes(fully_cached)) else grown
 
     def _worst_situation(self, cluster: ClusterModel) -> ClusterSituation:
         """Return the situation that decides the number of nodes, under the workload of a cluster."""
-        situation, _ = max(self._sizing_base.binding_states, key=lambda pair: pair[1].utilisation.median)
+        situation, _ = max(self._plan_at_design_load.binding_states, key=lambda pair: pair[1].utilisation.median)
         return ClusterSituation.under(cluster.workload, situation)
 
     @cached_property
@@ -144,12 +149,11 @@ class CacheSearch(SubjectAnalysis):
         current_cache = self.plan.design.cache
         workload = self.workload
         if current_cache is not None and current_cache.price is not None:
-            return current_cache.price / (
-                current_cache.size / self.object_bytes if current_cache.by == "bytes" else current_cache.size
-            )
+            objects = current_cache.size / self.object_bytes if current_cache.by == "bytes" else current_cache.size
+            return current_cache.price / objects
         if workload.object_size is not None and self.object_bytes == workload.mean_object_size:
             return None
-        return self.object_bytes * memory_price() * max(len(self.plan.design.regions), 1)
+        return self.object_bytes * memory_price() * max(len(self.plan.design.regions), 1)  # a cache per region
 
     def cache_of(self, objects: float, policy: str | None = None) -> Cache:
         """Return a cache like that of the plan with another size, or a write-through cache with another policy."""
@@ -164,20 +168,21 @@ class CacheSearch(SubjectAnalysis):
         return ClusterModel.of(replace(self.plan.design, cache=cache), workload, self.plan.targets)
 
     def _likely_nodes(self, cluster: ClusterModel) -> float:
-        """Estimate the nodes needed: more nodes share all load but that of the hottest key."""
+        """Estimate the nodes needed, or infinity if no count is enough. Nodes share all load but the hottest key's."""
         design = cluster.design
         limit = cluster.limits.utilisation or 1.0
         if design.placing.partition:  # the cost does not depend on the partitions, but a single key must fit one
             smallest_cluster = cluster.having(replace(design, nodes=min_valid_size(design), splits=False))
-            return math.inf if hottest_key(smallest_cluster)[0] > 1 else design.nodes
-        if design.placing.everywhere:
+            share_of_limit, _ = hottest_key(smallest_cluster)
+            return math.inf if share_of_limit > 1 else design.nodes
+        if design.placing.everywhere:  # every node applies all writes, so the formula below does not hold
             return cluster.fewest_nodes() or math.inf
         situation = self._worst_situation(cluster)
         state = situation.of(cluster.model)
-        hottest_key_load = min(state.loaded.hottest, limit / 2)
+        hottest_key_load = min(state.loaded.hottest, limit / 2)  # capped to keep the divisor positive
         min_nodes = min_valid_size(design)
         nodes = design.nodes * (state.utilisation.median - hottest_key_load) / (limit - hottest_key_load)
-        if design.nodes_in:  # the smallest zone grows first
+        if design.nodes_in:  # uneven zones: new nodes go to the smallest zone, so fewer may be enough
 
             def within_limit(count: int) -> bool:
                 return situation.of(cluster.with_nodes(count).model).utilisation.median <= limit
@@ -194,15 +199,15 @@ class CacheSearch(SubjectAnalysis):
     def estimate_for(self, cluster: ClusterModel) -> CacheOption:
         """Return the figures of a cluster's cache, with an estimate of the nodes that it needs until the horizon."""
         design = cluster.design
-        is_for_today = self._sizing_base is self.decision.planned
+        is_for_today = self._plan_at_design_load is self.decision.planned
         nodes = self._likely_nodes(cluster if is_for_today else self.decision.grown(cluster))
         option = _cache_option(cluster)
         if math.isinf(nodes):
             return _infeasible(option)
         return option._replace(nodes=nodes, cost=option.cost + (nodes - design.nodes) * (design.price or 0.0))
 
-    def at_ends_of_band(self, cluster: ClusterModel) -> list[ClusterModel]:
-        """Return a cluster with its lowest and its highest likely hit ratio. Empty unless hits were observed."""
+    def at_hit_ratio_extremes(self, cluster: ClusterModel) -> list[ClusterModel]:
+        """Return the cluster at its lowest and at its highest likely hit ratio. Empty unless hits were observed."""
         if observed_hits(cluster.design) is None:
             return []
         variation = next(hit_ratio_variations(cluster.model, self.plan.value))
@@ -215,7 +220,7 @@ class CacheSearch(SubjectAnalysis):
         return [self._estimate(self.cache_of(float(size), policy), workload) for size in sizes]
 
     def _suggestion(self, objects: float) -> KeyChange | None:
-        """Return the move to a cache of some size, or to none. None if that changes nothing."""
+        """Return the change of settings for a cache size. A size of 0 removes the cache, if there is one."""
         current_cache = self.plan.design.cache
         if not objects:
             return None if current_cache is None else KeyChange(CACHE, "no cache", {"cache": None}, NO_CACHE_TRADEOFF)
@@ -231,7 +236,7 @@ class CacheSearch(SubjectAnalysis):
         return KeyChange(RESIZED_CACHE.move, label, change)
 
     def sized(self, estimate: CacheOption) -> SizedCache:
-        """Return a cache size with the fewest nodes that meet the targets, and the cost of both at today's load."""
+        """Replace an estimate with the fewest nodes that meet the targets, and the total cost at today's load."""
         search = search_with(self.decision, self._suggestion(estimate.objects), shrink=True)
         fix = search.recommended or search.over_budget
         if fix is None:
@@ -240,7 +245,7 @@ class CacheSearch(SubjectAnalysis):
 
     @cached_property
     def _estimates(self) -> list[CacheOption]:
-        """Caches of all sizes, each with an estimate of the nodes behind it. They include the sizes of `optimize`."""
+        """The estimates for all sizes to try, smallest first. They include the sizes of `optimize`."""
         workload = self.workload
         assert workload.popularity is not None
         sizes = set(spread_cache_sizes(workload.popularity.n))
@@ -262,18 +267,23 @@ class CacheSearch(SubjectAnalysis):
         return min(max(round(objects), min_size), self.workload.popularity.n)
 
     @cached_property
-    def _sized_caches(self) -> dict[int, SizedCache]:
-        """The caches that the planner has sized so far, by the index of their estimate."""
+    def _exact_results(self) -> dict[int, SizedCache]:
+        """The exact results that are known so far, by index into `_estimates`."""
         return {}
 
-    def _sized_at(self, index: int) -> SizedCache:
-        if index not in self._sized_caches:
-            self._sized_caches[index] = self.sized(self._estimates[index])
-        return self._sized_caches[index]
+    def _exact_at(self, index: int) -> SizedCache:
+        """Return the exact result for an estimate. The search is slow, so it runs only once."""
+        if index not in self._exact_results:
+            self._exact_results[index] = self.sized(self._estimates[index])
+        return self._exact_results[index]
 
     @cached_property
     def _rivals(self) -> Rivals:
-        """The cheapest estimate, its neighbours, and all sizes whose estimate is below the best cost before them."""
+        """The sizes that may be the cheapest, and the winner among them.
+
+        Start with the cheapest estimate and two neighbours. Then add each size whose estimate is below the lowest exact
+        cost so far.
+        """
         estimates = self._estimates
         indices_by_cost = sorted(range(len(estimates)), key=lambda index: estimates[index].cost)
         rivals = {
@@ -282,26 +292,27 @@ class CacheSearch(SubjectAnalysis):
         }
 
         def rank(index: int) -> tuple[tuple[bool, float], int]:
-            return self._sized_at(index).rank, index
+            return self._exact_at(index).rank, index
 
         best = min(rivals, key=rank)
         for index in indices_by_cost:
-            lowest_cost = self._sized_at(best).option.cost
+            lowest_cost = self._exact_at(best).option.cost
             if index not in rivals and estimates[index].cost < lowest_cost < math.inf:
                 rivals.add(index)
-                if not self._costs_more(index, lowest_cost):
+                if not self._surely_costs_more(index, lowest_cost):
                     best = min(best, index, key=rank)
         return Rivals(sorted(rivals), best)
 
-    def _costs_more(self, index: int, cost: float) -> bool:
+    def _surely_costs_more(self, index: int, cost: float) -> bool:
         """Return whether a cache size is sure to exceed a cost, without a search for its nodes.
 
-        A cache needs at least the nodes of any larger one. This tries larger caches, each time halving the distance.
+        A cache needs at least the nodes of any larger cache. Each step halves the distance to the larger cache that
+        gives this bound.
         """
         largest_rival = max(other for other, estimate in enumerate(self._estimates) if estimate.cost < cost)
-        larger = min((other for other in self._sized_caches if other >= index), default=largest_rival)
+        larger = min((other for other in self._exact_results if other >= index), default=largest_rival)
         while larger > index:
-            if self._bound_exceeds(index, self._sized_at(larger), cost):
+            if self._bound_exceeds(index, self._exact_at(larger), cost):
                 return True
             larger = min((index + larger) // 2, largest_rival)
         return False
@@ -312,32 +323,33 @@ class CacheSearch(SubjectAnalysis):
         if fix is None or not larger.lasts_horizon:
             return False
         design = replace(fix.model.design, cache=self.cache_of(self._estimates[index].objects))
-        return any((fix.model.having(bound).cost or 0.0) > cost for bound in (with_included_speeds(design), design))
+        bounds = with_included_speeds(design), design  # the first omits paid disk speed, and is faster to price
+        return any((fix.model.having(bound).cost or 0.0) > cost for bound in bounds)
 
     @cached_property
     def best_cache(self) -> SizedCache:
         """The cheapest cache with the planner's search for its nodes."""
-        return self._sized_at(self._rivals.best)
+        return self._exact_at(self._rivals.best)
 
     @cached_property
     def no_cache(self) -> SizedCache:
-        """The same without any cache."""
+        """The exact result with no cache."""
         return self.sized(CacheOption(objects=0.0, nodes=math.inf, cost=math.inf, hit_ratio=0.0))
 
     def _comparable(self, cache: SizedCache) -> CacheOption:
-        """Return the figures of a cache size. One that runs out before the horizon is infeasible if another lasts."""
+        """Return the figures of a cache size, as infeasible if it runs out before the horizon and the best does not."""
         return _infeasible(cache.option) if self.best_cache.lasts_horizon and not cache.lasts_horizon else cache.option
 
     @cached_property
     def curve(self) -> list[CacheOption]:
-        """The result for each cache size. No estimate is cheaper than the best cache."""
-        exact_options = {index: self._comparable(self._sized_at(index)) for index in self._rivals.indices}
+        """The result for each cache size: exact where it may be the cheapest, or else estimated."""
+        exact_options = {index: self._comparable(self._exact_at(index)) for index in self._rivals.indices}
         return [exact_options.get(index, estimate) for index, estimate in enumerate(self._estimates)]
 
     @cached_property
     def nearby_sizes(self) -> list[CacheOption]:
-        """The cheapest cache, and the smallest and largest of its rivals."""
-        smallest, largest = (self._comparable(self._sized_at(self._rivals.indices[end])) for end in (0, -1))
+        """The cheapest cache, between the smallest and the largest size that competed with it."""
+        smallest, largest = (self._comparable(self._exact_at(self._rivals.indices[end])) for end in (0, -1))
         return list(dict.fromkeys([smallest, self.best, largest]))
 
     @property
@@ -352,7 +364,7 @@ class CacheSearch(SubjectAnalysis):
 
     @property
     def caches(self) -> tuple[Cache | None, ...]:
-        """The best cache."""
+        """The best cache, on whose hit ratio the answer depends."""
         return (self.cache,)
 
     @property

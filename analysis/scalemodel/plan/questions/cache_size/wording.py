@@ -14,23 +14,23 @@ from .analysis import ALPHA_ERROR, SMALL_CACHE_SHARE, CacheAnalysis
 from .search import MAX_COST_RATIO, CacheOption
 
 MIN_SIZE_SPREAD = 1.5
-"""The ratio between the best sizes for two key popularities from which the popularity is worth measuring."""
+"""The key popularity is worth measuring if an error in it changes the best size by at least this factor."""
 
 
 def headline(sizing: CacheAnalysis) -> str:
     """State the recommended cache size with its hit ratio, or that no cache is worth its cost."""
     no_gain = f"no cache size lowers the total cost by more than {format_share(1 - MAX_COST_RATIO)}"
     has_cache = sizing.plan.design.cache is not None
-    holds = sizing.decision.holds
+    meets_targets = sizing.decision.holds
     if sizing.advises_cache:
         return _sentences(*_steps(sizing), _fewer_hits_text(sizing))
     if sizing.proposed_fix is not None:
         return f"Run without a cache{resize_clause(sizing)}: {no_gain}"
     if sizing.needs_measurement:
         return f"Measure the hit ratio before you shrink or remove the current cache, which has {_current_hits(sizing)}"
-    if has_cache and holds:
+    if has_cache and meets_targets:
         return f"Keep the current cache, with {_current_hits(sizing)}: no other size is significantly cheaper"
-    if sizing.cheaper_fix is None and holds:
+    if sizing.cheaper_fix is None and meets_targets:
         return _sentences(f"Do not add a cache: {no_gain}", _best_hits_text(sizing))
     if sizing.cheaper_fix is None and (sizing.pays or sizing.without_cache is None):
         return "No cache size meets the targets"
@@ -57,17 +57,17 @@ def _best_hits_text(sizing: CacheAnalysis) -> str:
 
 
 def _steps(sizing: CacheAnalysis) -> list[str]:
-    """Say how to reach the best cache. Nodes are removed last if its hit ratio may be too low for fewer."""
+    """List the steps to the best cache. If its hit ratio is in doubt, nodes are removed last."""
     cache_step = _cache_step(sizing)
     node_count = node_count_text(sizing)
-    if sizing.measures_first:
+    if sizing.must_measure_before_downsizing:
         return [
             cache_step,
             f"If it does reach {format_share(sizing.best.hit_ratio)}, you can resize the cluster to {node_count}",
         ]
     if sizing.proposed_fix_is_recommended:
         return [cache_step + resize_clause(sizing)]
-    return [cache_step, node_count and f"With that cache, the cluster needs {node_count}"]
+    return [cache_step, f"With that cache, the cluster needs {node_count}"] if node_count else [cache_step]
 
 
 def _cache_step(sizing: CacheAnalysis) -> str:
@@ -114,12 +114,12 @@ def findings(sizing: CacheAnalysis) -> tuple[str, ...]:
 
 
 def _cost_text(sizing: CacheAnalysis, option: CacheOption) -> str:
-    nodes = "" if sizing.plan.design.placing.partition else f"({counted(option.nodes, 'node')})"
+    nodes = "" if sizing.is_serverless else f"({counted(option.nodes, 'node')})"
     return joined(amount(option.cost, sizing.evaluation), nodes)
 
 
 def _total_cost_text(sizing: CacheAnalysis) -> str:
-    """Compare the total cost with the best cache and without one. The advice has the cost of its own change."""
+    """State the total cost without a cache, and with the best cache unless the advice already states that cost."""
     best = sizing.best
     if math.isinf(best.cost):
         return ""
@@ -131,7 +131,7 @@ def _total_cost_text(sizing: CacheAnalysis) -> str:
 
 
 def _need_without_cache(sizing: CacheAnalysis) -> str:
-    """Name the resize that replaces a cache where nodes alone do not."""
+    """Say what the plan needs without a cache, when no cost can be stated for that case."""
     if sizing.has_unknown_load:
         return "the load is unknown, and the cost in the table may be far too low"
     decision = sizing.decision_without_cache
@@ -141,10 +141,10 @@ def _need_without_cache(sizing: CacheAnalysis) -> str:
 
 
 def _horizon_text(sizing: CacheAnalysis) -> str:
-    """Name the later load that the nodes are sized for. Empty if nothing grows."""
+    """Say that the node counts allow for future load. Empty if the load does not grow."""
     fix = sizing.best_cache.search.recommended
     clause = "" if fix is None else horizon_clause(sizing.decision, fix)
-    return clause and f"The {sizing.backend_units} are sized {clause}, and costs are at today's load."
+    return f"The {sizing.backend_units} are sized {clause}, and costs are at today's load." if clause else ""
 
 
 def _resize_text(sizing: CacheAnalysis) -> str:
@@ -160,7 +160,7 @@ def _resize_text(sizing: CacheAnalysis) -> str:
     return joined(
         f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
         f"half the memory and {format_share(twice.hit_ratio)} with twice as much.",
-        "" if sizing.plan.design.placing.partition else node_text,
+        "" if sizing.is_serverless else node_text,
     )
 
 
@@ -179,8 +179,11 @@ def _next_step(sizing: CacheAnalysis) -> str:
 
 
 def gist(sizing: CacheAnalysis) -> Gist:
-    """Return what to do with the cache. Without a change, the hits of a small cache show how close the call is."""
-    holds = sizing.decision.holds
+    """Summarise the advice, to test whether an uncertain default changes it.
+
+    Without a change, the figure to compare is the hit ratio of a small cache.
+    """
+    meets_targets = sizing.decision.holds
     if sizing.needs_measurement:
         return Gist("measure", "the cache should stay until its hit ratio is measured")
     if sizing.advises_cache:
@@ -189,18 +192,18 @@ def gist(sizing: CacheAnalysis) -> Gist:
     if sizing.proposed_fix is not None:
         return Gist("remove", "the plan is cheaper without its cache")
     if sizing.has_observed_hits:
-        return Gist("keep", "another cache size does not pay off") if holds else verdict_gist(sizing)
+        return Gist("keep", "another cache size does not pay off") if meets_targets else verdict_gist(sizing)
     hit_ratio = sizing.small_cache_hit_ratio
     clause = (
         f"a cache of {format_share(SMALL_CACHE_SHARE)} of the objects serves {format_share(hit_ratio)} of the reads"
     )
-    if holds:
+    if meets_targets:
         return Gist("keep", clause, hit_ratio)
     return Gist(("fails", sizing.pays or sizing.without_cache is None), f"the plan fails, and {clause}", hit_ratio)
 
 
 def assumptions(sizing: CacheAnalysis) -> list[Note]:
-    """Note if a cache of the table is too far above the observed one. For the best cache, that is a warning."""
+    """Note if a cache is too much larger than the observed one to predict its hits. Warn for the best cache."""
     observed = observed_hits(sizing.plan.design)
     if observed is None:
         return []
@@ -217,6 +220,6 @@ WORDING = AnswerWording(
     findings,
     gist,
     assumptions,
-    change_heading=lambda sizing: "Final change" if sizing.measures_first else "Change",
+    change_heading=lambda sizing: "Final change" if sizing.must_measure_before_downsizing else "Change",
     names_verdict_fix=lambda _: False,
 )

@@ -62,7 +62,7 @@ class ColdCache(Result):
         return WarmUpAnalysis(self.plan, self._question, self.design, self.lost)
 
     def refill(self, load: str) -> WarmUp:
-        """Return the warm-up of the cache in one region, at a load."""
+        """Return the warm-up of the cache in one region. `load` is a name in `loads`."""
         return refill(*self.loads[load], self.lost)
 
     @property
@@ -148,17 +148,18 @@ def cold_cache(plan: ClusterDescription, lost: float) -> Result:
         return ColdCache(plan, plan.design, lost)
     sizing = cache_size(plan, None)
     answer = _with_advised_cache(sizing, lost)
-    if isinstance(sizing, CacheSize):
+    if isinstance(sizing, CacheSize):  # `_ask` repeats the question with other values of the uncertain defaults
         object.__setattr__(answer, "_ask", partial(_with_checked_cache, sizing, lost))
     return answer
 
 
 def _with_checked_cache(sizing: CacheSize, lost: float, plan: ClusterDescription) -> Result:
-    return _with_advised_cache(sizing._checked_for(plan), lost)
+    """Answer for a variant of the plan, reusing the cache size of `sizing` to avoid a new search."""
+    return _with_advised_cache(sizing._rechecked_for(plan), lost)
 
 
 def _with_advised_cache(sizing: Result, lost: float) -> Result:
-    """Answer for a plan without a cache, given its answer on the cache size."""
+    """Answer for a plan without a cache, assuming the cache that `cache_size` advises."""
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
         return DoesNotApply(plan, "the plan has no cache", "headroom")

@@ -27,7 +27,7 @@ STRATEGIES = {
 
 @dataclass(frozen=True, eq=False, repr=False)
 class WarmUpAnalysis(SubjectAnalysis):
-    """The figures of `ColdCache`. `design` has the cache, of which a share is lost at once."""
+    """The figures of `ColdCache`: the cache of `design` loses `lost_share` of its contents at once."""
 
     design: Design
     lost_share: float
@@ -74,7 +74,7 @@ class WarmUpAnalysis(SubjectAnalysis):
 
     @property
     def stays_within_limit(self) -> bool:
-        """Whether that utilisation meets the target, or a usual limit if the plan has none."""
+        """Whether the utilisation after the loss meets the plan's target, or else the default limit."""
         return self.utilisation_after_loss <= (self.plan.targets.utilisation or DEFAULT_UTILISATION_LIMIT)
 
     @cached_property
@@ -95,8 +95,8 @@ class WarmUpAnalysis(SubjectAnalysis):
     @cached_property
     def expiry(self) -> "pd.DataFrame":
         """The effect of each refresh strategy when the hottest key expires."""
-        arguments = expiry_arguments(self.warm)
-        outcomes = [stampede(*arguments, strategy) for strategy in STRATEGIES]
+        read_rate, ttl, fetch_seconds = expiry_arguments(self.warm)
+        outcomes = [stampede(read_rate, ttl, fetch_seconds, strategy) for strategy in STRATEGIES]
         return pd.DataFrame(
             {
                 "who_refreshes_it": STRATEGIES.values(),
@@ -109,4 +109,4 @@ class WarmUpAnalysis(SubjectAnalysis):
     @property
     def refreshes_without_coalescing(self) -> float:
         """The requests that reload the hottest key each time it expires."""
-        return self.expiry["refreshed_by_requests"].iloc[0]
+        return self.expiry["refreshed_by_requests"].iloc[0]  # the strategy "plain"

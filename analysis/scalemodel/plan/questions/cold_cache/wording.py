@@ -45,13 +45,13 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
             f"There is a risk of overload with {loss}: the nodes keep up only if the hottest "
             "keys are cached again within milliseconds"
         )
-    ends = math.isfinite(warm_up.overloaded_for)
-    duration = f"for {format_time(warm_up.overloaded_for)}" if ends else "permanently"
+    recovers = math.isfinite(warm_up.overloaded_for)
+    duration = f"for {format_time(warm_up.overloaded_for)}" if recovers else "permanently"
     if analysis.survives:
         wait = format_time(warm_up.longest_wait)
         return f"The nodes can barely handle {loss}: they are overloaded {duration}, and reads wait up to {wait}"
     safe_share = format_share(math.floor(100 * warm_up.most_lost) / 100)
-    effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if ends else ''}"
+    effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
     return f"Restart well under {safe_share} of the cache at once, because more saturates the nodes: {effect}"
 
 
@@ -72,7 +72,7 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
 
 
 def gist(analysis: WarmUpAnalysis) -> Gist:
-    """Return the outcome that the headline states, with its figure."""
+    """Summarise the outcome, to test whether an uncertain default changes it."""
     if (warm_utilisation := analysis.warm.utilisation.median) > 1:
         return Gist("overloaded", "the nodes are overloaded even with a warm cache", warm_utilisation)
     warm_up = analysis.warm_up

@@ -106,7 +106,8 @@ class ConsistencyChoice(Result):
 def consistency(plan: ClusterDescription) -> Result:
     """Compare the consistency levels that a plan's store offers."""
     design = plan.design
-    if design.replicas == 1 or design.placing.successors:
+    is_cache = design.placing.successors
+    if design.replicas == 1 or is_cache:
         return DoesNotApply(plan, "each key has a single replica", "replicas-and-zones")
     if design.latency.read is None:
         raise InputError("the node latency is unknown: set latency.read in the plan")

@@ -37,46 +37,50 @@ class LevelAnalysis(SubjectAnalysis):
         return list(survival_advantages(own_guarantees(self.current), own_guarantees(level)))
 
     def durability_given_up(self, level: ConsistencyOption) -> list[Advantage]:
-        """Return the safety of writes that a level gives up. To meet a missed target, it may give up spare copies."""
+        """Return the ways in which a level can lose writes that today's level keeps.
+
+        If the plan misses a target today, a level only needs enough copies of a write to survive the tolerated failure.
+        """
         if self.current.missed and level.stored > replicas_at_risk(self.plan):
             return []
         return list(write_advantages(own_guarantees(self.current), own_guarantees(level)))
 
     def is_too_stale(self, level: ConsistencyOption) -> bool:
-        """Return whether a level's reads are more often stale than the target allows, or else less fresh than today."""
+        """Return whether a level exceeds the target for stale reads or, without a target, is less fresh than today."""
         if level.fresh == FRESH:
             return False
         target = self.plan.targets.stale_reads
         return level.fresh < self.current.fresh if target is None else level.stale > target
 
     def gives_up_guarantee(self, level: ConsistencyOption) -> bool:
-        """Return whether a level is weaker than today's in any of these ways."""
+        """Return whether a level is weaker than today's in availability, durability or freshness."""
         return bool(self.failures_given_up(level) or self.durability_given_up(level) or self.is_too_stale(level))
 
     @property
     def some_level_passes(self) -> bool:
-        """Whether the plan meets all targets at any level."""
+        """Whether there is a level at which the plan meets all targets."""
         return not all(level.missed for level in self.levels)
 
     @property
     def misses_latency_or_consistency(self) -> bool:
-        """Whether the plan misses a target that is always the subject of this question."""
+        """Whether the plan misses a target for latency, stale reads or availability."""
         return super().misses_own_target
 
     @property
     def misses_own_target(self) -> bool:
-        """Whether the plan misses such a target, or any other that it would meet at another level."""
+        """Whether `misses_latency_or_consistency` is true, or another level would meet a missed target."""
         return (bool(self.current.missed) and self.some_level_passes) or self.misses_latency_or_consistency
 
     # ---- the choice
 
     @cached_property
     def ranked(self) -> tuple[ConsistencyOption, ...]:
-        """The choices without a drawback first, and the fastest of these."""
+        """The levels, best first: those without a drawback, then by latency. Today's level wins a tie."""
 
         def rank(level: ConsistencyOption) -> tuple[bool, float, bool]:
             misses_needlessly = self.some_level_passes and bool(level.missed)
-            return self.gives_up_guarantee(level) or misses_needlessly, level.wait, level is not self.current
+            has_drawback = self.gives_up_guarantee(level) or misses_needlessly
+            return has_drawback, level.wait, level is not self.current
 
         return tuple(sorted(self.levels, key=rank))
 
@@ -93,7 +97,7 @@ class LevelAnalysis(SubjectAnalysis):
 
     @cached_property
     def _choice_and_fix(self) -> tuple[ConsistencyOption, Fix[ClusterModel] | None]:
-        """The fastest safe level that passes the checks, or else the level of the verdict's fix."""
+        """The fastest safe level with its change, or else the level that `evaluate` recommends, or else today's."""
         for level in self.ranked:
             if fix := self._checked_level(level):
                 return level, fix
@@ -116,7 +120,7 @@ class LevelAnalysis(SubjectAnalysis):
 
     @property
     def fix_with_guarantees(self) -> Fix[ClusterModel] | None:
-        """The recommended fix, if it keeps today's level and a guarantee that the question's own change gives up."""
+        """The top-ranked change, if it meets the targets at today's level and `proposed_fix` gives up a guarantee."""
         if self.proposed_fix is None or self.decision.holds or not self.proposed_fix._gives_up_guarantee:
             return None
         fix = self.ranked_fixes[0]
@@ -127,13 +131,14 @@ class LevelAnalysis(SubjectAnalysis):
 
     @property
     def safest_passing_level(self) -> ConsistencyOption | None:
-        """For a plan that only weaker levels fix: the one that keeps most."""
+        """The safest level that meets the targets, if only levels weaker than today's meet them."""
         if self.proposed_fix is not None or not self.best.missed:
             return None
         weaker_levels = [level for level in self.ranked if self.gives_up_guarantee(level) and not level.missed]
 
         def safety(level: ConsistencyOption) -> tuple[float, int, int]:
-            return round(min(level.served.values()), 6), level.stored, level.fresh
+            available_share = round(min(level.served.values()), 6)  # ignore rounding errors
+            return available_share, level.stored, level.fresh
 
         return max(weaker_levels, key=safety, default=None)
 
@@ -160,7 +165,7 @@ class LevelAnalysis(SubjectAnalysis):
 
     @property
     def failure_with_hints(self) -> Level | None:
-        """The largest tolerated failure, if returning nodes replay hints and some level can read from them alone."""
+        """The largest tolerated failure, if reads can hit a returning node before hinted handoff has updated it."""
         plan = self.plan
         has_hints = plan.design.tables.writes.coordinated and plan.workload.read_fraction < 1
         if not has_hints or all(level.fresh >= FRESH_IN_REGION for level in self.levels):

@@ -36,19 +36,18 @@ class ConsistencyOption:
 
     @cached_property
     def p99(self) -> tuple[float, float]:
-        """The read p99 and the write p99, in seconds."""
+        """The read p99 and the write p99, in seconds. NaN stands for an unknown latency."""
         latencies = self.state.reads, self.state.writes
         read, write = (math.nan if latency is None else float(latency.quantile(0.99)) for latency in latencies)
         return read, write
 
     @property
     def wait(self) -> float:
-        """The p99 of reads and writes, weighted by their shares of the requests."""
+        """The mean of the read p99 and the write p99 in seconds, weighted by their shares of the requests."""
         read_fraction = self.plan.workload.read_fraction
-        read, write = self.p99
-        return (read_fraction * read if read_fraction else 0.0) + (
-            (1 - read_fraction) * write if read_fraction < 1 else 0.0
-        )
+        shares = read_fraction, 1 - read_fraction
+        # Skip a share of 0, because its p99 may be NaN or infinite.
+        return sum(share * p99 for share, p99 in zip(shares, self.p99, strict=True) if share > 0)
 
     @cached_property
     def stale(self) -> float:
@@ -59,32 +58,34 @@ class ConsistencyOption:
     def stored(self) -> int:
         """The number of replicas that store a write when it is acknowledged.
 
-        A log counts its minimum in sync. In a store without one, a write is on all replicas that are kept in sync.
+        For a log such as Kafka, or a store that requires several in-sync replicas, this is the guaranteed minimum.
+        Otherwise it is the number while all nodes are up.
         """
         guarantees = own_guarantees(self)
-        has_minimum = self.design.placing.sequential or guarantees.min_write_copies > 1
+        is_log = self.design.placing.sequential
+        has_minimum = is_log or guarantees.min_write_copies > 1
         return guarantees.min_write_copies if has_minimum else guarantees.write_copies
 
     @property
     def fresh(self) -> int:
-        """Which writes every read sees: 2 for all, 1 for those made in its own region, 0 for none."""
+        """The freshness of reads: they see all writes (2), the writes of their own region (1), or may be stale (0)."""
         return freshness_of(self.design)
 
     @cached_property
     def served(self) -> Mapping[Lost, float]:
-        """Share of the keys that can be read and written, with the loss that the plan tolerates and the largest one."""
+        """The share of the keys that stay available, after the failure to tolerate and after the largest failure."""
         model = Model(self.design, self.plan.workload)
         design = self.design
         largest_failure: Lost
-        if len(design.held) > 1:
+        if len(design.regions) > 1:
             largest_failure = "region"
         elif design.zones > 1:
             largest_failure = "zone"
         else:
             largest_failure = "node"
-        losses = dict.fromkeys((self.plan.targets.survive or "node", largest_failure))
+        failures = dict.fromkeys((self.plan.targets.survive or "node", largest_failure))
         peak = self.plan.workload.load.peak()
-        return {lost: 1 - model.under(peak, lost).without_quorum for lost in losses}
+        return {lost: 1 - model.under(peak, lost).without_quorum for lost in failures}
 
     @cached_property
     def missed(self) -> str:
@@ -94,7 +95,7 @@ class ConsistencyOption:
 
 def replicas_at_risk(plan: ClusterDescription) -> int:
     """Return the number of replicas of a key that the largest tolerated failure takes down."""
-    replicas = max(plan.design.held.values())
+    replicas = max(plan.design.held.values())  # in one region
     tolerated_failures = plan.targets.lost
     if "region" in tolerated_failures:
         return replicas

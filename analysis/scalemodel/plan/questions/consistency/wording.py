@@ -60,12 +60,14 @@ def _lost_writes_risk(level: ConsistencyOption) -> str:
     """Say how a level can lose acknowledged writes although there are several replicas. Empty if it cannot."""
     placing = level.design.placing
     guarantees = own_guarantees(level)
-    if level.stored == 1 < level.design.replicas:
+    if level.stored == 1 and level.design.replicas > 1:
         if guarantees.write_copies > 1:
             return f"With placement.min_in_sync = 1, {LOST_WRITES} while replicas lag"
-        writer = f"the {placing.head}" if placing.led else "one replica"
+        has_leader = placing.led
+        writer = f"the {placing.head}" if has_leader else "one replica"
         return f"Writes are acknowledged by {writer} alone, so its failure can lose the latest ones"
-    if placing.ships_after_flush and guarantees.min_write_copies == 1 < level.stored:
+    standby_is_optional = guarantees.min_write_copies == 1 and level.stored > 1
+    if placing.ships_after_flush and standby_is_optional:
         return f"Commits continue without a standby, and then {LOST_WRITES}"
     return ""
 
@@ -73,7 +75,7 @@ def _lost_writes_risk(level: ConsistencyOption) -> str:
 def findings(analysis: LevelAnalysis) -> tuple[str, ...]:
     """Name an alternative, and say which writes a read sees."""
     best = analysis.best
-    if not math.isfinite(best.wait):
+    if not math.isfinite(best.wait):  # requests fail at peak, so their freshness is irrelevant
         return (other_level_text(analysis),)
     return other_level_text(analysis), _freshness_text(best), _hints_text(analysis)
 
@@ -118,7 +120,7 @@ def price_clause(stronger: ConsistencyOption, best: ConsistencyOption) -> str:
         return f", but {stronger.missed}"
     best_cost = best.state.model.cost
     stronger_cost = stronger.state.model.cost
-    if best_cost and stronger_cost and stronger_cost > 1.01 * best_cost:
+    if best_cost and stronger_cost and stronger_cost > 1.01 * best_cost:  # ignore a rise of up to 1%
         return f", and the cost rises by {format_share(stronger_cost / best_cost - 1)}"
     return f", but {_p99_clause(stronger)}" if is_clearly_faster(best, stronger) else " at the same latency"
 
@@ -160,7 +162,7 @@ def drawbacks_text(analysis: LevelAnalysis, level: ConsistencyOption) -> str:
 
 
 def gist(analysis: LevelAnalysis) -> Gist:
-    """Return the advised level, or else whether the plan passes."""
+    """Summarise the advice, to test whether an uncertain default changes it."""
     return change_gist(analysis) or verdict_gist(analysis).also_valid_if_targets_missed()
 
 

@@ -98,7 +98,7 @@ class DataLoss(Result):
 
 def _frequency_text(per_year: float) -> str:
     """Format a frequency briefly enough for a table cell: "every 18 years"."""
-    if not 1e-9 <= per_year <= 0.5:
+    if not 1e-9 <= per_year <= 0.5:  # not between every 2 years and every billion years
         return format_frequency(per_year)
     return f"every {format_count(float(f'{1 / per_year:.2g}'))} years"
 

@@ -51,7 +51,7 @@ class Countermeasure(NamedTuple):
 
 
 class CheckedMeasure(NamedTuple):
-    """A countermeasure with its checked change. Backups and repairs have none, as no target depends on them."""
+    """A countermeasure and the change to the plan that it needs. Backups and faster repairs need no change."""
 
     measure: Countermeasure
     fix: Fix[ClusterModel] | None = None
@@ -59,7 +59,7 @@ class CheckedMeasure(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class LossAnalysis(SubjectAnalysis):
-    """The figures of `DataLoss`, which documents the options."""
+    """The figures of `DataLoss`, which documents the fields."""
 
     mistakes: float
     outages: float
@@ -106,7 +106,7 @@ class LossAnalysis(SubjectAnalysis):
         return node_bytes / (design.bandwidth or DEFAULT_BANDWIDTH)
 
     def _loss(self, design: Design, repair_factor: float = 1.0, restore_fails: float = 1.0) -> ClusterLoss:
-        """Return the losses of a design, with its repair time multiplied by `repair_factor`."""
+        """Return the losses of a design. `repair_factor` scales the repair time. `restore_fails=1` means no backups."""
         if self.provider_keeps_replicas:
             return ClusterLoss(Replicas(design.replicas), design.nodes, 1, {MISTAKES: restore_fails * self.mistakes})
         failures_per_year = design.risks.failures_per_year
@@ -149,11 +149,11 @@ class LossAnalysis(SubjectAnalysis):
         return measures
 
     def _more_replicas(self) -> Iterator[Design]:
-        """Yield two designs with more replicas, as an even number may lose its majority with a zone."""
+        """Yield the next two larger replica counts. An even count may lose its majority when a zone fails."""
         design = self.plan.design
         regions = max(len(self.plan.design.regions), 1)
         for extra_replicas in (1, 2):
-            if design.placing.everywhere:
+            if design.placing.everywhere:  # each node is a replica; pairs keep an odd count odd
                 yield replace(design, nodes=design.nodes + 2 * extra_replicas)
                 continue
             replicas_by_region = tuple(copies + extra_replicas for copies in design.replicas_in)
@@ -167,9 +167,8 @@ class LossAnalysis(SubjectAnalysis):
         label = f"{larger_design.replicas} replicas"
         change = self.keys_of(larger_design)
         move, tradeoff = replicas_move(design, larger_design.replicas)
-        suggestion = (
-            KeyChange(NODES, "", change) if design.placing.everywhere else KeyChange(move, label, change, tradeoff)
-        )
+        replicas_are_nodes = design.placing.everywhere
+        suggestion = KeyChange(NODES, "", change) if replicas_are_nodes else KeyChange(move, label, change, tradeoff)
         return self._checked_measure(f"Use {label} (now {design.replicas})", larger_design, suggestion)
 
     def _tokens_measure(self) -> CheckedMeasure | None:
@@ -187,11 +186,11 @@ class LossAnalysis(SubjectAnalysis):
 
     @cached_property
     def measures(self) -> Mapping[str, Countermeasure]:
-        """The countermeasures, from the simplest to the most complex."""
-        fixed_design = self.evaluation.change.design
-        verdict_nodes = None if fixed_design is None else max(fixed_design.nodes, self.plan.design.nodes)
+        """The countermeasures, simplest first. Those that change no setting get the node count of `evaluate`."""
+        advised_design = self.evaluation.change.design
+        advised_nodes = None if advised_design is None else max(advised_design.nodes, self.plan.design.nodes)
         return {
-            name: measure if fix else measure._replace(nodes=verdict_nodes)
+            name: measure if fix else measure._replace(nodes=advised_nodes)
             for name, (measure, fix) in self.checked_measures.items()
         }
 
@@ -219,10 +218,10 @@ class LossAnalysis(SubjectAnalysis):
 
     @property
     def best_design_measure(self) -> str | None:
-        """The measure other than backups that lowers the loss from node failures and outages most, if clearly."""
-        losses = {name: loss_by_design(loss) for name, loss in self.losses_by_measure.items() if name != BACKUP}
+        """The measure, other than backups, that cuts hardware losses most. None if none cuts them clearly."""
+        losses = {name: hardware_losses(loss) for name, loss in self.losses_by_measure.items() if name != BACKUP}
         best = min(losses, key=losses.__getitem__, default=None)
-        loss_now = loss_by_design(self.planned_loss)
+        loss_now = hardware_losses(self.planned_loss)
         if best is None or loss_now < NEGLIGIBLE_LOSSES or losses[best] > MAX_NEXT_BEST_RATIO * loss_now:
             return None
         return best
@@ -232,6 +231,6 @@ def _fewest_replicas(design: Design) -> int:
     return min(table_design.replicas for _, table_design, _ in design.parts)
 
 
-def loss_by_design(loss: ClusterLoss) -> float:
-    """Return the losses per year from node failures and outages, which replicas and their placement decide."""
+def hardware_losses(loss: ClusterLoss) -> float:
+    """Return the losses per year from node failures and outages, as opposed to human mistakes and attacks."""
     return sum(losses for cause, losses in loss.per_year.items() if cause != MISTAKES)

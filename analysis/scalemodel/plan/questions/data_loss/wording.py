@@ -14,7 +14,7 @@ from ..advice import AnswerWording, change_gist, resize_clause
 from ..answer_estimates import Gist
 from ..moving_data.analysis import DEFAULT_BANDWIDTH, DEFAULT_DATA_BYTES
 from ..tables import row_label
-from .analysis import DEFAULT_FAILURES_PER_YEAR, NEGLIGIBLE_LOSSES, OUTAGE_SHARE, LossAnalysis, loss_by_design
+from .analysis import DEFAULT_FAILURES_PER_YEAR, NEGLIGIBLE_LOSSES, OUTAGE_SHARE, LossAnalysis, hardware_losses
 
 CAUSES = {
     DISKS: "further node failures during re-replication",
@@ -24,9 +24,9 @@ CAUSES = {
 
 
 def headline(analysis: LossAnalysis) -> str:
-    """State the loss that the design decides, and then the most effective countermeasure."""
+    """State how often node failures and outages lose data, and then the most effective countermeasure."""
     sentences = [
-        _design_loss_text(analysis),
+        _hardware_loss_text(analysis),
         "" if _is_about_mistakes(analysis) else _better_design_text(analysis),
         _measure_text(analysis),
     ]
@@ -38,18 +38,18 @@ def _is_about_mistakes(analysis: LossAnalysis) -> bool:
     return analysis.planned_loss.largest == MISTAKES and analysis.proposed_fix is None
 
 
-def _design_loss_text(analysis: LossAnalysis) -> str:
+def _hardware_loss_text(analysis: LossAnalysis) -> str:
     if analysis.provider_keeps_replicas:
         return "The provider replaces failed disks and nodes"
     replicas = counted(analysis.fewest_replicas, "replica")
-    frequency = format_frequency(loss_by_design(analysis.planned_loss))
+    frequency = format_frequency(hardware_losses(analysis.planned_loss))
     return f"With {replicas}, data loss from node failures and outages is expected {frequency}"
 
 
 def _better_design_text(analysis: LossAnalysis) -> str:
     if (name := analysis.best_design_measure) is None:
         return ""
-    frequency = format_frequency(loss_by_design(analysis.losses_by_measure[name]))
+    frequency = format_frequency(hardware_losses(analysis.losses_by_measure[name]))
     return f"With {measure_label(analysis, name)}, that loss is expected {frequency}"
 
 
@@ -65,11 +65,12 @@ def _measure_text(analysis: LossAnalysis) -> str:
 
 
 def measure_label(analysis: LossAnalysis, name: str) -> str:
-    """Name a row of the table, with its nodes if it needs other ones than today's."""
+    """Name the table row of a measure, with the node count if the measure changes it."""
     checked = analysis.checked_measures.get(name)
-    fix = checked and checked.fix
+    fix = None if checked is None else checked.fix
     design = analysis.plan.design
-    if fix is None or fix.model.design.nodes == design.nodes or design.placing.everywhere:
+    replicas_are_nodes = design.placing.everywhere  # then the name already has the node count
+    if fix is None or fix.model.design.nodes == design.nodes or replicas_are_nodes:
         return row_label(name)
     return f"{row_label(name)} on {size_text(fix.model.design)}"
 
@@ -84,7 +85,7 @@ def findings(analysis: LossAnalysis) -> tuple[str, ...]:
     causes = f"The main cause is {_main_cause(analysis)}. {frequency}."
     if _is_about_mistakes(analysis):  # the headline has this cause, and no other design
         better_design = _better_design_text(analysis)
-        causes = paragraph(better_design and f"{better_design}.", Detail(causes))
+        causes = paragraph(f"{better_design}." if better_design else "", Detail(causes))
     return causes, Essential(_asynchronous_text(analysis.plan.design))
 
 
@@ -99,8 +100,10 @@ def _main_cause(analysis: LossAnalysis) -> str:
 
 def _asynchronous_text(design: Design) -> str:
     """Warn if a failover loses writes that no replica has yet."""
-    is_asynchronous = sum(design.needed("writes").values()) == 1 and design.placing.storage is None
-    if not (design.placing.led and is_asynchronous and design.replicas > 1):
+    has_leader = design.placing.led
+    acks_per_write = sum(design.needed("writes").values())
+    is_asynchronous = acks_per_write == 1 and design.placing.storage is None
+    if not (has_leader and is_asynchronous and design.replicas > 1):
         return ""
     return "A failover can also lose the latest writes, because replication is asynchronous."
 
@@ -138,7 +141,7 @@ def _node_assumptions(analysis: LossAnalysis) -> Iterator[Note]:
 
 
 def gist(analysis: LossAnalysis) -> Gist:
-    """Return the advised change of the design, if there is one."""
+    """Summarise the advice, to test whether an uncertain default changes it."""
     return change_gist(analysis) or Gist("no change", "no change is advised")
 
 

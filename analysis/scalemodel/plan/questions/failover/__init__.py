@@ -15,7 +15,7 @@ from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
 from ..tables import NotApplicable, PlottedTable
-from .analysis import FailoverAnalysis
+from .analysis import FailoverAnalysis, timeout_of
 from .chart import draw_downtime
 from .wording import WORDING
 
@@ -83,7 +83,7 @@ class Failover(Result):
             "downtime_per_year": self.downtime,
             "share_of_target": self.used,
             "best_heartbeat": None if best is None else best.heartbeat,
-            "best_timeout": None if best is None else best.low[0],
+            "best_timeout": None if best is None else timeout_of(best),
             "unavailability": self._analysis.model.yearly_unavailability,
         }
 
@@ -98,9 +98,7 @@ class Failover(Result):
         timers = self.timers
         return {
             "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),
-            "timers": NotApplicable()
-            if timers is None
-            else PlottedTable("", _best_timers_table(timers.to_frame()), timers),
+            "timers": NotApplicable() if timers is None else PlottedTable("", _best_timers(timers.to_frame()), timers),
         }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
@@ -108,7 +106,7 @@ class Failover(Result):
         return draw_downtime(self._analysis, ax)
 
 
-def _best_timers_table(timers: "pd.DataFrame") -> "pd.DataFrame":
+def _best_timers(timers: "pd.DataFrame") -> "pd.DataFrame":
     """Return the eight best pairs of timers, with the columns of the answer."""
     columns = ["heartbeat_ms", "timeout_low_ms", "downtime_per_loss_ms", "needless_per_year", "downtime_per_year_s"]
     new_column_names = {
@@ -130,7 +128,7 @@ def failover(
     _check.number(disruption, "disruption")
     _check.positive(pause, "pause", " in seconds")
     design = plan.design
-    if not design.placing.led:
+    if not design.placing.led:  # no leader
         return DoesNotApply(plan, "any replica accepts writes, so there is no failover", "replicas-and-zones")
     if design.replicas > 1 and design.placing.promotable == 1:
         return DoesNotApply(

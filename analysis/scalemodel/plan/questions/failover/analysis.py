@@ -45,7 +45,7 @@ MAX_DOWNTIME_RATIO = 0.95
 
 @dataclass(frozen=True, eq=False, repr=False)
 class FailoverAnalysis(SubjectAnalysis):
-    """The figures of `Failover`, which documents the options."""
+    """The figures of `Failover`, which documents the fields."""
 
     restarts: float
     pauses: float
@@ -69,7 +69,10 @@ class FailoverAnalysis(SubjectAnalysis):
     @property
     def retry_seconds(self) -> float:
         """The time for which clients should retry, which covers the p99 of failovers."""
-        return SLOW_FAILOVER_FACTOR * self.takeover if self.timeline is None else self.timeline.at(0.99)[-1]
+        if self.timeline is None:
+            return SLOW_FAILOVER_FACTOR * self.takeover
+        _, _, first_write_seconds = self.timeline.at(0.99)
+        return first_write_seconds
 
     # ---- over one year
 
@@ -90,7 +93,7 @@ class FailoverAnalysis(SubjectAnalysis):
 
     @cached_property
     def model(self) -> Model:
-        """The plan with this number of failovers."""
+        """The model of the plan, with `restarts` as its failovers per year."""
         design = self.plan.design
         return Model(replace(design, risks=replace(design.risks, failovers_per_year=self.restarts)), self.plan.workload)
 
@@ -117,7 +120,7 @@ class FailoverAnalysis(SubjectAnalysis):
 
     @cached_property
     def effects(self) -> "pd.DataFrame":
-        """The effect of the worst node, zone and region failure."""
+        """The effect of the worst node, zone and region failure, in that order."""
         rows = [self._effect_of(level) for level, count in domains(self.plan.design).items() if count > 1]
         columns = ["lost", "keys_without_leader_percent", "failing_requests_per_s", "failed_requests", "replaced"]
         if self.followers_stall_writes:
@@ -153,7 +156,8 @@ class FailoverAnalysis(SubjectAnalysis):
         election = self.plan.design.election
         if election is None or not election.tick:
             return election
-        return replace(election, tick=0.0, timeout=tuple(zip(*(span.tolist() for span in election.spans), strict=True)))
+        shortest, longest = election.spans  # each member's timeouts, converted from ticks to seconds
+        return replace(election, tick=0.0, timeout=tuple(zip(shortest.tolist(), longest.tolist(), strict=True)))
 
     @cached_property
     def timeline(self) -> "FailoverTimeline | None":
@@ -171,17 +175,17 @@ class FailoverAnalysis(SubjectAnalysis):
         if self.election is None:
             return None
         round_trip = self.election.round_trip()
-        heartbeats = [seconds for seconds in HEARTBEATS if seconds >= round_trip] or [math.ceil(20 * round_trip) / 20]
-        timeouts = [seconds for seconds in TIMEOUTS if seconds >= MIN_TIMEOUT_ROUND_TRIPS * round_trip] or [
-            MIN_TIMEOUT_ROUND_TRIPS * heartbeats[0]
-        ]
+        heartbeats = [seconds for seconds in HEARTBEATS if seconds >= round_trip]
+        heartbeats = heartbeats or [math.ceil(20 * round_trip) / 20]  # rounded up to a multiple of 50 ms
+        timeouts = [seconds for seconds in TIMEOUTS if seconds >= MIN_TIMEOUT_ROUND_TRIPS * round_trip]
+        timeouts = timeouts or [MIN_TIMEOUT_ROUND_TRIPS * heartbeats[0]]
         return tune_election(
             self.election,
             self.restarts,
             heartbeats=sorted({*heartbeats, self.election.heartbeat}),
-            timeouts=sorted({*timeouts, self.election.low[0]}),
+            timeouts=sorted({*timeouts, timeout_of(self.election)}),
             stalls_per_day=self.pauses,
-            stall=LogNormal(self.pause, 1.0),
+            stall=LogNormal(median=self.pause, sigma=1.0),
             trials=ELECTIONS_SIMULATED,
             disruption=self.disruption,
         )
@@ -189,7 +193,7 @@ class FailoverAnalysis(SubjectAnalysis):
     def yearly_downtime_with(self, election: "RaftElection") -> float:
         """Return the seconds of downtime per year with the timers of an election, counting false failovers."""
         assert self.timers is not None
-        return self.timers.downtime(election.heartbeat, election.low[0])
+        return self.timers.downtime(election.heartbeat, timeout_of(election))
 
     @property
     def advised_election(self) -> "RaftElection | None":
@@ -215,17 +219,22 @@ class FailoverAnalysis(SubjectAnalysis):
         best = self.advised_election
         if current is None or best is None:
             return None
-        change = {"risks.election.heartbeat": best.heartbeat, "risks.election.timeout": best.low[0]}
-        is_shorter = best.low[0] < current.low[0]
+        change = {"risks.election.heartbeat": best.heartbeat, "risks.election.timeout": timeout_of(best)}
+        is_shorter = timeout_of(best) < timeout_of(current)
         tradeoff = "pauses cause more false failovers" if is_shorter else "a failover takes longer"
-        label = f"a heartbeat of {format_time(best.heartbeat)}, an election timeout of {format_time(best.low[0])}"
+        label = f"a heartbeat of {format_time(best.heartbeat)}, an election timeout of {format_time(timeout_of(best))}"
         return self.checked_fix(KeyChange(ELECTION_TIMERS, label, change, tradeoff))
+
+
+def timeout_of(election: "RaftElection") -> float:
+    """Return the configured election timeout: the lower end of the first member's random range."""
+    return election.low[0]
 
 
 def _largest_leaderless_share(tables: Cluster, domain_of_node: Ints, *, is_single_node: bool) -> float:
     """Return the largest share of the keys that have no leader when one node, zone or region fails."""
     shards = tables.shards
-    domain_of_leader = domain_of_node[shards.members[:, 0]]
+    domain_of_leader = domain_of_node[shards.members[:, 0]]  # member 0 is the leader
     share = float(np.bincount(domain_of_leader, shards.share).max())
     if is_single_node:
         return share
@@ -238,5 +247,5 @@ def _largest_leaderless_share(tables: Cluster, domain_of_node: Ints, *, is_singl
 def _largest_share_in_a_domain(shards: Shards, domain_of_node: Ints) -> float:
     """Return the largest share of the keys that have a replica in one node, zone or region."""
     domains_of_shard = np.sort(domain_of_node[shards.members], axis=1)
-    is_first_in_domain = np.diff(domains_of_shard, axis=1, prepend=-1) > 0
+    is_first_in_domain = np.diff(domains_of_shard, axis=1, prepend=-1) > 0  # count a shard once per domain
     return float(np.bincount(domains_of_shard.ravel(), (shards.share[:, None] * is_first_in_domain).ravel()).max())

@@ -6,7 +6,7 @@ from ...values.shape import Essential
 from ...values.text import joined
 from ..advice import AnswerWording, change_gist, resize_clause
 from ..answer_estimates import Gist
-from .analysis import FailoverAnalysis
+from .analysis import FailoverAnalysis, timeout_of
 
 
 def headline(failover: FailoverAnalysis) -> str:
@@ -16,8 +16,8 @@ def headline(failover: FailoverAnalysis) -> str:
     if current is not None and advised is not None and failover.proposed_fix is not None:
         return (
             f"Set the heartbeat to {format_time(advised.heartbeat)} "
-            f"and the election timeout to {format_time(advised.low[0])} "
-            f"(now {format_time(current.heartbeat)} and {format_time(current.low[0])}){resize_clause(failover)}"
+            f"and the election timeout to {format_time(timeout_of(advised))} "
+            f"(now {format_time(current.heartbeat)} and {format_time(timeout_of(current))}){resize_clause(failover)}"
         )
     if failover.exceeds_error_budget:
         return f"Switch over to another {failover.leader_term} before each planned restart: {_budget_clause(failover)}"
@@ -85,7 +85,7 @@ def _timers_text(failover: FailoverAnalysis) -> str:
         return ""
     basis = f"if each needless failover disrupts the clients for {format_time(failover.disruption)}"
     if (advised := failover.advised_election) is None:
-        timeout = format_time(current.low[0])
+        timeout = format_time(timeout_of(current))
         return f"Keep the election timeout of {timeout}. No other timers clearly cut the downtime, {basis}."
     if failover.proposed_fix is None:
         return ""
@@ -94,7 +94,7 @@ def _timers_text(failover: FailoverAnalysis) -> str:
 
 
 def gist(failover: FailoverAnalysis) -> Gist:
-    """Return the advised timers, or else whether failovers fit into the error budget."""
+    """Summarise the advice, to test whether an uncertain default changes it."""
     if change := change_gist(failover):
         return change
     if failover.exceeds_error_budget:
@@ -103,7 +103,7 @@ def gist(failover: FailoverAnalysis) -> Gist:
 
 
 def assumptions(failover: FailoverAnalysis) -> list[Note]:
-    """Note a number of failovers that neither the plan nor the question states."""
+    """Note the number of failovers per year if it is the default."""
     key = "risks.failovers_per_year"
     is_default = failover.plan.value(key) is None and failover.restarts == failover.plan.design.risks.failovers_per_year
     return [assumed("failovers", key, f"{failover.restarts:g} per year")] if is_default else []
