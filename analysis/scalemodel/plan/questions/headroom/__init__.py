@@ -26,7 +26,7 @@ from .chart import draw_latency_by_load, draw_limits
 from .wording import WORDING, beyond_clause
 
 CURVE_POINTS = 40
-"""Loads at which the latency is drawn."""
+"""The number of loads at which the latency is drawn."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -101,9 +101,9 @@ class Headroom(Result):
     @property
     def parts(self) -> Mapping[str, Shown]:
         """The latency up to saturation, and the effect of the spike."""
-        has_read_latency = self.limits and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
+        has_curve = bool(self.limits) and self.plan.design.latency.read is not None and math.isfinite(self.capacity)
         return {
-            "latency": LatencyByLoad(self) if has_read_latency else NotApplicable(),
+            "latency": LatencyByLoad(self) if has_curve else NotApplicable(),
             "spike": NotApplicable() if self.queue is None else self.queue,
         }
 
@@ -125,11 +125,11 @@ class LatencyByLoad(Shown):
 
     @cached_property
     def losses(self) -> tuple[Lost | None, ...]:
-        """The failures that are compared."""
+        """The distinct failures to compare. None stands for all nodes up."""
         return tuple(dict.fromkeys(limit.situation.lost for limit in self.headroom.limits))
 
     def to_frame(self, loads: int = 10) -> "pd.DataFrame":
-        """Return the read p99 in milliseconds up to saturation. It is infinite where a node is overloaded."""
+        """Return the read p99 in ms at `loads` evenly spaced rates up to saturation. Overload makes it infinite."""
         rates = np.linspace(1 / loads, 1.0, loads) * self.headroom.capacity
         table = {"requests_per_s": rates}
         for lost in self.losses:

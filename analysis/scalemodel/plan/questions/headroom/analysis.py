@@ -44,7 +44,7 @@ class HeadroomRow(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class HeadroomAnalysis(WholePlanAnalysis):
-    """The figures of `Headroom`, for a spike to a multiple of the peak that lasts some seconds."""
+    """The calculations behind `Headroom`. The load spike is `spike` times the peak, and lasts `duration` seconds."""
 
     spike: float
     duration: float
@@ -56,16 +56,16 @@ class HeadroomAnalysis(WholePlanAnalysis):
 
     @cached_property
     def limits(self) -> list[HeadroomRow]:
-        """The highest load of each situation in which the targets apply."""
+        """The highest load of each situation in which the targets apply. Empty if a failure would leave no nodes."""
         if cannot_lose(self.plan.design, self.plan.targets):
             return []
         rows = []
-        words = self.decision.words
+        wording = self.decision.words
         for limit in limits(self.decision.planned):
             situation = ClusterSituation.under(self.plan.workload, limit.situation)
             rate = limit.factor * situation.rate
-            above = words.reached(limit) if math.isfinite(limit.factor) else ""
-            rows.append(HeadroomRow(situation, rate, limit.target.metric.name, above=above))
+            consequence = wording.reached(limit) if math.isfinite(limit.factor) else ""
+            rows.append(HeadroomRow(situation, rate, limit.target.metric.name, above=consequence))
         return rows
 
     @cached_property
@@ -81,12 +81,18 @@ class HeadroomAnalysis(WholePlanAnalysis):
 
     @property
     def utilisation_at_lowest_limit(self) -> float:
-        """The mean CPU utilisation of the nodes at that limit, as monitoring shows it."""
+        """The mean CPU utilisation of the nodes at the rate of `lowest_limit`, as monitoring shows it."""
         limit = self.lowest_limit
         assert limit is not None
-        return limit.situation.then(self.model).under(limit.rate).cpu.mean_utilisation
+        model_in_situation = limit.situation.then(self.model)
+        return model_in_situation.under(limit.rate).cpu.mean_utilisation
 
     # ---- the spike
+
+    @property
+    def is_throttled(self) -> bool:
+        """Whether a provider limits each partition, and rejects excess requests instead of queueing them."""
+        return self.plan.design.placing.partition is not None
 
     @property
     def spike_backlog(self) -> float:
@@ -98,16 +104,18 @@ class HeadroomAnalysis(WholePlanAnalysis):
         """The requests that wait during the spike and after it; None where a cache serves any load."""
         if math.isinf(self.capacity):
             return None
-        design = self.plan.design
+        clients = self.plan.design.clients
         peak = self.plan.workload.load.peak()
-        timeout = math.inf if design.clients is None else design.clients.policy.timeout
-        backlog = 0.0 if design.placing.partition else min(self.spike_backlog, timeout * self.capacity)
+        timeout = math.inf if clients is None else clients.policy.timeout
+        max_wait = 0.0 if self.is_throttled else timeout
+        backlog = min(self.spike_backlog, max_wait * self.capacity)
+        # Model the spike and the draining of its backlog, with a margin at each end. Without spare capacity, the
+        # backlog never drains, so the modelled period is cut off.
         drain_time = backlog / (self.capacity - peak) if self.capacity > peak else 2 * hours
-        lead_time = min(self.duration, 10 * minutes)
-        spike = SpikeLoad(
-            peak, lead_time, self.duration, self.spike, period=self.duration + 1.1 * drain_time + 2 * lead_time
-        )
-        return overloaded(spike, self.capacity, timeout=0.0 if design.placing.partition else timeout)
+        margin = min(self.duration, 10 * minutes)
+        period = self.duration + 1.1 * drain_time + 2 * margin
+        load = SpikeLoad(peak, at=margin, duration=self.duration, factor=self.spike, period=period)
+        return overloaded(load, self.capacity, timeout=max_wait)
 
     @property
     def refused_share(self) -> float:

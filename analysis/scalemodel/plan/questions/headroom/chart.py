@@ -12,7 +12,7 @@ from ..charts import label
 from .analysis import HeadroomRow
 
 MAX_BAR_LENGTH = 1.5
-"""Share of the highest load at which a bar ends."""
+"""Bars are cut off at this multiple of the highest load that meets all targets."""
 
 
 def draw_limits(limits: Sequence[HeadroomRow], ax: "Axes | None") -> "Axes":
@@ -41,7 +41,8 @@ def draw_latency_by_load(table: "pd.DataFrame", plan: ClusterDescription, title:
     rates = table["requests_per_s"]
     p99_by_failure = table.drop(columns="requests_per_s")
     target = plan.targets.read_p99
-    axis_limit = 3 * max(1e3 * (target or 0.0), float(p99_by_failure.iloc[0].min()))
+    lowest_p99_ms = float(p99_by_failure.iloc[0].min())
+    axis_limit = 3 * max(1e3 * (target or 0.0), lowest_p99_ms)
     for name in p99_by_failure:  # an infinite p99 is clipped, so that its line leaves the chart at the top
         ax.plot(rates, np.minimum(p99_by_failure[name], 2 * axis_limit), label=str(name).removesuffix("_ms"))
     if target is not None:

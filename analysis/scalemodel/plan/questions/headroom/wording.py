@@ -17,18 +17,18 @@ from .analysis import HeadroomAnalysis, HeadroomRow
 
 
 def headroom_headline(analysis: Analysis) -> str:
-    """Return the verdict's sentence on the headroom, without a full stop."""
+    """Say how much the load can grow, or which target the plan already misses. The caller adds the full stop."""
     evaluation = analysis.evaluation
     if not evaluation.holds:
         return f"No headroom: {next(iter(evaluation.breaches), 'the plan misses its targets')}"
     text = headroom_text(evaluation.words, evaluation.limit, analysis.decision.data_factor)
-    if evaluation.outlook is not None and (past := evaluation.outlook.past_excess):
-        return f"{text} That is too little for another peak like that of {month_name(past.month)}"
+    if evaluation.outlook is not None and (past_peak := evaluation.outlook.past_excess):
+        return f"{text} That is too little for another peak like that of {month_name(past_peak.month)}"
     return text.removesuffix(".")
 
 
 def headroom_gist(analysis: Analysis) -> Gist:
-    """Return whether there is any headroom, and how much."""
+    """Summarise the answer, to detect whether other defaults would change it: is there headroom, and how much?"""
     decision = analysis.decision
     if not decision.holds:
         return Gist("none", "there is no headroom")
@@ -43,23 +43,26 @@ def findings(analysis: HeadroomAnalysis) -> tuple[str, ...]:
 
 
 def beyond_clause(limit: HeadroomRow) -> str:
-    """Describe what happens above a limit."""
+    """Describe what happens above a load limit, and name the failure to which the limit applies."""
     return f"{limit.above} with {down(limit.situation.lost)}" if limit.situation.lost else limit.above
 
 
 def _alert_text(analysis: HeadroomAnalysis) -> str:
+    """Advise an alert at the lowest rate that misses a target. Empty if there is no such rate."""
     limit = analysis.lowest_limit
     if limit is None:
         return ""
-    alert = alert_order(analysis.decision.outlook, f"at {format_count(limit.rate)} requests/s")
-    if not analysis.plan.design.placing.partition:
-        alert += f" ({format_share(analysis.utilisation_at_lowest_limit)} average node utilisation)"
-    return paragraph(f"{alert}.", Detail(f"At that load, {beyond_clause(limit)}."))
+    # "Set an alert at 80k requests/s", preceded by an alert on the data size if the data reaches a limit first.
+    advice = alert_order(analysis.decision.outlook, f"at {format_count(limit.rate)} requests/s")
+    if not analysis.is_throttled:
+        advice += f" ({format_share(analysis.utilisation_at_lowest_limit)} average node utilisation)"
+    return paragraph(f"{advice}.", Detail(f"At that load, {beyond_clause(limit)}."))
 
 
 def _spike_text(analysis: HeadroomAnalysis) -> str:
+    """Say whether the spike overloads the cluster, for how long, and what happens to the requests."""
     queue = analysis.spike_queue
-    unit = "partition" if analysis.plan.design.placing.partition else "node"
+    unit = "partition" if analysis.is_throttled else "node"
     spike = f"a {format_time(analysis.duration)} spike to {analysis.spike:g} times the peak load"
     if queue is None or not queue.overloaded:
         return f"The {unit}s can absorb {spike}."
@@ -67,21 +70,23 @@ def _spike_text(analysis: HeadroomAnalysis) -> str:
         return f"The busiest {unit} is overloaded at peak, even without a spike."
     effect: str = Detail(f"Requests wait up to {format_time(queue.longest_wait)}.")
     if queue.refused_share:
-        outcome = "are throttled" if unit == "partition" else "time out"
+        outcome = "are throttled" if analysis.is_throttled else "time out"
         effect = f"During the spike, {format_share(analysis.refused_share)} of requests {outcome}."
-    condition = _ignored_reaction(queue, analysis.plan.design.clients)
-    overload = joined(condition, f"{spike} overloads the {unit}s for {format_time(queue.overloaded)}")
-    return paragraph(sentence(overload), effect, _retry_warning(analysis) if condition else "")
+    caveat = _retry_caveat(queue, analysis.plan.design.clients)
+    overload = joined(caveat, f"{spike} overloads the {unit}s for {format_time(queue.overloaded)}")
+    return paragraph(sentence(overload), effect, _retry_warning(analysis) if caveat else "")
 
 
-def _ignored_reaction(queue: Overload, clients: Clients | None) -> str:
-    """Name what real clients would do during an overload, which its duration leaves out. Empty if nothing."""
-    if queue.refused_share:
-        return "without retries," if clients is not None and clients.policy.calls_per_request > 1 else ""
+def _retry_caveat(queue: Overload, clients: Clients | None) -> str:
+    """Return a caveat if real clients would time out or retry, which the queue model ignores. Otherwise empty."""
+    if queue.refused_share:  # the model already includes the timeouts
+        clients_retry = clients is not None and clients.policy.calls_per_request > 1
+        return "without retries," if clients_retry else ""
     return "without timeouts or retries," if queue.longest_wait > client_timeout(clients) else ""
 
 
 def _retry_warning(analysis: HeadroomAnalysis) -> str:
+    """Warn if retries keep the nodes overloaded after the spike. Otherwise empty."""
     if analysis.recovers_from_spike:
         return ""
     policy = analysis.clients.policy

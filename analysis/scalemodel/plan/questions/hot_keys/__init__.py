@@ -70,7 +70,8 @@ class HotKeys(Result):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the peak load of each hot key, and the number of sub-keys that it needs."""
-        shares_of_limit = self.keys / (self.keys[0] or 1.0) * self._analysis.hottest_key.share_of_limit
+        relative_to_hottest = self.keys / (self.keys[0] or 1.0)
+        shares_of_limit = relative_to_hottest * self._analysis.hottest_key.share_of_limit
         return pd.DataFrame(
             {
                 "key": self.names,
@@ -107,7 +108,8 @@ class Remedies(ExtraTable):
     @property
     def title(self) -> str:
         """The title, which names the situation."""
-        return f"Busiest {self.answer.unit}: {self.answer.worst[0].label}"
+        situation, _ = self.answer.worst
+        return f"Busiest {self.answer.unit}: {situation.label}"
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each remedy."""

@@ -29,16 +29,16 @@ MAX_KEYS_SHOWN = 10
 """The number of hot keys in the table."""
 
 LARGER_CACHE_FACTOR = 100
-"""A second cache for this many times the keys is compared."""
+"""Two caches are compared as remedies. The second holds this many times as many keys as the first."""
 
 MAX_LOAD_RATIO = 0.9
-"""A remedy is recommended if it reduces the load of the busiest node to below this share."""
+"""A remedy counts as helpful if it reduces the load of the busiest node to below this share of its planned load."""
 
 AS_PLANNED = "as it is"
 
 
 class HottestKey(NamedTuple):
-    """The most that one key needs of a node, as a share of the utilisation limit, and the situation as a phrase."""
+    """The highest load of one key on a node, as a share of the utilisation limit, and a phrase for when it occurs."""
 
     share_of_limit: float
     when: str
@@ -46,7 +46,7 @@ class HottestKey(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class HotKeyAnalysis(SubjectAnalysis):
-    """The figures of `HotKeys`. `cached_keys` is the number of hot keys that a cache would hold."""
+    """The calculations behind `HotKeys`. `cached_keys` is the number of hot keys that a cache would hold."""
 
     cached_keys: int
 
@@ -67,12 +67,13 @@ class HotKeyAnalysis(SubjectAnalysis):
     @property
     def key_rates(self) -> Floats:
         """Requests per second for each of the hottest keys at the peak."""
-        rates: Floats = self.peak.loaded.profile.hot[:, :MAX_KEYS_SHOWN].sum(axis=0) * self.peak.rate
+        read_and_write_shares = self.peak.loaded.profile.hot[:, :MAX_KEYS_SHOWN]
+        rates: Floats = read_and_write_shares.sum(axis=0) * self.peak.rate
         return rates
 
     @property
     def key_names(self) -> list[str]:
-        """The hottest keys by name, where the plan has it, or by rank."""
+        """A label for each hot key: the name of the plan's key with the same request rate, or else its rank."""
         unmatched_rates = {name: share * self.peak.rate for name, share in self.plan.design.hot_keys.items()}
         names = []
         for rank, rate in enumerate(self.key_rates, 1):
@@ -87,18 +88,18 @@ class HotKeyAnalysis(SubjectAnalysis):
         """The peak load of each hot key, as a share of the capacity of each node that holds it."""
         profile = self.peak.loaded.profile
         tables = self.plan.design.tables
-        hot_rates = profile.hot[:, :MAX_KEYS_SHOWN] * self.peak.rate
-        if tables.limits:
+        hot_rates = profile.hot[:, :MAX_KEYS_SHOWN] * self.peak.rate  # a row of reads/s and a row of writes/s
+        if tables.limits:  # a provider limits each partition, and the tightest limit counts
             return np.max([np.array(limit) @ hot_rates for limit in tables.limits], axis=0)
         work_per_request = work(tables)
         work_per_key = (
             work_per_request.hot_reads * reads + work_per_request.writes * writes for reads, writes in hot_rates.T
         )
-        operations = (
-            np.array([tables.shards.share @ side.max(axis=1) for side in work_per_key]) / self.plan.design.speed
-        )
+        # A key can be in any shard, so average the operations of its busiest replica over the shards.
+        operations = np.array([tables.shards.share @ by_replica.max(axis=1) for by_replica in work_per_key])
+        capacity_shares = operations / self.plan.design.speed
         # Convert shares of the operation capacity to shares of the resource that the hottest key uses most.
-        return operations * (self.peak.loaded.hottest / (self.peak.operations.hottest or 1.0))
+        return capacity_shares * (self.peak.loaded.hottest / (self.peak.operations.hottest or 1.0))
 
     @cached_property
     def hottest_key(self) -> HottestKey:
@@ -107,7 +108,7 @@ class HotKeyAnalysis(SubjectAnalysis):
 
     @property
     def hottest_key_utilisation(self) -> float:
-        """The same load as a share of a node's capacity."""
+        """The highest load of the hottest key, as a share of a node's capacity."""
         return self.hottest_key.share_of_limit * self.limit
 
     @property
@@ -118,8 +119,8 @@ class HotKeyAnalysis(SubjectAnalysis):
     @cached_property
     def worst(self) -> tuple[ClusterSituation, State]:
         """The situation with the busiest node, of those in which targets apply."""
-        binding_states = [(situation, state) for situation, state in self.states.items() if situation.asked]
-        return max(binding_states, key=lambda pair: pair[1].utilisation.median)
+        states_with_targets = [(situation, state) for situation, state in self.states.items() if situation.asked]
+        return max(states_with_targets, key=lambda pair: pair[1].utilisation.median)
 
     @property
     def key_overloads_node(self) -> bool:
@@ -130,7 +131,7 @@ class HotKeyAnalysis(SubjectAnalysis):
 
     @property
     def misses_own_target(self) -> bool:
-        """Whether the plan fails, and a key is too hot."""
+        """Whether the plan misses a target and a key is too hot, which makes the miss this question's concern."""
         return not self.decision.holds and (self.key_overloads_node or self.sub_keys_needed > 1)
 
     # ---- the remedies
@@ -143,6 +144,7 @@ class HotKeyAnalysis(SubjectAnalysis):
         return {AS_PLANNED: state} | {name: situation.of(Model(design, self.plan.workload)) for name, design in designs}
 
     def _designs_by_remedy(self) -> Iterator[tuple[str, Design]]:
+        """Yield the name and design of each remedy that the store allows: two caches, and reads from one replica."""
         design = self.plan.design
         popularity = self.plan.workload.popularity
         if design.cache is None and design.placing.cacheable and popularity is not None:
@@ -150,33 +152,36 @@ class HotKeyAnalysis(SubjectAnalysis):
                 if key_count < popularity.n:
                     remedy = hot_key_cache(key_count)
                     yield remedy.summary, remedy.apply(design)
-        if not (design.placing.led or design.placing.partition) and max(design.needed("reads").values()) > 1:
-            reads_at_one = Consistency(1, design.consistency.writes)
+        is_leaderless_cluster = not (design.placing.led or design.placing.partition)
+        if is_leaderless_cluster and max(design.needed("reads").values()) > 1:
+            reads_at_one = Consistency(reads=1, writes=design.consistency.writes)
             yield "reads from one replica, which may be stale", replace(design, consistency=reads_at_one)
 
     @cached_property
     def _helpful_remedies(self) -> list[str]:
-        """The remedies that clearly lower the load of the busiest node, those that meet its limit first."""
+        """The remedies that clearly relieve the busiest node. Those that bring it within the limit come first."""
         utilisations = {name: state.utilisation.median for name, state in self.states_by_remedy.items()}
         clearly_lower = MAX_LOAD_RATIO * utilisations[AS_PLANNED]
         helpful = [name for name, utilisation in utilisations.items() if utilisation < clearly_lower]
         return sorted(helpful, key=lambda name: utilisations[name] > self.limit)
 
     def _suggestion(self, remedy_name: str) -> KeyChange:
+        """Return a remedy as a change to the settings of the plan."""
         design = self.states_by_remedy[remedy_name].model.design
-        if design.cache is None or self.plan.design.cache is not None:
+        if design.cache is None or self.plan.design.cache is not None:  # the remedy adds no cache
             return KeyChange(CONSISTENCY, "reads from one replica", self.keys_of(design), STALE_READS)
         remedy = hot_key_cache(round(design.cache.size))
         return KeyChange(remedy.move, remedy.summary, remedy.change, remedy.tradeoff)
 
     @cached_property
     def _choice_and_fix(self) -> tuple[str | None, Fix[ClusterModel] | None]:
-        """The first helpful remedy that meets the targets for less than nodes alone, if a key overloads its nodes."""
-        for name in self._helpful_remedies if self.key_overloads_node else ():
-            fix = self.checked_fix(self._suggestion(name))
-            plain_fix = nodes_alone(self.decision)
-            if fix is not None and (plain_fix is None or saves(fix, plain_fix)):
-                return name, fix
+        """The best remedy, with its change if a key overloads a node and the remedy is cheaper than adding nodes."""
+        if self.key_overloads_node:
+            for name in self._helpful_remedies:
+                fix = self.checked_fix(self._suggestion(name))
+                more_nodes = nodes_alone(self.decision)
+                if fix is not None and (more_nodes is None or saves(fix, more_nodes)):
+                    return name, fix
         return next(iter(self._helpful_remedies), None), None
 
     @property
@@ -186,7 +191,7 @@ class HotKeyAnalysis(SubjectAnalysis):
 
     @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the recommended remedy."""
+        """The change to the plan that applies the recommended remedy, or None if no remedy is recommended."""
         return self._choice_and_fix[1]
 
     @property

@@ -30,9 +30,9 @@ def draw_remedies(hot: HotKeyAnalysis, title: str, ax: "Axes | None") -> "Axes":
 
     ax = axes(ax, height=1.5 + 0.45 * len(hot.states_by_remedy))
     rows = [
-        (row_label(name), 100 * busiest_load * state.rate / hot.plan.design.speed)
+        (row_label(name), 100 * operations_per_request * state.rate / hot.plan.design.speed)
         for name, state in hot.states_by_remedy.items()
-        for busiest_load in state.loaded.profile.most
+        for operations_per_request in state.loaded.profile.most  # of the busiest node, in each placement
     ]
     sns.pointplot(
         pd.DataFrame(rows, columns=["remedy", "utilisation"]),

@@ -27,7 +27,7 @@ def _demand_clause(hot: HotKeyAnalysis) -> str:
 
 
 def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
-    """Advise the best remedy, or name it as the alternative to the verdict's recommendation."""
+    """Advise the best remedy. If the plan's evaluation recommends another change, name the remedy as an alternative."""
     situation, state = hot.worst
     before = format_share(state.utilisation.median)
     after = format_share(situation.of(fix.model.model).utilisation.median)
@@ -45,7 +45,7 @@ def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
 
 
 def _chance_clause(chance: float | None) -> str:
-    """State the chance of an option, where it can fail because of the nodes that hold the hot keys."""
+    """State the chance that a change meets the targets, if an unlucky placement of the hot keys could defeat it."""
     is_sure = chance is None or chance >= DEFAULT_CONFIDENCE
     return "" if is_sure else f", with a chance of {chance:.0%} to meet the targets"
 
@@ -67,7 +67,7 @@ def findings(hot: HotKeyAnalysis) -> tuple[str, ...]:
 
 
 def gist(hot: HotKeyAnalysis) -> Gist:
-    """Return the advised remedy, or else how hot the hottest key is."""
+    """Summarise the answer, to detect whether other defaults would change it: the remedy, or the hottest key's load."""
     if change := change_gist(hot):
         return change
     choice = hot.sub_keys_needed > 1, hot.key_overloads_node
@@ -75,7 +75,7 @@ def gist(hot: HotKeyAnalysis) -> Gist:
 
 
 def change_heading(hot: HotKeyAnalysis) -> str:
-    """Return the word before the keys of the remedy."""
+    """Return the word that introduces the remedy's settings in the answer."""
     return "Change" if hot.proposed_fix_is_recommended else "Alternative"
 
 

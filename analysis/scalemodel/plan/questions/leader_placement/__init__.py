@@ -27,7 +27,7 @@ class LeaderPlacement(Result):
     ----------
     plan : Plan
     homes : tuple of LeaderRegion
-        The region where the leader is now comes first.
+        The candidate regions. The leader's current region comes first.
     """
 
     plan: ClusterDescription = field(repr=False)
@@ -62,8 +62,8 @@ class LeaderPlacement(Result):
         return pd.DataFrame(
             {
                 "leader_in": candidate.region,
-                "read_p50_ms": 1e3 * candidate.mean(1.0),
-                "write_p50_ms": 1e3 * candidate.mean(0.0),
+                "read_p50_ms": 1e3 * candidate.mean(reading=1.0),
+                "write_p50_ms": 1e3 * candidate.mean(reading=0.0),
                 "request_p50_ms": 1e3 * candidate.mean(self.reading),
                 "targets": "missed" if candidate.missed else "met",
             }
@@ -83,7 +83,7 @@ class LeaderPlacement(Result):
 
 @question("leader-placement")
 def leader_placement(plan: ClusterDescription) -> Result:
-    """Compare the regions in which the leader may be."""
+    """Compare the regions in which the leader can run, if the store has a leader and several regions."""
     design = plan.design
     if not design.placing.led:
         return DoesNotApply(plan, "any replica accepts writes, so there is no leader to place", "consistency")

@@ -15,7 +15,7 @@ from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import SubjectAnalysis, first_missed_target
 
 MAX_LATENCY_RATIO = 0.98
-"""Another region is recommended if it reduces the median latency to at most this share."""
+"""Another region counts as faster if its median latency is below this share of the current region's."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -38,17 +38,18 @@ class LeaderRegion:
 
     @cached_property
     def seconds(self) -> Mapping[str, tuple[float, float]]:
-        """The median read and write of the clients in each region, at the peak."""
+        """The median (read, write) latency in seconds at peak, by client region. NaN without such requests."""
         loaded_cluster = Model(self.design, self.plan.workload).under(self.plan.workload.load.peak()).loaded
         medians = {}
         for i, region in enumerate(self.design.regions):
             latencies = loaded_cluster.reads_from(i), loaded_cluster.writes_from(i)
             read, write = (math.nan if latency is None else float(latency.quantile(0.5)) for latency in latencies)
             medians[region] = read, write
-        return {region: medians[region] for region in self.plan.design.regions}
+        return {region: medians[region] for region in self.plan.design.regions}  # in the same order for all candidates
 
     def mean(self, reading: float) -> float:
-        """Return the traffic-weighted mean of the regions' median latencies, for a read fraction."""
+        """Return the traffic-weighted mean of the regions' median latencies, if `reading` is the share of reads."""
+        # Terms without requests are left out, because their latency can be NaN or infinite.
         return math.fsum(
             share * ((reading * read if reading else 0.0) + ((1 - reading) * write if reading < 1 else 0.0))
             for share, (read, write) in zip(request_shares(self.plan.design), self.seconds.values(), strict=True)
@@ -63,7 +64,7 @@ class LeaderRegion:
 
 @dataclass(frozen=True, eq=False, repr=False)
 class LeaderAnalysis(SubjectAnalysis):
-    """The figures of `LeaderPlacement`. The first of the `candidates` is the region where the leader is now."""
+    """The calculations behind `LeaderPlacement`. The first of the `candidates` is the leader's current region."""
 
     candidates: tuple[LeaderRegion, ...]
 
@@ -71,7 +72,7 @@ class LeaderAnalysis(SubjectAnalysis):
 
     @property
     def current(self) -> LeaderRegion:
-        """The region of the plan."""
+        """The leader's current region."""
         return self.candidates[0]
 
     @property
@@ -96,11 +97,12 @@ class LeaderAnalysis(SubjectAnalysis):
 
     @cached_property
     def _choice_and_fix(self) -> tuple[LeaderRegion, Fix[ClusterModel] | None]:
-        """The fastest region that is worth the move and passes the checks, or else today's."""
+        """The fastest region that is worth the move and meets all targets, with its change. Otherwise today's."""
         for candidate in self.ranked:
             if candidate is not self.current and self._is_worth_moving_to(candidate):
                 tradeoff = f"requests from {self.current.region} take longer"
-                label = f"the {self.plan.design.placing.head} in {candidate.region}"
+                leader_term = self.plan.design.placing.head
+                label = f"the {leader_term} in {candidate.region}"
                 if fix := self.checked_fix(KeyChange(LEADER_REGION, label, self.keys_of(candidate.design), tradeoff)):
                     return candidate, fix
         return self.current, None
@@ -117,5 +119,10 @@ class LeaderAnalysis(SubjectAnalysis):
 
 
 def request_shares(design: Design) -> tuple[float, ...]:
-    """Return the share of the requests that each region sends."""
+    """Return the share of the requests that each region sends. By default, the shares are equal."""
     return design.sent_from or (1 / len(design.regions),) * len(design.regions)
+
+
+def write_p50_by_client_region(candidate: LeaderRegion) -> dict[str, float]:
+    """Return the median write latency in seconds from each region, with the leader in the candidate region."""
+    return {region: write_p50 for region, (_, write_p50) in candidate.seconds.items()}

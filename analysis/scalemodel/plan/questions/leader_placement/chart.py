@@ -7,7 +7,7 @@ import numpy as np
 from ...._base.lazy import Axes, pd
 from ....display import axes, format_share, format_time
 from ..charts import coloured_table
-from .analysis import LeaderAnalysis, request_shares
+from .analysis import LeaderAnalysis, request_shares, write_p50_by_client_region
 
 
 def draw_write_latencies(leader: LeaderAnalysis, ax: "Axes | None") -> "Axes":
@@ -16,7 +16,7 @@ def draw_write_latencies(leader: LeaderAnalysis, ax: "Axes | None") -> "Axes":
     rows = [f"{candidate.region}{' (now)' if candidate is leader.current else ''}" for candidate in leader.ranked]
     shares = zip(design.regions, request_shares(design), strict=True)
     columns = [f"{region}\n{format_share(share)}" for region, share in shares]
-    write_ms = np.array([[1e3 * write for _, write in candidate.seconds.values()] for candidate in leader.ranked])
+    write_ms = 1e3 * np.array([list(write_p50_by_client_region(candidate).values()) for candidate in leader.ranked])
     frame = pd.DataFrame(np.where(np.isfinite(write_ms), write_ms, np.nan), rows, columns)
     texts = frame.map(lambda ms: format_time(ms / 1e3) if math.isfinite(ms) else "fails")
     ax = axes(ax, height=1.8 + 0.45 * len(rows))

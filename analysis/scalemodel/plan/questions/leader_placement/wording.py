@@ -6,7 +6,7 @@ from ....display import format_time
 from ...values.note import Note, assumed
 from ..advice import AnswerWording, change_gist, resize_clause, verdict_gist
 from ..answer_estimates import Gist
-from .analysis import LeaderAnalysis, LeaderRegion
+from .analysis import LeaderAnalysis, LeaderRegion, write_p50_by_client_region
 
 
 def headline(leader: LeaderAnalysis) -> str:
@@ -31,7 +31,7 @@ def findings(leader: LeaderAnalysis) -> tuple[str, ...]:
 
 
 def _write_range_text(candidate: LeaderRegion) -> str:
-    write_p50 = {region: write for region, (_, write) in candidate.seconds.items()}
+    write_p50 = write_p50_by_client_region(candidate)
     nearest = min(write_p50, key=write_p50.__getitem__)
     farthest = max(write_p50, key=write_p50.__getitem__)
     return (
@@ -41,7 +41,7 @@ def _write_range_text(candidate: LeaderRegion) -> str:
 
 
 def _comparison_text(leader: LeaderAnalysis) -> str:
-    """Compare the recommended region with today's, or with the next best if it is today's."""
+    """Compare the recommended region with the current one. If the leader stays, compare with the fastest other one."""
     best = leader.best
     other = next(candidate for candidate in (leader.current, *leader.ranked) if candidate is not best)
     other_p50 = leader.mean_p50(other)
@@ -53,7 +53,7 @@ def _comparison_text(leader: LeaderAnalysis) -> str:
 
 
 def gist(leader: LeaderAnalysis) -> Gist:
-    """Return the advised move, or else whether the plan passes."""
+    """Summarise the answer, to detect whether other defaults would change it: the move, or whether targets are met."""
     return change_gist(leader) or verdict_gist(leader)
 
 

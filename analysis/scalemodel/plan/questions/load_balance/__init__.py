@@ -70,16 +70,14 @@ class LoadBalance(Result):
         """Return the utilisation of the two busiest nodes, the median node and the least busy node, in percent."""
         node_count = len(self.busy)
         ranks = {"busiest": 0, "second busiest": 1, "median": node_count // 2, "least busy": node_count - 1}
-        # In a small cluster, several names have the same rank. Keep the first.
-        ranks = {
-            name: rank
-            for name, rank in ranks.items()
-            if rank < node_count and list(ranks.values()).index(rank) == list(ranks).index(name)
-        }
-        positions = list(ranks.values())
+        name_by_rank: dict[int, str] = {}
+        for name, rank in ranks.items():
+            if rank < node_count:
+                name_by_rank.setdefault(rank, name)  # in a small cluster, several names have the same rank
+        positions = list(name_by_rank)
         return pd.DataFrame(
             {
-                self.unit: ranks.keys(),
+                self.unit: list(name_by_rank.values()),
                 "utilisation_percent": 100 * self.busy[positions],
                 "if_all_keys_were_equally_popular_percent": 100 * self.busy_if_alike[positions],
             }
@@ -103,7 +101,7 @@ class Tokens(ExtraTable):
     ----------
     answer : LoadBalance
     ways : mapping of str to mapping
-        Options of the placement, by name.
+        The placement options of each token assignment, by its name, such as "16 random tokens".
     now : str
         The name of the plan's token assignment.
     """

@@ -23,7 +23,7 @@ MAX_EVEN_EXCESS = 0.1
 
 
 class BalanceAnalysis(SubjectAnalysis):
-    """The figures of `LoadBalance`. Lists of utilisations are at peak, and start with the busiest node."""
+    """The calculations behind `LoadBalance`. Lists of utilisations are at peak, and start with the busiest node."""
 
     suggested_moves = (TOKENS, REBALANCING, PARTITIONS)
 
@@ -43,19 +43,20 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @property
     def empty_primaries(self) -> int:
-        """The primaries of the plan's listing that have no slots."""
+        """The number of primaries without hash slots, if the plan imports the node list of a running cluster."""
         return _empty_primaries(self.plan.design)
 
     def utilisations_in(self, state: State) -> Floats:
-        """Return the utilisation of each node in a state, as the median over the placements of the hot keys."""
+        """Return the utilisations of the nodes, the busiest first. Each rank is a median over hot key placements."""
         profile = state.loaded.profile
         design = state.model.design
         tables = design.tables
-        if tables.limits:
+        # `by_placement` has a row for each random placement of the hot keys, and a column for each node.
+        if tables.limits:  # a provider limits each partition
             by_placement = limits_used(tables, profile.hot, profile.others, profile.where) * state.rate
         else:
             by_placement = profile.loads * state.rate / design.speed
-            if self.reads_from_primaries:
+            if self.reads_from_primaries:  # keep only the primaries, and add zeros for those without slots
                 by_placement = np.pad(by_placement[:, tables.leaders], ((0, 0), (0, _empty_primaries(design))))
         busiest_first = -np.sort(-by_placement, axis=1)
         median_row = round(0.5 * (len(busiest_first) - 1))  # as in `Profile.busiest`
@@ -68,7 +69,7 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @cached_property
     def utilisations_with_many_keys(self) -> Floats:
-        """The same total load, spread over countless equally popular keys."""
+        """The utilisations if the same total load had countless equally popular keys, so only placement matters."""
         workload = replace(self.plan.workload, popularity=None)
         design = replace(self.plan.design, cache=None, hot_keys={})
         utilisations = self.utilisations_in(Model(design, workload).under(self.peak.rate))
@@ -88,11 +89,12 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @property
     def has_uniform_keys(self) -> bool:
-        """Whether the plan has a number of keys that are equally popular."""
+        """Whether the plan states a finite set of keys, all equally popular."""
         popularity = self.plan.workload.popularity
         if popularity is None or self.plan.design.hot_keys:
             return False
-        return bool(popularity.pmf(0) * popularity.n < 1 + 1e-6)
+        hottest_to_mean = popularity.pmf(0) * popularity.n
+        return bool(hottest_to_mean < 1 + 1e-6)
 
     @property
     def is_even(self) -> bool:
@@ -105,7 +107,7 @@ class BalanceAnalysis(SubjectAnalysis):
         return excess_of(self.utilisations_with_uniform_keys) < self.excess / 2
 
     @property
-    def hot_keys_add_to_it(self) -> bool:
+    def hot_keys_add_imbalance(self) -> bool:
         """Whether equally popular keys would clearly relieve the busiest node."""
         return bool(self.utilisations[0] > (1 + MAX_EVEN_EXCESS) * self.utilisations_with_uniform_keys[0])
 
@@ -116,16 +118,17 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @property
     def is_only_assumed_even(self) -> bool:
-        """Whether the plan lists a running ring without its ranges, and the assumed ones are even."""
+        """Whether the load looks even, but the imported node list does not say how much data each node owns."""
         design = self.plan.design
-        has_unknown_ring = design.listed is not None and design.listed.tokens_per_node > 0 and not design._listed_ring
-        return has_unknown_ring and design.nodes > design.replicas and self.is_even
+        imports_ring = design.listed is not None and design.listed.tokens_per_node > 0
+        has_unknown_ownership = imports_ring and not design._listed_ring
+        return has_unknown_ownership and design.nodes > design.replicas and self.is_even
 
     @property
     def misses_own_target(self) -> bool:
         """Whether a node is too busy or too full, and the placement is uneven."""
-        is_too_full = any(check.target.metric.name in ("utilisation", "disk") for check in self.decision.missed)
-        return is_too_full and not self.is_even and not self.is_due_to_hot_keys
+        is_too_busy_or_full = any(check.target.metric.name in ("utilisation", "disk") for check in self.decision.missed)
+        return is_too_busy_or_full and not self.is_even and not self.is_due_to_hot_keys
 
     # ---- the change
 
@@ -135,8 +138,8 @@ class BalanceAnalysis(SubjectAnalysis):
         return token_choices(self.peak)
 
     @cached_property
-    def cure(self) -> KeyChange | None:
-        """The change that clearly reduces the load of the busiest node, on the same nodes."""
+    def balancing_change(self) -> KeyChange | None:
+        """The first change that clearly relieves the busiest node: other tokens, an even layout or other partitions."""
         if self.token_choices is not None and (new_tokens := self.token_choices.better_change) is not None:
             return new_tokens
         design = self.plan.design
@@ -150,22 +153,22 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @cached_property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The cure, if the plan meets its targets with it."""
-        return None if self.cure is None else self.checked_fix(self.cure)
+        """The balancing change with the nodes that it needs, if the plan then meets all targets."""
+        return None if self.balancing_change is None else self.checked_fix(self.balancing_change)
 
     @property
-    def fixed_peak(self) -> State | None:
-        """The cluster at its peak with that change."""
+    def peak_after_fix(self) -> State | None:
+        """The cluster at peak load with `proposed_fix`, or None if there is no fix."""
         return None if self.proposed_fix is None else self.proposed_fix.model.model.under(self.peak.rate)
 
     @property
     def proposed_fix_is_optional(self) -> bool:
-        """Whether the change is to the partitions. Their keys move, which a plan that passes need not risk."""
-        return self.cure is not None and self.cure.move.name == PARTITIONS.name
+        """Whether the fix changes the partition count. That moves keys, a needless risk if all targets are met."""
+        return self.balancing_change is not None and self.balancing_change.move.name == PARTITIONS.name
 
 
 def excess_of(utilisations: Floats) -> float:
-    """Return the share by which the first of some utilisations exceeds their mean."""
+    """Return the share by which the busiest node exceeds the mean, given utilisations in descending order."""
     return float(utilisations[0] / utilisations.mean() - 1)
 
 

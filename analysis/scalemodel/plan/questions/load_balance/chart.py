@@ -20,11 +20,12 @@ def draw_utilisations(balance: BalanceAnalysis, ax: "Axes | None") -> "Axes":
     ax.fill_between(rank, uniform, planned, color=PALETTE[1], alpha=0.15, linewidth=0)
     ax.plot(rank, planned, marker=marker, markersize=4, color=PALETTE[1], label="planned key popularity")
     ax.plot(rank, uniform, marker=marker, markersize=4, color=PALETTE[0], label="uniform key popularity")
-    fixed_peak = balance.fixed_peak
-    if balance.cure and fixed_peak and fixed_peak.model.design.nodes == balance.plan.design.nodes:
-        better_tokens = balance.token_choices and balance.token_choices.better_choice
-        label = f"planned key popularity, {better_tokens or balance.cure.label}"
-        ax.plot(rank, 100 * balance.utilisations_in(fixed_peak), color=PALETTE[2], label=label)
+    peak_after_fix = balance.peak_after_fix
+    change = balance.balancing_change
+    if change and peak_after_fix and peak_after_fix.model.design.nodes == balance.plan.design.nodes:
+        better_tokens = None if balance.token_choices is None else balance.token_choices.better_choice
+        label = f"planned key popularity, {better_tokens or change.label}"
+        ax.plot(rank, 100 * balance.utilisations_in(peak_after_fix), color=PALETTE[2], label=label)
     plural = "primaries" if balance.unit == "primary" else f"{balance.unit}s"
     ax.set(xlabel=f"{plural}, ranked by load", ylabel="utilisation at peak (%)")
     ax.set_ylim(0, 110 * max(balance.utilisations[0], 1e-9))

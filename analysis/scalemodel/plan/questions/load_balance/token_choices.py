@@ -17,25 +17,25 @@ from ...cluster_model.state.state import State
 from ..ring import fullest_node_ratios, fullest_region, with_options
 
 MAX_LOAD_RATIO = 0.95
-"""A change is recommended if it reduces the busiest node's load to below this share."""
+"""A change is recommended if it reduces the busiest node's load to below this share of its planned load."""
 
-EVEN_TOKENS = 16
+DEFAULT_NUM_TOKENS = 16
 """Cassandra's default number of tokens, with which its allocator balances a ring."""
 
 LISTED_TOKENS = "the listed tokens"
-
+"""The name of the assignment that a plan imports from a running cluster."""
 MORE_TOKENS_FACTOR = 16
-"""One alternative has this many times the random tokens, or as many times fewer if the store allows no more."""
+"""One alternative multiplies the tokens per node by this factor, or divides them if the store allows no more."""
 
 
 @dataclass(frozen=True, eq=False)
 class TokenChoices(Watched):
-    """Some token assignments for a cluster.
+    """A comparison of token assignments by the data on the fullest node and the load on the busiest node.
 
     Attributes
     ----------
     peak : State
-        The cluster as planned.
+        The cluster as planned, at peak load.
     options_by_name : mapping of str to mapping
         The options of the placement: ``{"16 random tokens": {"num_tokens": 16, "allocation": "random"}}``.
     current : str
@@ -47,6 +47,7 @@ class TokenChoices(Watched):
     current: str
 
     def _with_tokens(self, design: Design, name: str) -> Design:
+        """Return a design with the named token assignment in place of any imported ring."""
         return with_options(replace(design, listing=None), self.options_by_name[name])
 
     def fullest_with(self, name: str) -> Floats:
@@ -56,7 +57,7 @@ class TokenChoices(Watched):
 
     @cached_property
     def fullest_by_name(self) -> Mapping[str, Floats]:
-        """The data on the fullest node as a multiple of the mean, for each random token assignment."""
+        """The data on the fullest node as a multiple of the mean, for each assignment and each of its random draws."""
         return {name: self.fullest_with(name) for name in self.options_by_name}
 
     @property
@@ -71,7 +72,7 @@ class TokenChoices(Watched):
 
     @cached_property
     def busiest_by_name(self) -> Mapping[str, float]:
-        """Utilisation of the busiest node at the peak."""
+        """The utilisation of the busiest node at peak, for each assignment."""
         return {name: self._peak_with(name).utilisation.median for name in self.options_by_name}
 
     @property
@@ -83,7 +84,7 @@ class TokenChoices(Watched):
 
     @property
     def better_change(self) -> KeyChange | None:
-        """The move to that assignment."""
+        """The change to the plan's settings that selects `better_choice`, or None."""
         if self.better_choice is None:
             return None
         design = self.peak.model.design
@@ -113,23 +114,24 @@ def token_choices(peak: State) -> TokenChoices | None:
 
 
 def _cassandra_choices(peak: State) -> TokenChoices:
-    """Return allocated tokens if the allocator works for the plan's racks, and random tokens in two numbers."""
+    """Return two counts of random tokens, preceded by allocated tokens if the allocator works for the plan's racks."""
     design = peak.model.design
     placing = design.placing
-    is_listed = design._listed_ring is not None
-    count = EVEN_TOKENS if is_listed else int(placing.options.get("num_tokens", EVEN_TOKENS))
+    imports_ring = design._listed_ring is not None
+    count = DEFAULT_NUM_TOKENS if imports_ring else int(placing.options.get("num_tokens", DEFAULT_NUM_TOKENS))
     other_count = MORE_TOKENS_FACTOR * count
     if other_count > MAX_TOKENS:
         other_count = count // MORE_TOKENS_FACTOR
     settings = [(count, "random"), (other_count, "random")]
-    allocation = placing.options.get("allocation", "random")
+    allocation = placing.options.get("allocation", "random")  # "replicas" selects the token allocator
     has_allocator = allocation == "replicas" or placing.system != "scylladb"
-    if has_allocator and placing.allocates(design.zones, next(iter(design.held.values()))):
-        settings = [(max(count, EVEN_TOKENS), "replicas"), (count, "replicas"), *settings]
+    replicas_in_first_region = next(iter(design.held.values()))
+    if has_allocator and placing.allocates(design.zones, replicas_in_first_region):
+        settings = [(max(count, DEFAULT_NUM_TOKENS), "replicas"), (count, "replicas"), *settings]
     else:
         allocation = "random"
     options_by_name = {_name(tokens, way): {"num_tokens": tokens, "allocation": way} for tokens, way in settings}
-    if is_listed:
+    if imports_ring:
         return TokenChoices(peak, {LISTED_TOKENS: {}, **options_by_name}, current=LISTED_TOKENS)
     return TokenChoices(peak, options_by_name, current=_name(count, allocation))
 

@@ -21,10 +21,10 @@ def headline(balance: BalanceAnalysis) -> str:
             "The balance is unknown, because the node list does not say how much data each node owns: "
             "use nodetool status KEYSPACE"
         )
-    if balance.cure is not None and (fixed_peak := balance.fixed_peak) is not None:
-        before, after = (format_share(state.utilisation.median) for state in (balance.peak, fixed_peak))
+    if balance.balancing_change is not None and (peak_after_fix := balance.peak_after_fix) is not None:
+        before, after = (format_share(state.utilisation.median) for state in (balance.peak, peak_after_fix))
         effect = f"peak utilisation of the busiest node drops from {before} to {after}"
-        return f"Use {balance.cure.label}{resize_clause(balance)}: {effect}"
+        return f"Use {balance.balancing_change.label}{resize_clause(balance)}: {effect}"
     excess = _excess_clause(balance)
     if balance.is_even:
         return f"The load is even: {excess}"
@@ -32,7 +32,7 @@ def headline(balance: BalanceAnalysis) -> str:
         return f"The imbalance comes from hot keys, not from data placement: {excess}"
     if balance.is_due_to_chance:
         return f"The imbalance comes from chance, because there are few keys per {balance.unit}: {excess}"
-    if balance.hot_keys_add_to_it:
+    if balance.hot_keys_add_imbalance:
         return f"The imbalance comes from both hot keys and data placement: {excess}"
     return f"The load is uneven: {excess}"
 
@@ -75,13 +75,15 @@ def _layout_text(balance: BalanceAnalysis) -> str:
     if evening_partitions(design):
         owners = "shards" if design.in_groups else "nodes"
         return f"The number of partitions, {placing.partitions:,}, is not a multiple of the {owners}."
-    if len(design.regions) > 1 and placing.led and not (placing.everywhere or placing.hosted or placing.partition):
+    is_provider_managed = placing.hosted or placing.partition
+    has_leader_per_shard = placing.led and not placing.everywhere
+    if len(design.regions) > 1 and has_leader_per_shard and not is_provider_managed:
         return f"Every {placing.head} is in {design.regions[0]}."
     return ""
 
 
 def _even_keys_text(balance: BalanceAnalysis) -> str:
-    """State the load of the busiest node if the keys played no part."""
+    """State the load that the busiest node would have with many equally popular keys."""
     excess = excess_of(balance.utilisations_with_many_keys)
     condition = "With many more keys" if balance.is_due_to_chance else "If all keys were equally popular"
     load = "the average load" if excess < MIN_EXCESS_SHOWN else f"{format_share(excess)} more load than the average"
@@ -91,7 +93,7 @@ def _even_keys_text(balance: BalanceAnalysis) -> str:
 
 
 def gist(balance: BalanceAnalysis) -> Gist:
-    """Return the advised change, or else the kind of imbalance."""
+    """Summarise the answer, to detect whether other defaults would change it: the change, or the kind of imbalance."""
     if change := change_gist(balance):
         return change
     if balance.is_only_assumed_even:

@@ -101,6 +101,7 @@ class Disks(ExtraTable):
 
     @property
     def _unit(self) -> str:
+        """The unit of the columns: percent of a disk if the usage is known, or else of the mean data per node."""
         return "percent" if self.answer.disk_now is not None else "percent_of_the_mean_node"
 
     @property
@@ -126,12 +127,13 @@ class Disks(ExtraTable):
 def moving_data(plan: ClusterDescription, bandwidth: float | None) -> Result:
     """Estimate the data that moves when a node fails or joins."""
     placing = plan.design.placing
-    rate = bandwidth if bandwidth is not None else plan.design.bandwidth or DEFAULT_BANDWIDTH
-    _check.positive(rate, "bandwidth", " of bytes per second")
+    if bandwidth is None:
+        bandwidth = plan.design.bandwidth or DEFAULT_BANDWIDTH
+    _check.positive(bandwidth, "bandwidth", " of bytes per second")
     if placing.everywhere:
         return DoesNotApply(plan, "every node holds all data, so nothing is rebalanced", "failover")
     if placing.hosted or placing.partition:
         return DoesNotApply(plan, "the provider rebalances the data", "headroom")
     if placing.successors:
         return DoesNotApply(plan, "replacement nodes start empty, so no data moves", "headroom")
-    return MovingData(plan, rate)
+    return MovingData(plan, bandwidth)

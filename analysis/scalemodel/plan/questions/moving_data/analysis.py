@@ -31,16 +31,21 @@ DEFAULT_DATA_BYTES = 1e12
 """The size of one replica if the plan does not set it. Durations are then per terabyte."""
 
 CATCH_UP_FACTOR = 2
-"""The multiple of the ingest for which the time to catch up is given, where the plan's bandwidth is too low."""
+"""If a Kafka broker never catches up, the answer also gives the time at this multiple of the minimum bandwidth."""
 
 SPARE_STEPS = 2
-"""Steps of growth that are tried beyond the proportional size, for the lost node and for rounding."""
+"""The search for a node count goes this many growth steps past its estimate, for the lost node and for rounding."""
 
 
 class Copying(NamedTuple):
-    """The data copied after a change: the total bytes, and the seconds that each node spends copying.
+    """The data that is copied after a node fails or joins.
 
-    The seconds are infinite for a broker that never catches up.
+    Attributes
+    ----------
+    moved : float
+        The bytes that all nodes receive together.
+    seconds : float64[nodes]
+        The time that each node spends copying. It is infinite for a Kafka broker that never catches up.
     """
 
     moved: float
@@ -54,7 +59,7 @@ class Copying(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class CopyingAnalysis(SubjectAnalysis):
-    """The figures of `MovingData`, which documents the bandwidth. A backlog is the copying without new writes."""
+    """The calculations behind `MovingData`, for a streaming `bandwidth` in bytes per second per node."""
 
     bandwidth: float
 
@@ -86,39 +91,44 @@ class CopyingAnalysis(SubjectAnalysis):
     @cached_property
     def failure(self) -> Copying:
         """The data copied after the node failure that fills another disk the most."""
-        return self._catching_up(self._failure_backlog)
+        return self._slowed_by_writes(self._failure_without_writes)
 
     @cached_property
     def growth(self) -> Copying:
         """The data copied when a node joins, or a shard if the store grows by shards."""
-        return self._catching_up(self._growth_backlog)
+        return self._slowed_by_writes(self._growth_without_writes)
 
     @cached_property
-    def _failure_backlog(self) -> Copying:
+    def _failure_without_writes(self) -> Copying:
+        """The copying after a node failure, if no writes arrive meanwhile."""
         if self.throttles_only_senders:
             return self._streaming_from_survivors()
         if self.disks is None or self.advises_replacement:
-            node_bytes = self.data * float(self.plan.design.tables.held.max())
-            receivers = self._shard_receivers
-            return Copying(node_bytes, np.full(max(receivers, 2), node_bytes / receivers) / self.bandwidth)
+            node_bytes = self._fullest_node_bytes
+            receivers = self._receiver_count
+            copying_nodes = max(receivers, 2)  # a single receiver keeps one sender busy for as long
+            return Copying(node_bytes, np.full(copying_nodes, node_bytes / receivers) / self.bandwidth)
         failed_node = self.disks.worst_failure
         transfer = self._removal(failed_node)
         return Copying(float(transfer.received.sum()), transfer.seconds[np.array(transfer.nodes) != failed_node])
 
     @cached_property
-    def _growth_backlog(self) -> Copying:
+    def _growth_without_writes(self) -> Copying:
+        """The copying to a new node or shard, if no writes arrive meanwhile."""
         region = fullest_region(self.plan.design)
         if self.grows_by_shards:
             shards = region.nodes // region.replicas
             new_shard_bytes = self.data / (shards + 1)
-            return Copying(
-                new_shard_bytes * region.replicas,
-                np.append(np.full(shards, new_shard_bytes / shards), new_shard_bytes) / self.bandwidth,
-            )
+            sent_bytes = np.full(shards, new_shard_bytes / shards)  # each existing shard gives an equal part
+            return Copying(new_shard_bytes * region.replicas, np.append(sent_bytes, new_shard_bytes) / self.bandwidth)
         ring = self._ring
         data_movement = movement(ring, one_more(ring), region.replicas, spread=spread_level(region))
         transfer = rebalance_time(data_movement, region.replicas * self.data, self.bandwidth, self._receive_bandwidth)
         return Copying(float(transfer.received.sum()), transfer.seconds)
+
+    @property
+    def _fullest_node_bytes(self) -> float:
+        return self.data * float(self.plan.design.tables.held.max())
 
     @cached_property
     def _ring(self) -> Placement:
@@ -133,26 +143,28 @@ class CopyingAnalysis(SubjectAnalysis):
 
     def _streaming_from_survivors(self) -> Copying:
         """Return the streaming of a failed node's ranges: to its replacement, or to the nodes that take them over."""
+        node_count = fullest_region(self.plan.design).nodes
         if self.disks is None or self.advises_replacement:
-            received = np.array([self.data * float(self.plan.design.tables.held.max())])
+            received_bytes = np.array([self._fullest_node_bytes])
         else:
-            received = self._removal(self.disks.worst_failure).received
-        moved = float(received.sum())
-        senders = self._surviving_senders
-        sending_seconds = moved / senders / self.bandwidth
-        receiving_seconds = np.maximum(received[received > 0] / self._receive_bandwidth, sending_seconds)
+            received_bytes = self._removal(self.disks.worst_failure).received
+            node_count -= 1  # no replacement joins
+        total_bytes = float(received_bytes.sum())
+        senders = self._sender_count
+        sending_seconds = total_bytes / senders / self.bandwidth
+        receiving_seconds = np.maximum(received_bytes[received_bytes > 0] / self._receive_bandwidth, sending_seconds)
         seconds = np.append(receiving_seconds, np.full(senders, sending_seconds))
-        is_removed = self.disks is not None and not self.advises_replacement
-        return Copying(moved, seconds[: fullest_region(self.plan.design).nodes - is_removed])
+        return Copying(total_bytes, seconds[:node_count])  # a node that both receives and sends counts once
 
     @property
-    def _shard_receivers(self) -> int:
-        """The nodes that copy the shards of a failed node: its replacement, or the others if the store rebuilds."""
+    def _receiver_count(self) -> int:
+        """The number of nodes that receive a failed node's shards: one replacement, unless the store rebuilds them."""
         if self.rebuild_growth is None:
             return 1
         region = fullest_region(self.plan.design)
         stays_in_zone = region.placing.apart and region.zones == region.replicas
-        other_nodes = (min(region.sizes[0]) if stays_in_zone else region.nodes) - 1
+        smallest_zone_size = min(region.sizes[0])
+        other_nodes = (smallest_zone_size if stays_in_zone else region.nodes) - 1
         shard_count = region.placing.searched_shards or region.placing.partitions
         lost_shards = math.ceil(shard_count * region.replicas / region.nodes) if shard_count else other_nodes
         return max(min(other_nodes, lost_shards), 1)
@@ -168,23 +180,25 @@ class CopyingAnalysis(SubjectAnalysis):
         if not self.throttles_only_senders:
             return self.bandwidth
         design = self.plan.design
-        limits = NETWORK_EFFICIENCY * (design.node.network_limit or 0.0), design.node.bandwidth_limits[1]
-        return min([design.nodes * self.bandwidth, *filter(None, limits)])
+        _, disk_write_limit = design.node.bandwidth_limits
+        known_limits = filter(None, (NETWORK_EFFICIENCY * (design.node.network_limit or 0.0), disk_write_limit))
+        return min([design.nodes * self.bandwidth, *known_limits])
 
     @property
-    def _surviving_senders(self) -> int:
-        """The nodes that send the ranges of a failed node. With one replica per rack, its own rack has none of them."""
+    def _sender_count(self) -> int:
+        """The number of nodes that send a failed node's ranges. With one replica per rack, its own rack sends none."""
         region = fullest_region(self.plan.design)
         has_one_replica_per_rack = region.spread is not None and region.zones >= region.replicas > 1
-        senders = region.nodes - (min(region.sizes[0]) if has_one_replica_per_rack else 1)
+        smallest_rack_size = min(region.sizes[0])
+        senders = region.nodes - (smallest_rack_size if has_one_replica_per_rack else 1)
         ranges = int(region.placing.options.get("num_tokens", 16)) * region.replicas
-        return max(min(senders, ranges), 1)
+        return max(min(senders, ranges), 1)  # each range has one sender
 
     # ---- the writes that arrive meanwhile
 
     @property
-    def _ingest(self) -> float:
-        """The bytes per second that producers add to one replica of Kafka's data at peak. A broker must copy more."""
+    def _ingest_bytes_per_s(self) -> float:
+        """The bytes per second that producers add to one replica of Kafka's data at peak. 0 for other stores."""
         design = self.plan.design
         workload = self.plan.workload
         if not runs_kafka(design.placing) or workload.object_size is None:
@@ -193,12 +207,12 @@ class CopyingAnalysis(SubjectAnalysis):
         return peak_rate * bytes_per_object(design, workload.mean_object_size) / design.copies
 
     def _needed_bandwidth(self, backlog: Copying) -> float:
-        """Return the ingest of the partitions that the busiest broker copies. It never catches up at or below it."""
-        return self._ingest * backlog.longest * self.bandwidth / self.data
+        """Return the bytes/s written to the partitions that the busiest broker copies, which it must outpace."""
+        return self._ingest_bytes_per_s * backlog.longest * self.bandwidth / self.data
 
-    def _catching_up(self, backlog: Copying) -> Copying:
-        """Return the copying of a backlog while its partitions receive writes, which use a share of the bandwidth."""
-        spare_share = 1 - backlog.seconds * self._ingest / self.data
+    def _slowed_by_writes(self, backlog: Copying) -> Copying:
+        """Lengthen the copying of existing data, because new writes to the same partitions use some bandwidth."""
+        spare_share = 1 - backlog.seconds * self._ingest_bytes_per_s / self.data
         seconds = np.divide(
             backlog.seconds, spare_share, out=np.full(len(spare_share), np.inf), where=spare_share > 1e-9
         )
@@ -206,13 +220,13 @@ class CopyingAnalysis(SubjectAnalysis):
 
     @property
     def never_catches_up(self) -> bool:
-        """Whether a broker copies more slowly than producers write."""
+        """Whether a Kafka broker copies more slowly than producers write."""
         return math.isinf(max(self.failure.longest, self.growth.longest))
 
     @property
     def min_bandwidth(self) -> float:
         """The bandwidth above which a broker catches up after each change."""
-        return max(map(self._needed_bandwidth, (self._failure_backlog, self._growth_backlog)))
+        return max(map(self._needed_bandwidth, (self._failure_without_writes, self._growth_without_writes)))
 
     @property
     def with_ample_bandwidth(self) -> "CopyingAnalysis":
@@ -240,13 +254,18 @@ class CopyingAnalysis(SubjectAnalysis):
             return None
         region = fullest_region(self.plan.design)
         mean_node_data = self.data * region.replicas / region.nodes
-        disk = region.disk * region.placing.usable_share if region.disk else mean_node_data
-        return disk_use(self._ring, self.data, disk, region.replicas, spread=spread_level(region))
+        disk_bytes = region.disk * region.placing.usable_share if region.disk else mean_node_data
+        return disk_use(self._ring, self.data, disk_bytes, region.replicas, spread=spread_level(region))
 
     @property
     def rebuild_growth(self) -> float | None:
-        """The growth of the fullest node, if the store rebuilds a failed node on the others by itself."""
+        """The factor by which an automatic rebuild of a failed node grows the fullest node. None without rebuilds."""
         return rebuild_growth(self.plan.design)
+
+    @property
+    def survivors_can_take_over(self) -> bool:
+        """Whether a failed node's data can go to the other nodes, by its removal or by an automatic rebuild."""
+        return self.disks is not None or self.rebuild_growth is not None
 
     @property
     def disk_now(self) -> float | None:
@@ -258,9 +277,11 @@ class CopyingAnalysis(SubjectAnalysis):
     @property
     def disk_after(self) -> float | None:
         """The usage of the fullest disk after a node failure, if no new node takes its place."""
-        if self.disk_now is not None and self.rebuild_growth is not None:
+        if self.disk_now is None:
+            return None
+        if self.rebuild_growth is not None:
             return self.disk_now * self.rebuild_growth
-        return self.disk_now if self.disk_now is None or self.disks is None else self.disks.fullest_after
+        return self.disk_now if self.disks is None else self.disks.fullest_after
 
     @property
     def disk_limit(self) -> float:
@@ -284,7 +305,7 @@ class CopyingAnalysis(SubjectAnalysis):
 
     @cached_property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The nodes with which the store can rebuild a failed node within the disk target, if it cannot now."""
+        """The fewest nodes that keep an automatic rebuild within the disk target, if the plan has too few."""
         if self.rebuild_growth is None or self.disk_after is None or self.disk_after <= self.disk_limit:
             return None
         cluster = self.decision.planned
@@ -296,7 +317,7 @@ class CopyingAnalysis(SubjectAnalysis):
         def has_room(nodes: int) -> bool:
             return (rebuilt_disk(cluster.with_nodes(nodes).model) or 0.0) <= self.disk_limit
 
-        index = bisect_left(sizes, True, key=has_room)
+        index = bisect_left(sizes, True, key=has_room)  # the first size that has room
         if index == len(sizes):
             return None
         return self.checked_fix(KeyChange(NODES, "", cluster.with_nodes(sizes[index]).resized(cluster)))

@@ -11,7 +11,7 @@ from ....units import minutes
 from .analysis import CopyingAnalysis
 
 ROOM_FOR_LEGEND = 1.3
-"""The height of the chart of the disks, as a multiple of the fullest one."""
+"""The top of the disk usage chart, as a multiple of the highest usage."""
 
 
 def draw_copying_times(copying: CopyingAnalysis, ax: "Axes | None") -> "Axes":

@@ -24,8 +24,7 @@ def _room_text(copying: CopyingAnalysis) -> str:
     """Say whether the other nodes can take the data of a failed node, and what to do if they cannot."""
     usage_before = copying.disk_now
     usage_after = copying.disk_after
-    stays_with_replacement = copying.disks is None and copying.rebuild_growth is None
-    if usage_before is None or usage_after is None or stays_with_replacement:
+    if usage_before is None or usage_after is None or not copying.survivors_can_take_over:
         return _text_without_usage(copying)
     storage = "memory" if copying.plan.design.placing.in_memory else "disk"
     rise = (
@@ -60,6 +59,7 @@ def findings(copying: CopyingAnalysis) -> tuple[str, ...]:
 
 
 def _findings_with_ample_bandwidth(copying: CopyingAnalysis) -> tuple[str, ...]:
+    """State the time to copy at a higher bandwidth, for a Kafka broker that never catches up at the planned one."""
     faster = copying.with_ample_bandwidth
     seconds = max(faster.failure.longest, faster.growth.longest)
     time_text = f"At {_bandwidth_text(faster.bandwidth)}, it needs up to {format_time(seconds)}."
@@ -70,7 +70,8 @@ def _findings_with_ample_bandwidth(copying: CopyingAnalysis) -> tuple[str, ...]:
 
 
 def _failure_text(copying: CopyingAnalysis) -> str:
-    if copying.disks is not None or copying.rebuild_growth is not None:
+    """State how long it takes to restore a failed node's replicas, or why the other nodes receive no data."""
+    if copying.survivors_can_take_over:
         step = "The replacement" if copying.advises_replacement else "Re-replication after a permanent node failure"
         return f"{step} takes {format_time(copying.failure.longest)}."
     if copying.grows_by_shards:
@@ -90,11 +91,12 @@ def _bootstrap_text(copying: CopyingAnalysis) -> str:
 
 
 def _bandwidth_text(bandwidth: float) -> str:
-    return f"{float(f'{bandwidth / MB:.3g}'):,g} MB/s"
+    rounded_mb_per_s = float(f"{bandwidth / MB:.3g}")
+    return f"{rounded_mb_per_s:,g} MB/s"
 
 
 def gist(copying: CopyingAnalysis) -> Gist:
-    """Return the advised nodes, or else the bandwidth, the time or the disk usage that the headline states."""
+    """Summarise the answer, to detect whether other defaults would change it: the headline's advice or number."""
     if change := change_gist(copying):
         return change
     if copying.never_catches_up:
@@ -106,7 +108,7 @@ def gist(copying: CopyingAnalysis) -> Gist:
 
 
 def assumptions(copying: CopyingAnalysis) -> list[Note]:
-    """Note a bandwidth that neither the plan nor the question states."""
+    """Note that the default bandwidth is assumed, unless the plan or the caller sets another."""
     if copying.plan.design.bandwidth is not None or copying.bandwidth != DEFAULT_BANDWIDTH:
         return []
     return [assumed(f"copying at {_bandwidth_text(DEFAULT_BANDWIDTH)}", "cluster.rebalance_bandwidth")]

@@ -57,29 +57,29 @@ class RecoveryByClients(Result):
     @property
     def numbers(self) -> Mapping[str, Any]:
         """The recovery time in seconds, and the highest utilisation at which the cluster recovers."""
-        best = AS_PLANNED if self.best is None else self.best.words
+        best_name = AS_PLANNED if self.best is None else self.best.words
+        max_utilisations = self.compared.highest_loads
         return {
             "recovery": self.seconds,
             "utilisation": self.compared.load,
-            "highest_utilisation": self.compared.highest_loads[AS_PLANNED],
+            "highest_utilisation": max_utilisations[AS_PLANNED],
             "change": {} if self.best is None else self.change,
-            "recovery_with_change": self.compared.recoveries[best].seconds,
-            "highest_utilisation_with_change": self.compared.highest_loads[best],
+            "recovery_with_change": self.compared.recoveries[best_name].seconds,
+            "highest_utilisation_with_change": max_utilisations[best_name],
         }
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the recovery time, the failed requests and the highest recoverable utilisation of each setting."""
-        settings = {AS_PLANNED: ("", "")} | {
-            change.words: (change.typed, change.drawback or "none") for change in self.changes
-        }
+        toml_by_name = {change.words: change.typed for change in self.changes}
+        drawback_by_name = {change.words: change.drawback or "none" for change in self.changes}
         return pd.DataFrame(
             {
                 "clients": name,
-                "setting": settings[name][0],
+                "setting": toml_by_name.get(name, ""),
                 "recovery_seconds": outcome.seconds,
                 "failed_requests": outcome.failed,
                 "recovers_up_to_percent": 100 * self.compared.highest_loads[name],
-                "drawback": settings[name][1],
+                "drawback": drawback_by_name.get(name, ""),
             }
             for name, outcome in self.compared.recoveries.items()
         )
@@ -108,6 +108,7 @@ def recovery(plan: ClusterDescription, outage: float) -> Result:
     _check.positive(outage, "outage", " of seconds")
     if plan.design.placing.partition:
         return DoesNotApply(plan, "the provider throttles excess calls, so no backlog builds up", "headroom")
-    if math.isinf(Model(plan.design, plan.workload).at_peak[1]):
+    _, saturation_rate, _ = Model(plan.design, plan.workload).at_peak
+    if math.isinf(saturation_rate):
         return DoesNotApply(plan, "the cache serves every request at peak", "cold-cache")
     return RecoveryByClients(plan, outage)

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from ...._planner.fix import Fix
 from ...._planner.moves import CLIENT_SETTINGS, KeyChange
 from ....resilience import Policy, PolicyComparison, Recovery, Resilience4j, TokenBudget, after_stall, compare_policies
+from ....resilience.recovery import CAPACITY_PER_CLIENT
 from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.clients import (
     DEFAULT_ATTEMPTS,
@@ -28,11 +29,11 @@ NO_RETRY_DRAWBACK = "users see every transient failure"
 """The drawbacks of the settings."""
 
 _simulated_outage = lru_cache(maxsize=8)(after_stall)
-"""Most guesses leave the inputs of the simulation as they are."""
+"""Cached, because the question is asked again with other defaults, and most of them leave these inputs unchanged."""
 
 
 class Change(NamedTuple):
-    """A client setting: its description, its plan key and value, and its drawback."""
+    """A client setting: its description (`words`), its key and value in the plan file, and its drawback."""
 
     words: str
     key: str
@@ -47,7 +48,7 @@ class Change(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class RecoveryAnalysis(SubjectAnalysis):
-    """The figures of `RecoveryByClients`, for an outage of some seconds."""
+    """The calculations behind `RecoveryByClients`, for an outage that lasts `outage` seconds."""
 
     outage: float
 
@@ -62,16 +63,19 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @cached_property
     def situation(self) -> ClusterSituation:
-        """The highest load with all nodes up: the peak, or an event."""
+        """The busiest situation in which the targets apply and all nodes are up: the peak, or an event."""
         all_up_situations = [situation for situation in self.states if situation.asked and situation.lost is None]
         return max(all_up_situations, key=lambda situation: self.states[situation].utilisation.median)
 
     @cached_property
     def loads(self) -> tuple[float, float, float]:
-        """The capacity in calls per second, the highest load in requests per second, and the response time."""
+        """The simulation's inputs: the capacity in calls/s, the load in requests/s and the service time in seconds."""
         state = self.states[self.situation]
-        state = replace(state, model=state.model._with_call_load())  # the simulation adds the hedges and retries
-        return rounded_arguments(state.rate / state.utilisation.median, state.rate, state.model.at_peak[2])
+        # Count one call per request, because the simulation adds the hedges and retries.
+        state = replace(state, model=state.model._with_call_load())
+        capacity = state.rate / state.utilisation.median
+        _, _, service_time = state.model.at_peak
+        return rounded_arguments(capacity, state.rate, service_time)
 
     @property
     def is_overloaded(self) -> bool:
@@ -81,7 +85,7 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @cached_property
     def planned_recovery(self) -> Recovery:
-        """The course of the outage with the plan's clients."""
+        """The simulated outage and recovery with the plan's clients."""
         clients = self.clients
         return _simulated_outage(
             *self.loads, clients.policy, stall=self.outage, clients=clients.processes, within=MAX_RECOVERY_TIME
@@ -100,7 +104,7 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @property
     def recovers_in_time(self) -> bool:
-        """Whether the plan's clients let the cluster recover within that time."""
+        """Whether the plan's clients let the cluster recover within `max_recovery_seconds`."""
         return self.recovery_seconds <= self.max_recovery_seconds
 
     @property
@@ -112,11 +116,11 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @cached_property
     def policies_by_setting(self) -> Mapping[Change, Policy]:
-        """Other settings, those without a drawback first."""
+        """The client policy with each setting that the plan lacks. Settings without a drawback come first."""
         policy_now = self.clients.policy
         capacity, _, _ = self.loads
-        processes = self.clients.processes or max(1, round(capacity / 100))
-        # Half of the calls of one process that the nodes serve within a timeout.
+        processes = self.clients.processes or max(1, round(capacity / CAPACITY_PER_CLIENT))
+        # With this many calls in flight per process, the nodes serve all queued calls within half a timeout.
         max_concurrent = max(1, round(capacity / processes * policy_now.timeout / 2))
         alternatives = {
             Change("a retry budget", "clients.budget", "tokens"): replace(policy_now, budget=TokenBudget()),
@@ -156,12 +160,12 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @cached_property
     def _choice_and_fix(self) -> tuple[Change | None, Fix[ClusterModel] | None]:
-        """The first helpful setting that passes the checks."""
-        # A new table [clients] has other defaults than a plan without one, so the change states those.
-        assumed_keys = {"clients.timeout": DEFAULT_TIMEOUT, "clients.attempts": DEFAULT_ATTEMPTS}
+        """The first helpful setting with which the plan meets all targets, and the change that applies it."""
+        # Adding a [clients] table to a plan changes these two defaults, so the change pins their current values.
+        current_defaults = {"clients.timeout": DEFAULT_TIMEOUT, "clients.attempts": DEFAULT_ATTEMPTS}
         for setting in self.helpful_settings:
-            keys = ({} if self.plan.design.clients else assumed_keys) | {setting.key: setting.value}
-            if fix := self.checked_fix(KeyChange(CLIENT_SETTINGS, setting.words, keys, setting.drawback)):
+            change = ({} if self.plan.design.clients else current_defaults) | {setting.key: setting.value}
+            if fix := self.checked_fix(KeyChange(CLIENT_SETTINGS, setting.words, change, setting.drawback)):
                 return setting, fix
         return None, None
 
@@ -172,5 +176,5 @@ class RecoveryAnalysis(SubjectAnalysis):
 
     @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the recommended setting."""
+        """The change to the plan that applies the recommended setting."""
         return self._choice_and_fix[1]

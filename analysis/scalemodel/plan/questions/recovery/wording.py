@@ -44,7 +44,7 @@ def findings(analysis: RecoveryAnalysis) -> tuple[str, ...]:
     if analysis.is_overloaded:
         return ()
     cause = _cause_text(analysis)
-    limit = _limit_text(analysis)
+    limit = _utilisation_limit_text(analysis)
     rejected_setting = ""
     if analysis.helpful_settings and analysis.best_setting is None:
         setting = analysis.helpful_settings[0]
@@ -56,6 +56,7 @@ def findings(analysis: RecoveryAnalysis) -> tuple[str, ...]:
 
 
 def _cause_text(analysis: RecoveryAnalysis) -> str:
+    """Say why the cluster does not recover in time. Empty if it does."""
     if analysis.stays_down:
         calls = format_count(analysis.planned_recovery.calls_when_down)
         capacity = format_count(analysis.planned_recovery.capacity)
@@ -63,8 +64,10 @@ def _cause_text(analysis: RecoveryAnalysis) -> str:
     return "" if analysis.recovers_in_time else f"As planned, {_restoration_clause(analysis.recovery_seconds)}."
 
 
-def _limit_text(analysis: RecoveryAnalysis) -> str:
-    max_utilisation = format_share(analysis.comparison.highest_loads[AS_PLANNED])
+def _utilisation_limit_text(analysis: RecoveryAnalysis) -> str:
+    """Compare the highest utilisation from which the cluster recovers with its planned utilisation."""
+    max_utilisation_by_setting = analysis.comparison.highest_loads
+    max_utilisation = format_share(max_utilisation_by_setting[AS_PLANNED])
     utilisation = format_share(analysis.comparison.load)
     return joined(
         f"With the current client settings, recovery requires the busiest node "
@@ -74,7 +77,7 @@ def _limit_text(analysis: RecoveryAnalysis) -> str:
 
 
 def gist(analysis: RecoveryAnalysis) -> Gist:
-    """Return whether the cluster recovers with the plan's clients, and how fast."""
+    """Summarise the answer, to detect whether other defaults would change it: does the cluster recover, how fast?"""
     if analysis.is_overloaded:
         return Gist("overloaded", "the nodes are overloaded even without an outage")
     if analysis.recovers_in_time:

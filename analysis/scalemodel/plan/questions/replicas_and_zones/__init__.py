@@ -19,7 +19,7 @@ from ..tables import NotApplicable, TitledTable
 from .analysis import LayoutAnalysis
 from .chart import draw_causes, draw_downtimes
 from .layouts import Layout, layouts_to_compare
-from .wording import WORDING, availability_text, digits_of
+from .wording import WORDING, availability_digits, availability_text
 
 Layout.__module__ = __name__  # stored sweeps name this module
 
@@ -60,7 +60,7 @@ class ReplicasAndZones(Result):
 
     @property
     def nodes(self) -> int | None:
-        """The node count of `sized`."""
+        """The number of nodes with which the recommended layout meets all targets, or None."""
         return None if self.sized is None else self.sized.nodes
 
     @property
@@ -83,7 +83,7 @@ class ReplicasAndZones(Result):
                 "replicas": layout.held,
                 "zones": layout.zones,
                 "availability": targets.availability_text(
-                    1 - layout.down, digits_of(self._analysis, layout), 1 - self.allowed
+                    1 - layout.down, availability_digits(self._analysis, layout), 1 - self.allowed
                 ),
                 "downtime_minutes": layout.down * years / minutes,
                 "target": "met" if self.meets(layout) else "missed",
@@ -101,6 +101,7 @@ class ReplicasAndZones(Result):
     def table(self) -> TitledTable:
         """The main table, formatted for display."""
         heading = self.heads["target"]
+        # Older programs look up this column with a space before the percent sign.
         former_names = {heading.replace("%", " %"): heading} if heading.endswith("%") else {}
         return TitledTable("", self.to_frame().rename(columns=dict(self.heads)), _former_names=former_names)
 

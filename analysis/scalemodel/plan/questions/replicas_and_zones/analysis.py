@@ -23,13 +23,13 @@ from .layouts import Layout, layout_of
 DEFAULT_AVAILABILITY = 0.9999
 """The target of plans that have none."""
 
-OUTAGE = 1 - 1e-9
+FULL_OUTAGE = 1 - 1e-9
 """The unavailability above which some keys are not served at all."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
 class LayoutAnalysis(SubjectAnalysis):
-    """The figures of `ReplicasAndZones`. The first of the `layouts` is the plan's."""
+    """The calculations behind `ReplicasAndZones`. The first of the `layouts` is the plan's."""
 
     layouts: tuple[Layout, ...]
 
@@ -42,12 +42,12 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @property
     def layouts_by_size(self) -> list[Layout]:
-        """The layouts by their replicas, and then by their zones."""
+        """The layouts in order of their total replicas, and then of their zones."""
         return sorted(self.layouts, key=lambda layout: (sum(layout.design.held.values()), layout.zones))
 
     @property
     def has_target(self) -> bool:
-        """Whether the plan states an availability."""
+        """Whether the plan has an availability target."""
         return bool(self.plan.targets.availability)
 
     @property
@@ -61,7 +61,7 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @property
     def misses_own_target(self) -> bool:
-        """Whether the plan fails by an outage, or is too busy where more replicas would share the load."""
+        """Whether the plan misses a target through an outage, or through load that more replicas would share."""
         design = self.plan.design
         replicas_add_capacity = design.placing.everywhere or design.in_groups
         is_too_busy = any(check.target.metric.name == "utilisation" for check in self.decision.missed)
@@ -82,10 +82,12 @@ class LayoutAnalysis(SubjectAnalysis):
         return list(filter(self.meets, candidates))
 
     def _suggestion(self, layout: Layout) -> KeyChange:
+        """Return the change of settings that leads to a layout, classified as a change of replicas, zones or nodes."""
         current = self.current
         change = self.keys_of(layout.design)
         zones_tradeoff = "" if layout.zones == current.zones else OTHER_ZONES.tradeoff
-        if layout.held != current.held and not layout.design.placing.everywhere:
+        replicas_are_nodes = layout.design.placing.everywhere  # every node holds all keys
+        if layout.held != current.held and not replicas_are_nodes:
             move, tradeoff = replicas_move(current.design, layout.design.replicas)
             if zones_tradeoff and move.disruption == "resize":  # the zones are the more disruptive part
                 move = ZONES
@@ -95,8 +97,8 @@ class LayoutAnalysis(SubjectAnalysis):
         return KeyChange(NODES, "", change)
 
     @property
-    def fix_at_same_level(self) -> Fix[ClusterModel] | None:
-        """The verdict's fix, unless it needs another consistency level."""
+    def fix_at_same_consistency(self) -> Fix[ClusterModel] | None:
+        """The evaluation's fix for a missed target that concerns this question, if it keeps the consistency level."""
         fix = self.verdict_fix if self.misses_own_target else None
         if fix is None:
             return None
@@ -107,10 +109,10 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @cached_property
     def _choice_and_fix(self) -> tuple[Layout | None, Fix[ClusterModel] | None]:
-        """The layout of the verdict's fix, or else the smallest one that passes the checks."""
+        """The best layout, and the change that leads to it. The change is None unless the plan needs another layout."""
         current = self.current
-        fix = self.fix_at_same_level
-        if fix is not None:
+        fix = self.fix_at_same_consistency
+        if fix is not None:  # agree with the plan's evaluation
             design = fix.model.design
             if (design.replicas, design.zones) != (current.design.replicas, current.zones):
                 return layout_of(design, self.plan.workload), fix
@@ -132,7 +134,7 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @property
     def other_layout(self) -> Layout | None:
-        """The best layout, unless it is the plan's."""
+        """The best layout, or None if the plan already has it or no layout is good enough."""
         return None if self.best is self.current else self.best
 
     @cached_property
@@ -154,14 +156,16 @@ class LayoutAnalysis(SubjectAnalysis):
         downtime = system_unavailability(self.plan.design, can_leave=self.current.can_leave)
         if downtime is None:
             return pd.DataFrame({"cause": [], "gone_percent": [], "downtime_without_minutes": []})
-        side = "write" if downtime.write >= downtime.read else "read"
+        # All values are shares of the time. A cause's avoidable downtime is what would disappear without that cause.
+        worse_side = "write" if downtime.write >= downtime.read else "read"
         total = self.current.down
-        quorum_loss = getattr(downtime, side)
+        quorum_loss = getattr(downtime, worse_side)
         rows = downtime.contributions
-        avoidable_by_cause = dict(zip(rows["cause"], rows[f"{side}_share"] * quorum_loss, strict=True))
+        avoidable_by_cause = dict(zip(rows["cause"], rows[f"{worse_side}_share"] * quorum_loss, strict=True))
         if self.failover_unavailability:
             avoidable_by_cause["failovers"] = self.failover_unavailability * (1 - quorum_loss)
         if 0 < (refusals := coverage_refusals(self.plan.design)) < 1:
+            # The cluster rejects a key while another shard is down. Count the time when the key is otherwise up.
             avoidable_by_cause["other shards"] = refusals * (1 - total) / (1 - refusals)
         avoidable = pd.Series(avoidable_by_cause, dtype=float).sort_values(ascending=False, kind="stable")
         return pd.DataFrame(
@@ -179,7 +183,7 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @cached_property
     def unavailability_by_failure(self) -> list[tuple[str, float]]:
-        """Each failure, with the unavailability of a key during that failure."""
+        """A key's unavailability while one node is down, then while one zone is down if there are several zones."""
         current = self.current
         losses = []
         for level in ("node", "zone"):
@@ -193,21 +197,22 @@ class LayoutAnalysis(SubjectAnalysis):
 
     @property
     def surprising_layout(self) -> Layout | None:
-        """The first layout with less downtime because one replica may acknowledge, or with more on more replicas."""
+        """The first layout whose downtime needs explaining: lower by weaker writes, or higher with more replicas."""
         current = self.current
         for layout in self.layouts:
             has_more_replicas = layout.zones == current.zones > 1 and layout.replicas > current.replicas
-            if self.gains_by_single_copies(layout) or (has_more_replicas and layout.down > current.down):
+            if self.gains_by_single_copy_writes(layout) or (has_more_replicas and layout.down > current.down):
                 return layout
         return None
 
-    def gains_by_single_copies(self, layout: Layout) -> bool:
+    def gains_by_single_copy_writes(self, layout: Layout) -> bool:
         """Return whether a layout has less downtime than the plan's, and needs only one replica for a write."""
-        needs_one_copy = layout.design.tables.writes.least == 1 < self.current.design.tables.writes.least
-        return needs_one_copy and layout.down < self.current.down
+        min_copies = layout.design.tables.writes.least
+        min_copies_now = self.current.design.tables.writes.least
+        return min_copies == 1 and min_copies_now > 1 and layout.down < self.current.down
 
     def newly_fails_with_zone(self, layout: Layout) -> bool:
-        """Return whether one zone takes the quorum of some keys in a layout, but not in the plan's."""
+        """Return whether a zone failure costs some keys their quorum in a layout, but not in the plan's layout."""
         _, unavailability_now = self.unavailability_by_failure[-1]
         unavailabilities = unavailable(layout.design, "zone", can_leave=layout.can_leave) or (0.0,)
-        return max(unavailabilities) > OUTAGE > unavailability_now
+        return max(unavailabilities) > FULL_OUTAGE > unavailability_now

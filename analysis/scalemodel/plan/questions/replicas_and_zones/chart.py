@@ -14,10 +14,10 @@ from .layouts import Layout
 from .wording import availability_text, yearly_downtime_text
 
 MIN_UNAVAILABILITY = 1e-18
-"""Stands for none on a logarithmic scale."""
+"""Replaces an unavailability of zero, which has no logarithm."""
 
 MAX_NINES_SHOWN = 2
-"""The distance from the target at which a colour is strongest."""
+"""The distance from the target, in nines of availability, at which a colour is strongest."""
 
 
 def draw_downtimes(analysis: LayoutAnalysis, ax: "Axes | None") -> "Axes":
@@ -27,9 +27,9 @@ def draw_downtimes(analysis: LayoutAnalysis, ax: "Axes | None") -> "Axes":
     grid = frame.pivot(index="zones", columns="replicas", values="layout")
     grid = grid[list(dict.fromkeys(layout.held for layout in analysis.layouts_by_size))]
     texts = grid.map(partial(_cell_text, analysis), na_action="ignore").fillna("")
-    margins = grid.map(partial(_margin, analysis), na_action="ignore").astype(float)
+    colour_values = grid.map(partial(_colour_value, analysis), na_action="ignore").astype(float)
     ax = axes(ax, height=1.7 + 0.6 * len(grid))
-    coloured_table(ax, margins, texts, cmap="RdBu", vmin=-4, vmax=4, edgecolors="white")
+    coloured_table(ax, colour_values, texts, cmap="RdBu", vmin=-4, vmax=4, edgecolors="white")
     title = f"Downtime per key per year (✓ meets {availability_text(analysis.allowed_unavailability)})"
     per_region = " per region" if len(analysis.current.design.held) > 1 else ""
     ax.set(xlabel=f"replicas{per_region}", ylabel=f"zones{per_region}", title=title)
@@ -41,8 +41,8 @@ def _cell_text(analysis: LayoutAnalysis, layout: Layout) -> str:
     return f"{downtime}\n(now)" if layout is analysis.current else downtime
 
 
-def _margin(analysis: LayoutAnalysis, layout: Layout) -> float:
-    """Return the nines above or below the target, plus or minus 1, so that a near miss and a near pass look apart."""
+def _colour_value(analysis: LayoutAnalysis, layout: Layout) -> float:
+    """Return the nines above or below the target, moved 1 away from zero to tell a near miss from a near pass."""
     allowed = max(analysis.allowed_unavailability, MIN_UNAVAILABILITY)
     extra_nines = math.log10(allowed) - math.log10(max(layout.down, MIN_UNAVAILABILITY))
     return float(np.clip(extra_nines, -MAX_NINES_SHOWN, MAX_NINES_SHOWN)) + (1 if analysis.meets(layout) else -1)

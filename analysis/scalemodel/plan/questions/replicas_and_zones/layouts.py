@@ -14,13 +14,13 @@ from ...cluster_model.state.key_availability import yearly_unavailability
 from ...cluster_model.state.state import Model
 from ...values.text import counted, listed
 
-REPLICAS = (1, 3, 5, 7)
-REPLICAS_WITH_STANDBYS = (*REPLICAS, 2, 4)
-ZONES = (1, 2, 3)
+ODD_REPLICA_COUNTS = (1, 3, 5, 7)
+ALL_REPLICA_COUNTS = (*ODD_REPLICA_COUNTS, 2, 4)
+ZONE_COUNTS = (1, 2, 3)
 """The replica and zone counts per region that are compared with the plan."""
 
 MIN_REPLICAS_FOR_MORE_ZONES = 5
-"""From this count on, four and five zones are compared too."""
+"""A quorum store with at least this many replicas per region is also compared in four and five zones."""
 
 REPLICAS_ACROSS_REGIONS = (3, 5, 7, 9)
 """The totals that are compared where one majority spans the regions."""
@@ -36,9 +36,10 @@ class Layout:
         The counts per region. If the regions differ, `replicas` is that of the first region.
     design : Design
     read_fraction : float
-        That of the workload. Failovers do not count if no request needs the leader.
+        The share of requests that are reads. Failovers cause no downtime if no request needs the leader.
     can_leave : bool
-        Whether the other regions carry the load of a failed one. The layouts of a table share the plan's value.
+        Whether clients can leave a failed region, because the other regions have the capacity for their load.
+        All compared layouts use the value of the plan's layout.
     """
 
     replicas: int
@@ -61,20 +62,22 @@ class Layout:
         return unavailability
 
     def __str__(self) -> str:
-        if isinstance(self.held, str):
+        """Describe the layout: "3 replicas in 3 zones", or "a primary and 1 standby in 2 zones"."""
+        if isinstance(self.held, str):  # the regions have different replica counts
             return f"{self.held} replicas and {counted(self.zones, 'zone')} per region"
         replicas = counted(self.replicas, "replica")
         zones = counted(self.zones, "zone")
-        placing = self.design.placing
-        if _has_standbys(self.design) and self.replicas > 1 and len(self.design.held) == 1:
+        has_several_regions = len(self.design.held) > 1
+        is_unsharded = self.design.placing.everywhere
+        if _has_standbys(self.design) and self.replicas > 1 and not has_several_regions:
             standbys = (self.design.tables.promotable or self.replicas) - 1
             roles = {
-                "standby" if placing.everywhere else "replica": standbys,
+                "standby" if is_unsharded else "replica": standbys,
                 "read replica": self.replicas - 1 - standbys,
             }
             members = listed(["a primary", *(counted(count, role) for role, count in roles.items() if count)])
-            replicas = members if placing.everywhere else f"{members} per shard"
-        return f"{replicas} and {zones} per region" if len(self.design.held) > 1 else f"{replicas} in {zones}"
+            replicas = members if is_unsharded else f"{members} per shard"
+        return f"{replicas} and {zones} per region" if has_several_regions else f"{replicas} in {zones}"
 
 
 def _has_standbys(design: Design) -> bool:
@@ -84,57 +87,71 @@ def _has_standbys(design: Design) -> bool:
 
 def _needs_majority(design: Design) -> bool:
     """Return whether a key usually needs most of its replicas, so that an even count gains nothing."""
-    return not design.placing.led or design.placing.elects == "members"
+    is_leaderless = not design.placing.led
+    replicas_elect_leader = design.placing.elects == "members"
+    return is_leaderless or replicas_elect_leader
 
 
 def layout_of(design: Design, workload: Workload) -> Layout:
-    """Return the layout of a design."""
-    can_leave = Model(design, workload).clients_can_leave()
-    return Layout(next(iter(design.held.values())), design.zones, design, workload.read_fraction, can_leave)
+    """Return the layout that a design already has."""
+    replicas_in_first_region = next(iter(design.held.values()))
+    can_absorb_failed_region = Model(design, workload).clients_can_leave()
+    return Layout(replicas_in_first_region, design.zones, design, workload.read_fraction, can_absorb_failed_region)
 
 
 def layouts_to_compare(design: Design, workload: Workload) -> Iterator[Layout]:
     """Yield the plan's layout, and others whose replicas are spread evenly over the regions."""
     current = layout_of(design, workload)
     yield current
+    current_replicas_by_region = tuple(design.held.values())
     for total in sorted(_replica_totals(design)):
-        counts = evenly(total, len(design.held))
-        has_more_zones = counts[0] >= MIN_REPLICAS_FOR_MORE_ZONES and _needs_majority(design)
-        for zones in sorted({*(range(1, MAX_ZONES + 1) if has_more_zones else ZONES), current.zones}):
-            is_current = (counts, zones) == (tuple(design.held.values()), current.zones)
-            is_one_group = design.placing.everywhere or (design.in_groups and counts[0] > counts[-1])
-            if not is_current and not (is_one_group and zones > counts[-1]):
-                yield replace(current, replicas=counts[0], zones=zones, design=_with_layout(design, total, zones))
+        replicas_by_region = evenly(total, len(current_replicas_by_region))
+        for zones in _zone_counts(design, replicas_by_region):
+            if (replicas_by_region, zones) != (current_replicas_by_region, current.zones):
+                changed_design = _with_layout(design, total, zones)
+                yield replace(current, replicas=replicas_by_region[0], zones=zones, design=changed_design)
+
+
+def _zone_counts(design: Design, replicas_by_region: tuple[int, ...]) -> list[int]:
+    """Return the numbers of zones per region to compare for the given replicas, in ascending order."""
+    most_replicas, fewest_replicas = max(replicas_by_region), min(replicas_by_region)
+    has_large_quorum = most_replicas >= MIN_REPLICAS_FOR_MORE_ZONES and _needs_majority(design)
+    zone_counts = sorted({*(range(1, MAX_ZONES + 1) if has_large_quorum else ZONE_COUNTS), design.zones})
+    # These designs tie a region's nodes to its replicas, so more zones than replicas could leave a zone empty.
+    is_unsharded = design.placing.everywhere
+    if is_unsharded or (design.in_groups and most_replicas > fewest_replicas):
+        return [zones for zones in zone_counts if zones <= fewest_replicas]
+    return zone_counts
 
 
 def _replica_totals(design: Design) -> set[int]:
     """Return the numbers of replicas to compare, in all regions together."""
     region_count = len(design.held)
-    own_count = next(iter(design.held.values()))
+    current_per_region = next(iter(design.held.values()))
     if majority_spans_regions(design):
-        totals = {region_count, own_count * region_count, *REPLICAS_ACROSS_REGIONS}
+        totals = {region_count, current_per_region * region_count, *REPLICAS_ACROSS_REGIONS}
         return {total for total in totals if total >= region_count}
-    return {
-        count * region_count
-        for count in (*(REPLICAS if _needs_majority(design) else REPLICAS_WITH_STANDBYS), own_count)
-    }
+    counts_per_region = ODD_REPLICA_COUNTS if _needs_majority(design) else ALL_REPLICA_COUNTS
+    return {count * region_count for count in (*counts_per_region, current_per_region)}
 
 
 def _with_layout(design: Design, replicas: int, zones: int) -> Design:
-    """Return a design with other replicas and zones, on at least as many nodes."""
+    """Return a design with `replicas` in total and `zones` per region, and a node count that fits them."""
     placing = design.placing
-    zone_count = len(design.held) * zones
-    step = replicas if placing.shards else zone_count
-    min_nodes = max(design.nodes, replicas, zone_count, placing.least_shards * replicas)
-    nodes = math.ceil((replicas if placing.everywhere else min_nodes) / step) * step
-    replicas_per_region = math.ceil(replicas / len(design.held))
-    sizes: tuple[tuple[int, ...], ...] = ()
+    is_unsharded = placing.everywhere  # each node is one replica of all keys
+    region_count = len(design.held)
+    total_zones = region_count * zones
+    step = replicas if placing.shards else total_zones  # whole shards, or equally many nodes in each zone
+    min_nodes = max(design.nodes, replicas, total_zones, placing.least_shards * replicas)
+    nodes = math.ceil((replicas if is_unsharded else min_nodes) / step) * step
+    replicas_per_region = math.ceil(replicas / region_count)
+    zone_sizes: tuple[tuple[int, ...], ...] = ()
     has_uneven_regions = len(set(map(sum, design.sizes))) > 1
-    if has_uneven_regions and not (placing.everywhere or placing.shards):  # each region keeps its node count
-        sizes = tuple(evenly(max(sum(region), replicas_per_region, zones), zones) for region in design.sizes)
-        nodes = sum(map(sum, sizes))
+    if has_uneven_regions and not (is_unsharded or placing.shards):  # each region keeps its node count
+        zone_sizes = tuple(evenly(max(sum(region), replicas_per_region, zones), zones) for region in design.sizes)
+        nodes = sum(map(sum, zone_sizes))
     keeps_its_nodes = zones == design.zones and min(map(sum, design.sizes)) >= replicas_per_region
-    ring = design._listed_ring if keeps_its_nodes else None
+    imported_ring = design._listed_ring if keeps_its_nodes else None
     return replace(
         design,
         replicas=replicas,
@@ -142,19 +159,19 @@ def _with_layout(design: Design, replicas: int, zones: int) -> Design:
         nodes=nodes,
         placing=placing._for_replicas(replicas),
         consistency=Consistency(
-            _level_for(design, design.consistency.reads, replicas),
-            _level_for(design, design.consistency.writes, replicas),
+            _consistency_level_for(design, design.consistency.reads, replicas),
+            _consistency_level_for(design, design.consistency.writes, replicas),
         ),
-        nodes_in=design.nodes_in if ring else sizes,
+        nodes_in=design.nodes_in if imported_ring else zone_sizes,
         replicas_in=(),
         zone_names=(),
-        listing=ring,
+        listing=imported_ring,
     )
 
 
-def _level_for(design: Design, level: Any, replicas: int) -> Any:
-    """Return a level of a design for other replicas. A count that is a majority stays one, unless standbys have it."""
-    if not isinstance(level, int):
+def _consistency_level_for(design: Design, level: Any, replicas: int) -> Any:
+    """Adapt a consistency level to a new replica count. A majority stays a majority, unless the store has standbys."""
+    if not isinstance(level, int):  # a named level, such as "QUORUM", fits any count
         return level
-    is_majority = 1 < level == design.replicas // 2 + 1 and not _has_standbys(design)
+    is_majority = level > 1 and level == design.replicas // 2 + 1 and not _has_standbys(design)
     return "QUORUM" if is_majority else min(level, replicas)

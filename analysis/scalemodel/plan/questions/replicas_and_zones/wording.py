@@ -9,7 +9,7 @@ from ...values.shape import Essential
 from ...values.text import digits_near, joined, sentence
 from ..advice import AnswerWording, resize_clause
 from ..answer_estimates import Gist
-from .analysis import OUTAGE, LayoutAnalysis
+from .analysis import FULL_OUTAGE, LayoutAnalysis
 from .layouts import Layout
 
 CAUSES = {
@@ -34,17 +34,18 @@ def headline(analysis: LayoutAnalysis) -> str:
         effect = f"the availability of the worst-placed key becomes {availability_text(best.down)}"
         return f"Use {best} (now {current}){resize_clause(analysis)}: {effect}"
     availability = _availability_clause(analysis)
-    if (clients := analysis.plan.design.clients) is not None and clients._timeout:
+    clients = analysis.plan.design.clients
+    if clients is not None and clients._timeout:  # the availability of a layout does not count timed-out requests
         availability += " without timeouts"
     target = availability_text(analysis.allowed_unavailability)
     suggestion = "" if analysis.other_layout is None else f". For {target}, use {analysis.other_layout}"
     if analysis.decision.holds:
         return f"Keep {current}: {availability}{'' if analysis.has_target else ' (no target is set)'}{suggestion}"
-    if analysis.has_target and best is None and analysis.fix_at_same_level is None:
-        failovers_decide = analysis.failover_unavailability > analysis.allowed_unavailability
-        action = "Shorten or avoid failovers" if failovers_decide else "Reduce the failure rates"
+    if analysis.has_target and best is None and analysis.fix_at_same_consistency is None:
+        failovers_alone_miss_target = analysis.failover_unavailability > analysis.allowed_unavailability
+        action = "Shorten or avoid failovers" if failovers_alone_miss_target else "Reduce the failure rates"
         return f"{action}: no number of replicas or zones reaches {target}"
-    if not suggestion and (analysis.misses_only_other_targets or analysis.fix_at_same_level is not None):
+    if not suggestion and (analysis.misses_only_other_targets or analysis.fix_at_same_consistency is not None):
         return f"Stay with {current}: {availability}"
     return f"With {current}, {availability}{suggestion}"
 
@@ -64,7 +65,8 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     current = analysis.current
     allowed = analysis.allowed_unavailability
     target = "The target" if analysis.has_target else "A typical target"
-    digits = max(digits_of(analysis, current), 3) if current.down < 1.01 * allowed else 3
+    misses_clearly = current.down >= 1.01 * allowed  # a narrower miss needs more digits to differ from the target
+    digits = 3 if misses_clearly else max(availability_digits(analysis, current), 3)
     return (
         f"Today, that key is down for {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
@@ -72,6 +74,7 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
 
 
 def _main_cause_text(causes: "pd.DataFrame") -> str:
+    """Name the largest cause of downtime and its remedy. Empty if that cause accounts for less than 1%."""
     if causes.empty or (percent := causes["gone_percent"].iloc[0]) < 1:
         return ""
     name = causes["cause"].iloc[0]
@@ -80,8 +83,9 @@ def _main_cause_text(causes: "pd.DataFrame") -> str:
 
 
 def _risks_text(analysis: LayoutAnalysis) -> str:
+    """State the availability while a zone is down, or a node if there is only one zone."""
     failure, unavailability = analysis.unavailability_by_failure[-1]
-    is_outage = unavailability > OUTAGE
+    is_outage = unavailability > FULL_OUTAGE
     effect = "some keys are unavailable" if is_outage else f"the availability is {availability_text(unavailability)}"
     surprise = _surprise_text(analysis)
     text = joined(f"While {failure} is down, {effect}.", replica_setting_cause(analysis.current.design), surprise)
@@ -89,11 +93,11 @@ def _risks_text(analysis: LayoutAnalysis) -> str:
 
 
 def _surprise_text(analysis: LayoutAnalysis) -> str:
-    """Explain the first row of the table in which fewer replicas have less downtime, or more have more."""
+    """Explain a layout that has less downtime only due to weaker writes, or more downtime despite more replicas."""
     layout = analysis.surprising_layout
     if layout is None:
         return ""
-    if analysis.gains_by_single_copies(layout):
+    if analysis.gains_by_single_copy_writes(layout):
         count = layout.design.replicas
         return Essential(f"With {count} replicas, the downtime is lower only because a write may then be on one alone.")
     if not analysis.newly_fails_with_zone(layout):
@@ -105,7 +109,7 @@ def _surprise_text(analysis: LayoutAnalysis) -> str:
 
 
 def gist(analysis: LayoutAnalysis) -> Gist:
-    """Return today's availability, with the layout that the plan needs or is offered."""
+    """Summarise the answer, to detect whether other defaults would change it: the availability and the best layout."""
     best = analysis.best
     clause = _availability_clause(analysis)
     if best is not None and analysis.proposed_fix is not None:
@@ -117,7 +121,7 @@ def gist(analysis: LayoutAnalysis) -> Gist:
     return Gist(choice, clause, analysis.current.down)
 
 
-def digits_of(analysis: LayoutAnalysis, layout: Layout) -> int:
+def availability_digits(analysis: LayoutAnalysis, layout: Layout) -> int:
     """Return enough digits that a narrowly missed target is not rounded to the target."""
     allowed = analysis.allowed_unavailability
     return 2 if analysis.meets(layout) or not allowed else min(1 + digits_near(layout.down / allowed), 5)

@@ -43,10 +43,10 @@ from ..answer_estimates import varied_cluster
 from ..subject_search import cached_by_identity, nodes_alone
 
 IDLE_SHARE = 1e-6
-"""The share of the peak load at which no read waits."""
+"""The share of the peak load that stands for an idle cluster, in which no request queues."""
 
 MAX_P99_SHARE_OVER_BUDGET = 2 / 3
-"""A delay that exceeds the budget is named if its p99 is at most this share of the best one within it."""
+"""A hedge beyond the load budget is mentioned if its p99 is at most this share of the best p99 within the budget."""
 
 MAX_CURVE_UTILISATION = 0.998
 """Just below the utilisation from which a `LoadCurve` answers no request."""
@@ -57,7 +57,7 @@ NEGLIGIBLE_SHARE = 1e-6
 
 
 class OverBudgetHedge(NamedTuple):
-    """A hedge that adds more load than the budget allows: that share of load, and the read p99 at peak in seconds."""
+    """A hedge that exceeds the load budget: its extra load as a share, and its read p99 at peak in seconds."""
 
     extra_load: float
     read_p99: float
@@ -65,7 +65,10 @@ class OverBudgetHedge(NamedTuple):
 
 @dataclass(frozen=True, eq=False, repr=False)
 class TailAnalysis(SubjectAnalysis):
-    """The figures of `TailLatency`, which documents the options. Times are in seconds."""
+    """The calculations behind `TailLatency`, which documents the fields. Times are in seconds.
+
+    A hedge, or speculative read, sends a late read to one more replica. `budget` limits the extra load, as a share.
+    """
 
     page_reads: int
     correlation: float
@@ -92,10 +95,11 @@ class TailAnalysis(SubjectAnalysis):
 
     @cached_property
     def side(self) -> str:
-        """The requests that the answer is about, "read" or "write": those whose p99 is closest to its target."""
+        """The requests that the answer is about, "read" or "write": those with the higher ratio of p99 to target."""
         targets = {side: limit for side in ("read", "write") if (limit := getattr(self.plan.targets, f"{side}_p99"))}
-        default = "read" if self.plan.workload.read_fraction else "write"
-        return max(targets, key=lambda side: self.worst_p99(side) / targets[side], default=default)
+        if not targets:
+            return "read" if self.plan.workload.read_fraction else "write"
+        return max(targets, key=lambda side: self.worst_p99(side) / targets[side])
 
     def p99(self, state: State) -> float:
         """Return the p99 of the requests that the answer is about."""
@@ -103,12 +107,12 @@ class TailAnalysis(SubjectAnalysis):
 
     @property
     def target(self) -> float | None:
-        """The target for that p99."""
+        """The p99 target of the requests that the answer is about, or None if the plan has none."""
         return self.plan.targets.read_p99 if self.side == "read" else self.plan.targets.write_p99
 
     @cached_property
     def worst(self) -> tuple[Situation, State]:
-        """The situation with the highest p99 among those to which the targets apply; of equal ones, the hardest."""
+        """The situation with the highest p99 among those to which the targets apply, and the cluster's state in it."""
         return _slowest_situation(self.decision.planned, self.side)
 
     @cached_property
@@ -117,28 +121,27 @@ class TailAnalysis(SubjectAnalysis):
         if self.target is None:
             return None
         _, state = self.worst
+        # A provider that splits busy partitions keeps doing so as the load grows, so assume that it has.
         model = Model(split_further(state.model.design), state.model.workload)
         targets = Targets(read_p99=self.target) if self.side == "read" else Targets(write_p99=self.target)
         return highest_rates(model, targets, state.lost)[f"{self.side}_p99"]
 
     @property
     def idle_p99(self) -> float:
-        """The p99 without load, which no capacity removes."""
+        """The p99 without load, which is the lowest that more capacity could reach."""
         return self.p99(self.peak.model.under(IDLE_SHARE * self.peak.rate))
 
     @property
-    def latency_is_guessed(self) -> bool:
-        """Whether the p99 rests on the default latency of a node."""
-        return any(
-            guess.name == "latency" and guess.value and (guess.affects_reads or self.side == "write")
-            for guess in self.own_variations
-        )
+    def uses_default_latency(self) -> bool:
+        """Whether the p99 depends on a default for the node latency, because the plan states no measurement."""
+        defaults = [default for default in self.own_variations if default.name == "latency" and default.value]
+        return any(default.affects_reads or self.side == "write" for default in defaults)
 
     # ---- more capacity
 
     @cached_property
     def p99_with_twice_the_cpu(self) -> float | None:
-        """The p99 at peak on nodes that are twice as fast. None where that is no choice."""
+        """The p99 at peak on nodes that are twice as fast. None if a provider runs them or they use one core."""
         placing = self.plan.design.placing
         if placing.partition or placing.hosted or placing.one_core:
             return None
@@ -146,7 +149,7 @@ class TailAnalysis(SubjectAnalysis):
 
     @cached_property
     def p99_with_twice_the_nodes(self) -> float | None:
-        """The p99 at peak on twice as many nodes. None where they would not share the load."""
+        """The p99 at peak on twice as many nodes. None if a provider partitions the data, or each node has all."""
         design = self.plan.design
         if design.placing.partition or design.placing.everywhere:
             return None
@@ -155,19 +158,20 @@ class TailAnalysis(SubjectAnalysis):
     # ---- hedges
 
     @property
-    def planned_delay(self) -> float | None:
-        """The delay of the hedge that the plan already has."""
+    def planned_hedge_delay(self) -> float | None:
+        """The seconds after which the plan's clients already hedge a read, or None if they do not."""
         hedge = clients_of(self.plan.design)._hedge()
         return None if hedge is None else hedge.delay
 
     def _peak_with_hedge(self, delay: float | None, *, adds_budget: bool = False) -> State:
+        """Return the cluster at peak with a hedge after `delay` seconds, or none. `adds_budget` adds a retry budget."""
         design = with_correlation(with_hedge(self.plan.design, delay, adds_budget=adds_budget), self.correlation)
         return Model(design, self.plan.workload).under(self.peak.rate)
 
     @cached_property
     def unhedged(self) -> State:
         """The cluster at peak without any hedge."""
-        return self._peak_with_hedge(None) if self.planned_delay else self.peak
+        return self._peak_with_hedge(None) if self.planned_hedge_delay else self.peak
 
     @cached_property
     def speculative(self) -> SpeculativeReads | None:
@@ -178,6 +182,7 @@ class TailAnalysis(SubjectAnalysis):
         if idle_latency is None or not can_hedge(design) or not 0 < utilisation < 1:
             return None
         contention = design.latency.contention
+        # The requests that a node serves in parallel, by Little's law. A stated contention replaces the queueing.
         servers = MANAGED_SERVERS if contention else design.speed * idle_latency.mean()
         return SpeculativeReads(
             node=partial(_node_latency, LoadCurve(servers, idle_latency, contention=contention)),
@@ -192,7 +197,7 @@ class TailAnalysis(SubjectAnalysis):
 
     @cached_property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The hedge that meets a missed target for reads, if it needs fewer nodes than more nodes alone."""
+        """The hedge that meets a missed read latency target, if it takes fewer nodes than a fix without a hedge."""
         decision = self.decision
         read_targets = read_latency_targets(decision.planned)
         if not any(check.target in read_targets for check in decision.missed):
@@ -201,12 +206,12 @@ class TailAnalysis(SubjectAnalysis):
         if hedge is None:
             return None
         fix = self.checked_fix(KeyChange(hedge.move, hedge.label, hedge.change, assumed_gain(self.correlation)))
-        plain_fix = nodes_alone(decision)
-        return fix if fix is not None and (plain_fix is None or fix.nodes < plain_fix.nodes) else None
+        nodes_only_fix = nodes_alone(decision)
+        return fix if fix is not None and (nodes_only_fix is None or fix.nodes < nodes_only_fix.nodes) else None
 
     @cached_property
     def hedge_delay(self) -> float | None:
-        """The delay of the advised hedge, which spends the budget. None if reads cannot be hedged."""
+        """The delay of the advised hedge: the shortest within the load budget. None if reads cannot be hedged."""
         if self.proposed_fix is not None:
             return clients_of(self.proposed_fix.model.design).policy.hedge
         return hedge_delay(self.unhedged, self.budget) if self.speculative else None
@@ -218,7 +223,7 @@ class TailAnalysis(SubjectAnalysis):
 
     @property
     def needs_retry_budget(self) -> bool:
-        """Whether the advised hedge could keep the nodes overloaded after an outage."""
+        """Whether the advised hedge needs a retry budget, so that it cannot keep nodes overloaded after an outage."""
         if self.proposed_fix is not None:
             return "clients.budget" in self.proposed_fix.change
         return needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
@@ -247,7 +252,7 @@ class TailAnalysis(SubjectAnalysis):
     @cached_property
     def recommends_hedge(self) -> bool:
         """Whether a plan without a read p99 target should hedge: that helps, and the nodes carry the extra load."""
-        if self.plan.targets.read_p99 is not None or self.planned_delay:
+        if self.plan.targets.read_p99 is not None or self.planned_hedge_delay:
             return False
         if not (self.decision.holds and self.hedge_is_faster):
             return False
@@ -265,14 +270,20 @@ class TailAnalysis(SubjectAnalysis):
 
     @property
     def over_budget(self) -> OverBudgetHedge | None:
-        """The longest delay that exceeds the budget, if it lowers the p99 much further."""
+        """The cheapest hedge beyond the load budget, if its p99 is much lower than any within the budget."""
         choices = self.speculative
         assert choices is not None
-        after = next((after for after, load in choices.extra_load.items() if load > self.budget + 1e-12), None)
-        if not after or choices.seconds(after) > MAX_P99_SHARE_OVER_BUDGET * choices.seconds(choices.best):
+        # A choice is the quantile of the read latency after which the hedge is sent. A later hedge adds less load.
+        too_costly = [quantile for quantile, load in choices.extra_load.items() if load > self.budget + 1e-12]
+        quantile = max(too_costly, default=0.0)
+        if quantile == 0:  # every choice is affordable, except perhaps a hedge without any delay
             return None
-        delay, _ = choices.choice(after)
-        return OverBudgetHedge(choices.extra_load[after], p99_of(self._peak_with_hedge(delay), "read"))
+        p99 = choices.seconds(quantile)
+        best_p99_within_budget = choices.seconds(choices.best)
+        if p99 > MAX_P99_SHARE_OVER_BUDGET * best_p99_within_budget:
+            return None
+        delay, _ = choices.choice(quantile)
+        return OverBudgetHedge(choices.extra_load[quantile], p99_of(self._peak_with_hedge(delay), "read"))
 
 
 def percentile(latency: Latency | None, share: float) -> float:
@@ -286,11 +297,15 @@ def p99_of(state: State, side: str) -> float:
 
 
 def _slowest_situation(cluster: ClusterModel, side: str) -> tuple[Situation, State]:
+    """Return the situation with the highest p99 among those to which the targets apply, and the state in it.
+
+    Of p99s that are equal to 0.1 µs, the last wins, because failures and events are listed after the plain peak.
+    """
     return max(reversed(cluster.binding_states), key=lambda pair: round(p99_of(pair[1], side), 7))
 
 
 def _node_latency(curve: LoadCurve, utilisation: float) -> Latency:
-    """Return the latency of one node at a utilisation, as a histogram between its negligible ends."""
+    """Return the latency of one node at a utilisation, as a histogram that omits the extreme ends."""
     utilisations = [min(utilisation, MAX_CURVE_UTILISATION)]
     survival = curve.sf(utilisations, curve.grid)[0]
     start = curve.grid[survival > 1 - NEGLIGIBLE_SHARE].max(initial=curve.grid[0])
@@ -302,7 +317,8 @@ def _node_latency(curve: LoadCurve, utilisation: float) -> Latency:
 
 def with_correlation(design: Design, correlation: float) -> Design:
     """Return a design whose hedge, if it has one, assumes a correlation between the latencies of replicas."""
-    return replace(design, clients=design.clients and replace(design.clients, _correlation=correlation))
+    clients = None if design.clients is None else replace(design.clients, _correlation=correlation)
+    return replace(design, clients=clients)
 
 
 def _cluster_with_correlation(correlation: float, cluster: ClusterModel) -> ClusterModel:
@@ -311,5 +327,5 @@ def _cluster_with_correlation(correlation: float, cluster: ClusterModel) -> Clus
 
 @cached_by_identity
 def plan_with_correlation(plan: ClusterDescription, correlation: float) -> ClusterDescription:
-    """Return a plan under a correlation, which no key can state."""
+    """Return a plan that assumes a correlation between replica latencies. Plan files have no setting for it."""
     return plan if correlation == CORRELATION else varied_cluster(plan, partial(_cluster_with_correlation, correlation))

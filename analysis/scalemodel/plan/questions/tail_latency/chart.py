@@ -39,6 +39,6 @@ def _plain_and_hedged(tail: TailAnalysis, planned_read: Latency) -> tuple[Latenc
     _, hedged_read = choices.choice(choices.best)
     if hedged_read is None:
         return planned_read, None
-    _, plain_read = choices.choice(1.0)
-    # Tables are quick to draw, and make the reads of a page independent of each other.
+    _, plain_read = choices.choice(1.0)  # a hedge after the p100 is never sent
+    # Tabulated distributions are quick to draw, and make the reads of a page independent of each other.
     return piecewise_linear_table(plain_read or planned_read), piecewise_linear_table(hedged_read)

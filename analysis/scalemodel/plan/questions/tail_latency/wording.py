@@ -15,19 +15,20 @@ from ..answer_estimates import Gist
 from .analysis import TailAnalysis, p99_of
 
 MIN_GAIN = 0.05
-"""Share by which a change must lower the p99 to be named."""
+"""The answer mentions a change only if it lowers the p99 by more than this share."""
 
 
 def headline(tail: TailAnalysis) -> str:
     """State the p99 at peak and in the worst situation, against its target."""
     if math.isinf(tail.p99(tail.peak)):
         return f"The busiest node is overloaded at peak, so {tail.side} latency grows without bound"
-    text = joined("The", "estimated" if tail.latency_is_guessed else "", _p99_clause(tail, tail.peak, "at peak"))
+    text = joined("The", "estimated" if tail.uses_default_latency else "", _p99_clause(tail, tail.peak, "at peak"))
     situation, state = tail.worst
     worst_p99 = tail.p99(state)
     if math.isinf(worst_p99):
         return f"{text}, but {tail.side}s go unanswered {situation.when}"
-    if situation.lost or situation.load > tail.decision.planned.demand.peak:
+    is_above_peak = situation.load > tail.decision.planned.demand.peak
+    if situation.lost or is_above_peak:
         text += f" and {format_time(worst_p99)} {situation.when}"
     if tail.target is not None:
         verb = "meets" if worst_p99 <= tail.target else "misses"
@@ -93,13 +94,13 @@ def _p99_by_change(tail: TailAnalysis) -> dict[str, float]:
         "twice the shards" if tail.plan.design.in_groups else "twice the nodes": tail.p99_with_twice_the_nodes,
     }
     if tail.side == "read" and tail.hedge_is_faster:
-        label = f"a hedge after {_delay_text(tail)}" if tail.planned_delay else "speculative reads"
+        label = f"a hedge after {_delay_text(tail)}" if tail.planned_hedge_delay else "speculative reads"
         p99s[label] = tail.hedged_read_p99
     return without_none(p99s)
 
 
 def _gains_text(tail: TailAnalysis) -> str:
-    """Name the changes that lower the p99, the most effective first, and the part that no capacity removes."""
+    """Name the changes that lower the p99, the most effective first, and state the p99 without load."""
     clearly_lower = (1 - MIN_GAIN) * tail.p99(tail.peak)
     changes = sorted(_p99_by_change(tail).items(), key=lambda change: round(change[1], 7))
     gains = [f"to {format_time(p99)} with {label}" for label, p99 in changes if p99 < clearly_lower]
@@ -113,8 +114,8 @@ def _gains_text(tail: TailAnalysis) -> str:
 
 def _hedge_text(tail: TailAnalysis) -> str:
     """Describe the effect of the plan's hedge or of a new one, or say why there can be none."""
-    if tail.planned_delay:
-        return _planned_hedge_text(tail, tail.planned_delay)
+    if tail.planned_hedge_delay:
+        return _planned_hedge_text(tail, tail.planned_hedge_delay)
     if never_asks_spare(tail.plan.design):
         return "Speculative reads do not apply, because a coordinator never asks a spare replica at EACH_QUORUM."
     if tail.speculative is None:
@@ -136,6 +137,7 @@ def _planned_hedge_text(tail: TailAnalysis, delay: float) -> str:
 
 
 def _new_hedge_text(tail: TailAnalysis) -> str:
+    """Describe the gain and the cost of a hedge that the plan lacks, and how to enable it."""
     assert tail.hedge_delay is not None
     timing = "along with each read" if tail.hedges_every_read else f"after {_delay_text(tail)}"
     effect = (
@@ -144,15 +146,14 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
         f"Utilisation of the busiest node would rise from {format_share(tail.peak.utilisation.median)} to "
         f"{format_share(tail.hedged.utilisation.median)}."
     )
-    states_shape = not isinstance(tail.plan.value("latency.read"), str | int | float | None)
+    states_percentiles = not isinstance(tail.plan.value("latency.read"), str | int | float | None)
+    caveat = "The gain depends on the slowest responses, which are assumed. State their percentiles in latency.read."
     return paragraph(
         Detail(effect),
         _settings_text(tail.plan.design, tail.hedge_delay),
-        "" if tail.proposed_fix else Detail(_keys_text(tail)),  # a change has its keys in the advice
+        "" if tail.proposed_fix else Detail(_keys_text(tail)),  # a proposed fix already lists these settings
         _larger_budget_text(tail),
-        ""
-        if states_shape
-        else "The gain depends on the slowest responses, which are assumed. State their percentiles in latency.read.",
+        "" if states_percentiles else caveat,
     )
 
 
@@ -165,17 +166,19 @@ def _larger_budget_text(tail: TailAnalysis) -> str:
 
 
 def _keys_text(tail: TailAnalysis) -> str:
+    """Name the settings that add the advised hedge to the plan file."""
     keys = [f'clients.hedge = "{_delay_text(tail)}"']
     if tail.needs_retry_budget:
         keys.append('clients.budget = "tokens"')
     calibration = tail.plan.design.node.calibration
     if calibration is not None and {"clients", "clients.hedge"}.isdisjoint(calibration.context_keys):
+        # Otherwise the plan would assume that its measurements were taken with the new hedge.
         keys.append(f'observed.clients.hedge = "{NOT_SET}"')
     return f"To plan with them, set {listed(keys)}."
 
 
 def _settings_text(design: Design, delay: float) -> str:
-    """Say what makes a real system send speculative reads after some seconds."""
+    """Say how to configure the real clients and store to send speculative reads after `delay` seconds."""
     if not design.tables.reads.coordinated:
         return "The client must send each speculative read to another replica, and use the first response."
     driver_advice = "Enable the driver's speculative execution of idempotent reads"
@@ -190,11 +193,11 @@ def _settings_text(design: Design, delay: float) -> str:
 
 
 def gist(tail: TailAnalysis) -> Gist:
-    """Return the p99 of the worst situation that answers requests, and whether it misses its target."""
+    """Summarise the answer, to detect whether other defaults would change it: the worst p99 against its target."""
     if math.isinf(tail.read_p99):
         return Gist("overloaded", "the busiest node is overloaded at peak")
     situation, state = tail.worst
-    if math.isinf(tail.p99(state)):
+    if math.isinf(tail.p99(state)):  # requests go unanswered there, so report the peak
         situation = tail.decision.planned.demand.at_peak
         state = tail.peak
     p99 = tail.p99(state)
