@@ -23,6 +23,7 @@ class Question:
     name : str
         The name on the command line. The method and the module use ``_`` instead of ``-``.
     asks : str
+        The question as a sentence.
     notebook : str
         The notebook that shows the answer.
     options : mapping of str to Amount

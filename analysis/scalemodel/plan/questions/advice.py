@@ -34,30 +34,30 @@ class AnswerWording(NamedTuple, Generic[A]):
     Attributes
     ----------
     headline : callable
-        The decision at the default of each guess, without a full stop.
+        The decision, without a full stop.
     findings : callable
         At most three reasons, with the cause first. Empty ones are left out. See `values/shape.py`.
     gist : callable
-        What the decision comes to. It is called again for each guess, so it must be quick. By default, no guess
-        changes the decision.
+        A summary of the decision. It is computed again for other values of each uncertain default, so it must be
+        fast. By default, no such values are tried.
     assumptions : callable
-        What the question assumes besides the guesses.
+        What the question assumes besides the plan's defaults.
     change_heading : callable
-        The word before the keys of the question's own change.
+        The word before the settings that the question proposes.
     names_verdict_fix : callable
         Whether an answer without its own change repeats the verdict's fix, or only points to it.
     """
 
     headline: Callable[[A], str]
     findings: Callable[[A], tuple[str, ...]] = lambda _: ()
-    gist: Callable[[A], Gist] = lambda _: Gist(None, "")
+    gist: Callable[[A], Gist] = lambda _: Gist(choice=None, clause="")
     assumptions: Callable[[A], list[Note]] = lambda _: []
     change_heading: Callable[[A], str] = lambda _: "Change"
     names_verdict_fix: Callable[[A], bool] = lambda _: True
 
 
 def change_gist(analysis: Analysis) -> Gist | None:
-    """Return the gist of a question's own change, if it has one."""
+    """Summarise the change that a question proposes, if any. Changes of the same kinds count as the same decision."""
     fix = analysis.proposed_fix
     if fix is None:
         return None
@@ -65,13 +65,13 @@ def change_gist(analysis: Analysis) -> Gist | None:
 
 
 def verdict_gist(analysis: Analysis) -> Gist:
-    """Return the gist of a decision that only differs with the verdict."""
+    """Summarise an answer that depends only on whether the plan meets its targets."""
     holds = analysis.decision.holds
     return Gist(holds, "no change is needed" if holds else "the plan misses its targets")
 
 
 def horizon_clause(decision: Decision[Any], fix: Fix[Any]) -> str:
-    """Name the later load that a change is sized for: "for the load until August 2027". Empty for today's load."""
+    """Name the future load that a change can serve: "for the load until August 2027". Empty for today's load."""
     return _load_clause(decision, sized_until(decision, fix))
 
 
@@ -92,15 +92,15 @@ def node_count_text(analysis: SubjectAnalysis) -> str:
 
 
 def resize_clause(analysis: SubjectAnalysis) -> str:
-    """Write the end of a decision whose change includes nodes. Otherwise empty."""
+    """Write the clause that adds the new node count to a headline. Empty if the count is unchanged."""
     node_count = node_count_text(analysis)
-    return node_count and f", and resize the cluster to {node_count}"
+    return f", and resize the cluster to {node_count}" if node_count else ""
 
 
-def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_fall_short: bool) -> str:
+def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_miss_target: bool) -> str:
     """Write the question's own change with its cost and trade-offs, or else remind of the missed targets.
 
-    The short answer does not say that the change meets all targets if it `may_fall_short` under some guess.
+    If an uncertain default could make the change miss a target, only the full answer says that all targets are met.
     """
     decision = analysis.decision
     fix = analysis.proposed_fix
@@ -111,17 +111,19 @@ def advice_text(analysis: SubjectAnalysis, wording: AnswerWording[Any], *, may_f
     return paragraph(
         f"{wording.change_heading(analysis)}: {keys_text(without_context(fix))}.",
         context_text(fix),
-        Detail(outcome) if may_fall_short else outcome,
+        Detail(outcome) if may_miss_target else outcome,
         cost_text(decision.words, fix.model, decision.cost),
-        drawbacks and f"Trade-off: {drawbacks}.",
+        f"Trade-off: {drawbacks}." if drawbacks else "",
         _other_recommendation(analysis, fix),
     )
 
 
 def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminder:
+    """Say that the plan misses its targets, in an answer that proposes no change of its own."""
     if analysis.misses_only_other_targets:
         breach = next(iter(analysis.evaluation.breaches), "")
-        return Reminder(f"For another reason, the plan misses its targets{breach and f': {breach}'}. {SEE_VERDICT}")
+        detail = f": {breach}" if breach else ""
+        return Reminder(f"For another reason, the plan misses its targets{detail}. {SEE_VERDICT}")
     advice = _verdict_advice(analysis) if wording.names_verdict_fix(analysis) else SEE_VERDICT
     return Reminder(f"The plan misses its targets. {advice}")
 
@@ -142,7 +144,8 @@ def _other_recommendation(analysis: SubjectAnalysis, proposed_fix: Fix[Any]) -> 
     recommended = analysis.ranked_fixes[0]
     if not recommended.change:
         return paragraph("The change is optional.", Detail("The plan meets its targets without it."))
-    if recommended.change.items() <= proposed_fix.change.items():
+    includes_recommended = recommended.change.items() <= proposed_fix.change.items()
+    if includes_recommended:
         return ""
     if rank_of(recommended.disruption) < rank_of(proposed_fix.disruption):
         return f"The recommended option is {recommended.label}, because that is less disruptive."

@@ -33,7 +33,7 @@ class Analysis(Watched):
     ----------
     plan : Plan
     question : str
-        The name on the command line, which selects the targets and the guesses that concern the question.
+        The name on the command line, which selects the targets and the defaults that concern the question.
     """
 
     plan: ClusterDescription
@@ -63,7 +63,7 @@ class Analysis(Watched):
 
     @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change within the subject of this question, after it has passed the checks."""
+        """The change that this question itself proposes. With it, the plan meets all targets."""
         return None
 
     @property
@@ -78,7 +78,7 @@ class Analysis(Watched):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the question tries."""
+        """The kinds of change that the question tries, such as adding nodes."""
         return self.decision.moves
 
     @property
@@ -105,26 +105,27 @@ class Analysis(Watched):
 
     @property
     def own_variations(self) -> list[Variation[Any]]:
-        """The guesses of the plan that this question always tries."""
+        """The plan's uncertain defaults for which this question always tries other values."""
         return [guess for guess in self.decision.variations if self.question in GUESSES[guess.name].questions]
 
     @property
     def used_variations(self) -> list[Variation[Any]]:
-        """The guesses that set the figures of this question."""
+        """The uncertain defaults that set the figures of this question."""
         return [*self.own_variations, *used_guesses(self.question, self.decision.variations)]
 
 
 class SubjectAnalysis(Analysis):
-    """An analysis whose change is a move of its own subject, or else the verdict's fix for missed targets.
+    """An analysis that can propose a change on its own subject, such as a cache or another consistency level.
 
-    A question only suggests a move. `checked_fix` asks the planner whether the plan then meets all targets.
+    `checked_fix` verifies that the plan meets all targets with the change. Without such a change, the answer falls back
+    on the fix of the plan's overall evaluation (the verdict).
     """
 
     suggested_moves: ClassVar[tuple[Move, ...]] = ()
-    """The moves that the question suggests, besides nodes."""
+    """The kinds of change that the question suggests, besides another node count."""
 
     def keys_of(self, design: Design) -> dict[str, Any]:
-        """Return the keys that give the plan another design."""
+        """Return the settings that turn the plan's design into `design`."""
         return design_keys(self.plan.design, design, self.plan.value, sizes_first=True, keep_quorum=True)
 
     def checked_fix(self, suggestion: KeyChange, *, add_nodes: bool = False) -> Fix[ClusterModel] | None:
@@ -165,20 +166,22 @@ class SubjectAnalysis(Analysis):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the question tries."""
+        """The kinds of change that the question tries."""
         return [move.name for move in (NODES, *self.suggested_moves)]
 
     @property
     def resized_design(self) -> Design | None:
         """The design of the question's own change, if that has another number of nodes."""
         current = self.plan.design
-        if self.proposed_fix is None or self.proposed_fix.model.design.nodes == current.nodes or current.splits:
+        provider_sets_node_count = current.splits
+        if self.proposed_fix is None or provider_sets_node_count:
             return None
-        return self.proposed_fix.model.design
+        proposed = self.proposed_fix.model.design
+        return None if proposed.nodes == current.nodes else proposed
 
     @cached_property
     def sized_until(self) -> int | None:
-        """The month of the forecast whose load the question's own change is sized for. None for today's load."""
+        """The month of the forecast whose load the question's own change must serve. None for today's load."""
         return None if self.proposed_fix is None else sized_until(self.decision, self.proposed_fix)
 
     @property
@@ -189,7 +192,7 @@ class SubjectAnalysis(Analysis):
         return self.misses_own_target and self.fix is not None
 
     def shortfalls_of_proposed_fix(self) -> Iterator[Estimate]:
-        """Yield the guesses within whose range the question's own change misses a target."""
+        """Yield the uncertain defaults that, at their worst value, make the proposed change miss a target."""
         assert self.proposed_fix is not None
         advised = self.decision.trial(
             self.proposed_fix.sized_for, self.proposed_fix.change, is_grown=self.sized_until is not None
@@ -208,7 +211,7 @@ class WholePlanAnalysis(SubjectAnalysis):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the verdict tries."""
+        """The kinds of change that the verdict tries."""
         return self.decision.moves
 
 

@@ -1,17 +1,17 @@
-"""Which guesses the answer to a question rests on: the question is answered again at the ends of their ranges.
+"""Find the uncertain defaults that change the answer to a question.
 
-A question tries the adverse end of a guess first, unless the plan misses a target on the question's subject. Its line
-"Assumed" lists the guesses that set its figures. For example, it lists disk operations only if the disk can be the
-busiest resource, or if the answer sizes the cluster.
+An uncertain default (`Variation`, or "guess") stands in for a fact that the plan omits, such as the CPU cost of a
+request. The question is answered again with the default at each `End` of its plausible range. The answer has changed if
+its decision differs, or if its main figure moves by more than a quarter.
 
-Under another guess, `cache-size` compares its chosen size with no cache, and with caches of 0.01%, 1%, 10%, half and
-all of the objects.
+A question or a forecast tries the defaults that name it in `GUESSES`, and those that decide the verdict or the advice.
+It tries the adverse end first, unless the plan misses a target on the question's subject. Its line "Assumed" lists the
+defaults that set its figures: disk operations, for example, only if the disk can be the busiest resource or the answer
+states a cluster size. At each end, `cache-size` compares its chosen size with no cache, and with caches of 0.01%, 1%,
+10%, half and all of the objects.
 
-The verdict, `check` and `compare` try the guesses that affect a target. The advice tries the same on the recommended
+The verdict, `check` and `compare` try the defaults that affect a target. The advice tries the same on the recommended
 design. It changes if that design fails, or if today's, a smaller or a 10% cheaper one lasts until the horizon.
-
-A question or a forecast tries the guesses that name it, and those that decide the verdict or the advice. It changes if
-its decision does, or if its figure (for an availability, the downtime) moves by a quarter.
 """
 
 import math
@@ -27,23 +27,23 @@ from ..evaluation.estimates.estimates import Estimate
 from ..file.descriptions.cluster_description import ClusterDescription
 from .subject_search import cached_by_identity, rechecking
 
-MIN_MOVE = 0.25
-"""Share by which the figure of a decision must move to make it another answer."""
+MIN_RELATIVE_CHANGE = 0.25
+"""Share by which the main figure must change for an answer to count as different."""
 
 
 class Gist(NamedTuple):
-    """What a decision comes to.
+    """A summary of an answer, to compare it with the answer under other assumptions.
 
     Attributes
     ----------
     choice : hashable
-        Equal for two answers that decide the same.
+        Identifies the decision, such as "keep". None if no assumption can change the decision.
     clause : str
         The decision in a few words.
     figure : float, optional
-        The figure that it states. For an availability, that is the downtime.
+        The main figure of the answer. For an availability, that is the downtime.
     compatible_choices : tuple
-        The choices of other answers that leave this advice standing.
+        Other values of `choice` that do not count as a different decision.
     """
 
     choice: Hashable
@@ -52,11 +52,12 @@ class Gist(NamedTuple):
     compatible_choices: tuple[Hashable, ...] = ()
 
     def also_valid_if_targets_missed(self) -> "Gist":
-        """Return the gist of a verdict whose advice stands if a guess only makes the plan miss its targets."""
-        return self._replace(compatible_choices=(False,))
+        """Return a copy that still counts as the same answer if the plan misses its targets."""
+        targets_missed = False  # the `choice` of `verdict_gist` for a failing plan
+        return self._replace(compatible_choices=(targets_missed,))
 
     def differs_from(self, other: "Gist") -> bool:
-        """Return whether this is another decision, or its figure has moved from that of the other.
+        """Return whether this answer has another decision than `other`, or a clearly different figure.
 
         Examples
         --------
@@ -69,38 +70,41 @@ class Gist(NamedTuple):
             return (self.choice, self.figure) != (other.choice, other.figure)
         if math.isinf(other.figure):
             return self.figure != other.figure
-        return abs(self.figure - other.figure) > MIN_MOVE * abs(other.figure)
+        return abs(self.figure - other.figure) > MIN_RELATIVE_CHANGE * abs(other.figure)
 
 
 def answer_estimates(
     plan: Any,
     decision: Decision[Any],
-    gist: Gist,
-    gist_for: Callable[[Any], Gist],
+    original: Gist,
+    summarise_answer: Callable[[Any], Gist],
     candidates: Iterator[tuple[Variation[Any], list[End[Any]]]],
 ) -> Iterator[Estimate]:
-    """Yield the guesses that change an answer, each with the first of its ends that does."""
-    tried_ends = set()
+    """Yield the uncertain defaults that change the `original` answer.
+
+    Each candidate is a default with the ends of its range to try. The first end that changes the answer is reported.
+    """
+    already_tried = set()
     for variation, ends in candidates:
         identity = variation.name, frozenset(end.label for end in ends), tuple(variation.components)
-        if identity in tried_ends:  # either end of a guess may be the adverse one
+        if identity in already_tried:  # the same ends can come again in another order
             continue
-        tried_ends.add(identity)
+        already_tried.add(identity)
         for end in ends:
             try:
                 with rechecking(decision):
-                    other_gist = gist_for(_plan_at(plan, end))
+                    varied = summarise_answer(_plan_at(plan, end))
             except InputError:  # the plan or the question rules this end out
                 continue
-            if other_gist.differs_from(gist):
-                estimate = Estimate(variation, end, other_gist.clause, "answer", tuple(variation.components))
-                yield estimate._replace(moves_only_figure=other_gist.choice == gist.choice)
+            if varied.differs_from(original):
+                estimate = Estimate(variation, end, varied.clause, "answer", tuple(variation.components))
+                yield estimate._replace(moves_only_figure=varied.choice == original.choice)
                 break
 
 
 @cached_by_identity
 def _plan_at(plan: Any, end: End[Any]) -> Any:
-    """Return a plan at an end. All questions get the same object, and so share its evaluation."""
+    """Return the plan with an uncertain default at one end of its range. Questions share the cached result."""
     if end.vary is None:
         return plan.with_values(end.keys)
     if isinstance(plan, ClusterDescription):
@@ -109,13 +113,13 @@ def _plan_at(plan: Any, end: End[Any]) -> Any:
 
 
 def varied_cluster(plan: ClusterDescription, vary: Callable[[ClusterModel], ClusterModel]) -> ClusterDescription:
-    """Return a plan with a change of its model that no key can state."""
+    """Return a plan whose model is modified by `vary`, for a change that no setting can express."""
     return _VariedCluster.of_plan(plan, vary)
 
 
 @dataclass(frozen=True, eq=False, repr=False)
 class _VariedCluster(ClusterDescription):
-    """A plan at an end that no key can state. It stays there when a question tries a change."""
+    """A plan with a modified model. When a question edits the plan's settings, `_vary` is applied again."""
 
     _original: ClusterDescription | None = None
     _vary: Callable[[ClusterModel], ClusterModel] | None = None

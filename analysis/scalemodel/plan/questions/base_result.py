@@ -38,6 +38,8 @@ class Result(Shown, Taught):
     The command line, the notebooks, the report and the JSON output all display this object. A subclass names its
     `_analysis`, which computes, and its `_wording`. It adds only the tables and the public attributes.
 
+    An answer also names the uncertain defaults ("guesses") that would change it. See `answer_estimates`.
+
     Attributes
     ----------
     plan : Plan
@@ -81,12 +83,12 @@ class Result(Shown, Taught):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the question tries."""
+        """The kinds of change that the question tries, such as adding nodes."""
         return self._analysis.moves if self.applies else []
 
     @property
     def change(self) -> dict[str, Any]:
-        """The answer's change as keys that `replace` accepts. With them, the plan meets all targets.
+        """The answer's change as settings that `replace` accepts. With them, the plan meets all targets.
 
         The mapping is empty if the answer recommends no change. A value of None removes a table.
         """
@@ -106,14 +108,15 @@ class Result(Shown, Taught):
     def decision(self) -> str:
         """The recommendation or main finding, as one line without a full stop.
 
-        It says so if the advised design misses a target within the range of a guess.
+        It ends with a warning if an uncertain default could make the advised design miss a target.
         """
         headline = self._wording.headline(self._analysis)
-        return headline if self._shortfall is None else f"{headline}. {shortfall_clause(self._shortfall)}"
+        risk = self._risk_of_missed_target
+        return headline if risk is None else f"{headline}. {shortfall_clause(risk)}"
 
     @property
     def reasons(self) -> tuple[str, ...]:
-        """A few sentences that support the decision. The first names the guesses that decide it, if any do."""
+        """A few sentences that support the decision. Uncertain defaults that could change it come first."""
         return tuple(filter(None, (self._estimate_text(), *self._reasons)))
 
     @property
@@ -121,7 +124,7 @@ class Result(Shown, Taught):
         """The change with its cost and trade-offs. Empty for a question that advises none."""
         if not isinstance(self._analysis, SubjectAnalysis):
             return ""
-        return advice_text(self._analysis, self._wording, may_fall_short=self._shortfall is not None)
+        return advice_text(self._analysis, self._wording, may_miss_target=self._risk_of_missed_target is not None)
 
     @property
     def _reasons(self) -> tuple[str, ...]:
@@ -136,14 +139,20 @@ class Result(Shown, Taught):
 
     @property
     def _gist(self) -> Gist:
+        """A summary of this answer, to compare with the answer under other assumptions."""
         return self._wording.gist(self._analysis)
 
     def _guesses_to_try(self) -> Iterator[tuple[Variation[Any], list[End[Any]]]]:
-        """Yield the question's own guesses, then those of the verdict. Without a miss, the adverse ends come first."""
+        """Yield each uncertain default that may change the answer, with the ends of its range to try, in order.
+
+        The defaults of this question come before those that decide the plan's verdict. If the plan meets the targets
+        of this question, the adverse end comes first.
+        """
         analysis = self._analysis
         passes = not analysis.misses_own_target
         for variation in analysis.own_variations:
-            yield variation, variation.ends[::-1] if passes else variation.ends
+            favourable_first = variation.ends
+            yield variation, favourable_first[::-1] if passes else favourable_first
         if not self.applies or analysis.misses_only_other_targets:
             return
         estimates = [other for other in analysis.decision.estimates if other.variation not in analysis.own_variations]
@@ -153,7 +162,7 @@ class Result(Shown, Taught):
 
     @cached_property
     def _deciding_guesses(self) -> list[Estimate]:
-        """The first guesses that change the answer."""
+        """The first few uncertain defaults that change the answer at an end of their range."""
         if self._ask is None or self._gist.choice is None:
             return []
         decision = self._analysis.decision
@@ -161,13 +170,16 @@ class Result(Shown, Taught):
         return list(islice(estimates, MAX_GUESSES_NAMED))
 
     def _gist_of(self, plan: Any) -> Gist:
-        """Return what the decision comes to for the plan under another guess. This must not repeat a search."""
+        """Answer the same question for a varied plan, and return the summary. This runs often, so it must be fast."""
         assert self._ask is not None
         return self._ask(plan)._gist
 
     @cached_property
-    def _shortfall(self) -> Estimate | None:
-        """The first guess with which the advised design misses a target. Downtime counts only in its own question."""
+    def _risk_of_missed_target(self) -> Estimate | None:
+        """The first uncertain default that could make the advised design miss a target.
+
+        Defaults about downtime count only in the questions about downtime.
+        """
         for estimate in self._find_shortfalls():
             name = estimate.variation.name
             if name not in ("downtime", "failovers") or self._question in GUESSES[name].questions:
@@ -175,28 +187,28 @@ class Result(Shown, Taught):
         return None
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
-        """Yield the guesses with which the advised design misses a target.
+        """Yield the uncertain defaults that could make the advised design miss a target.
 
-        Without a change, that is the plan itself, and only the guesses that also change the decision count.
+        If no change is advised, the plan itself is tested, and a default must also change this answer's decision.
         """
         analysis = self._analysis
         if isinstance(analysis, SubjectAnalysis) and analysis.proposed_fix is not None:
             yield from analysis.shortfalls_of_proposed_fix()
-            return
-        failures = analysis.decision.verdict_estimates if self.applies and not analysis.decision.missed else []
-        for failure in failures:
-            if any(other.end is failure.end and not other.moves_only_figure for other in self._deciding_guesses):
-                yield failure
+        elif self.applies and not analysis.decision.missed:
+            for risk in analysis.decision.verdict_estimates:
+                if any(other.end is risk.end and not other.moves_only_figure for other in self._deciding_guesses):
+                    yield risk
 
     @property
     def _named_guesses(self) -> list[Estimate]:
-        """The guesses that the answer names. The outcome of a deciding guess is more exact than that of a shortfall."""
-        shortfall = self._shortfall
-        if shortfall is None:
+        """The uncertain defaults that the answer mentions. One that could cause a missed target comes first."""
+        risk = self._risk_of_missed_target
+        if risk is None:
             return self._deciding_guesses
-        same_end = [estimate for estimate in self._deciding_guesses if estimate.end is shortfall.end]
-        others = [estimate for estimate in self._deciding_guesses if estimate.end is not shortfall.end]
-        return [(same_end or [shortfall])[0]._replace(is_shortfall=True), *others]
+        # If the same end also changes the answer, prefer that estimate, because it states the outcome more exactly.
+        first = next((estimate for estimate in self._deciding_guesses if estimate.end is risk.end), risk)
+        others = [estimate for estimate in self._deciding_guesses if estimate.end is not risk.end]
+        return [first._replace(is_shortfall=True), *others]
 
     def _estimate_text(self, *, with_keys: bool = True) -> str:
         return estimate_sentence(self._named_guesses, with_keys=with_keys)
@@ -222,7 +234,7 @@ class Result(Shown, Taught):
 
     @property
     def _short_notes(self) -> list[str]:
-        """The caveats. A size rests on all guesses, so those that were tried and change nothing are then left out."""
+        """The caveats of the short answer. A cluster size depends on all defaults, so harmless ones are left out."""
         if not self._analysis.shows_size or self._gist.choice is None:
             return list(self.caveats)
         return self.evaluation._short_texts(self._assumptions, self._named_guesses, self._analysis.used_variations)
@@ -307,7 +319,8 @@ class Result(Shown, Taught):
         blocks = list(filter(None, [self._sentences_text(self._short_reasons), options_table(self._analysis)]))
         table = self._short_table
         caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else []))
-        free_lines = MAX_ANSWER_LINES - sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)
+        used_lines = sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)  # each with a blank line
+        free_lines = MAX_ANSWER_LINES - used_lines
         table_text = table._text(free_lines) if isinstance(table, ExtraTable) else repr(table)
         return "\n\n".join(filter(None, [*blocks, table_text, caveats]))
 

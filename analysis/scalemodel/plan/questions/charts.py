@@ -16,6 +16,9 @@ MAX_LABEL_WIDTH = 34
 MAX_AXIS_WIDTH = 52
 """The width in characters of a bar's label, and of all column labels together."""
 
+GROUP_HEIGHT = 0.8
+"""The share of a row that its bars fill."""
+
 MIN_LIGHTNESS_FOR_DARK_TEXT = 0.5
 """Text on a darker background is white."""
 
@@ -28,9 +31,9 @@ def label(name: str, width: int = MAX_LABEL_WIDTH) -> str:
 def bars(ax: "Axes", names: Sequence[str], series: Mapping[str, Sequence[float]]) -> "list[BarContainer]":
     """Draw a group of horizontal bars for each name, from top to bottom."""
     positions = np.arange(len(names))
-    height = 0.8 / len(series)
+    height = GROUP_HEIGHT / len(series)
     containers = [
-        ax.barh(positions + (i + 0.5) * height - 0.4, values, height, color=PALETTE[i], label=series_name)
+        ax.barh(positions + (i + 0.5) * height - GROUP_HEIGHT / 2, values, height, color=PALETTE[i], label=series_name)
         for i, (series_name, values) in enumerate(series.items())
     ]
     ax.set_yticks(positions, list(map(label, names)))

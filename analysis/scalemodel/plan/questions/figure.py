@@ -11,7 +11,7 @@ T = TypeVar("T")
 
 
 class Figure(Generic[T]):
-    """An entry of an answer's `numbers` as a taught attribute. It is None if the answer lacks the entry."""
+    """A descriptor that exposes ``answer.numbers[name]`` as the documented attribute ``answer.name``, or None."""
 
     def __init__(self, description: str) -> None:
         self.__doc__ = description

@@ -15,18 +15,21 @@ MIN_STEPS = 3
 MAX_STEP_UTILISATION = 0.92
 """Closer to saturation, latency depends on the clients and the length of the test more than on the node."""
 
-CANDIDATES = np.append(0.0, np.geomspace(0.01, MAX_CONTENTION, 400))
+CONTENTION_CANDIDATES = np.append(0.0, np.geomspace(0.01, MAX_CONTENTION, 400))
 """The contentions that are tried, about 2% apart."""
 
 
 class MeasuredCurve(NamedTuple):
-    """The p99 of the reads or of the writes at each step, in seconds."""
+    """The node utilisation and the p99 in seconds at each step of a load test.
+
+    The model is that `contention` stretches the p99 of an idle node by a factor that grows with the utilisation.
+    """
 
     utilisations: Floats
     p99s: Floats
 
     def idle_p99(self, contention: float) -> float:
-        """Return the p99 of an idle node that fits the steps best, for a given contention."""
+        """Return the idle p99 that fits best: the geometric mean of the p99s, each without its stretch."""
         return float(np.exp(np.log(self.p99s / stretch(contention, self.utilisations)).mean()))
 
     def squared_error(self, predicted: Floats) -> float:
@@ -54,4 +57,4 @@ def best_contention(curves: Sequence[MeasuredCurve]) -> float:
             for curve in curves
         )
 
-    return float(f"{min(CANDIDATES, key=error):.3g}")
+    return float(f"{min(CONTENTION_CANDIDATES, key=error):.3g}")

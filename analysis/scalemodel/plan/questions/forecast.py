@@ -73,11 +73,11 @@ class ForecastAnalysis(Analysis):
 
     @property
     def months(self) -> int | None:
-        """The months until today's size runs out in the median forecast. None if it lasts."""
+        """The months until today's cluster runs out of capacity in the median forecast. None if it never does."""
         return self.months_left(MEDIAN_PROBABILITY)
 
     def months_left(self, probability: float) -> int | None:
-        """Return the months after which today's size has run out with some probability."""
+        """Return the months until today's cluster is out of capacity with the given probability."""
         return self.outlook._months_left(probability)
 
     @property
@@ -92,7 +92,7 @@ class ForecastAnalysis(Analysis):
 
     @cached_property
     def budget(self) -> Bill | None:
-        """The bill of all months, with the steps."""
+        """The total cost of all forecast months, including the changes in `steps`."""
         return budget(self.outlook, self.reservation)
 
     @cached_property
@@ -110,11 +110,13 @@ def _findings(analysis: ForecastAnalysis) -> tuple[str, ...]:
         wording.reserve(outlook, analysis.reservation),
         Detail(wording.cost_parts(outlook, analysis.reservation)),
     )
-    way_out = analysis.evaluation.advice if outlook.fails_today and outlook.dead_end == 0 else ""
-    return tuple(filter(None, (paragraph(wording.limits(outlook), way_out), cost, wording.basis(outlook))))
+    no_step_fixes_today = outlook.fails_today and outlook.dead_end == 0
+    advice = analysis.evaluation.advice if no_step_fixes_today else ""
+    return tuple(filter(None, (paragraph(wording.limits(outlook), advice), cost, wording.basis(outlook))))
 
 
 def _gist(analysis: ForecastAnalysis) -> Gist:
+    """Summarise the forecast, to compare it with the forecast under other assumptions."""
     months = analysis.months
     if months is None:
         return Gist("lasts", "capacity does not run out")
@@ -123,21 +125,21 @@ def _gist(analysis: ForecastAnalysis) -> Gist:
 
 
 class ForecastFigures(Result):
-    """The figures of a forecast that completion leaves out."""
+    """The minor attributes of `Forecast`. They are in a base class to keep them out of tab completion."""
 
     growth = Figure[float]("The growth per year.")
     limit = Figure[float | None]("The highest peak that today's size serves, in requests per second.")
     first_missed = Figure[str | None]("The target that today's size misses first.")
-    situation = Figure[str | None]("The situation in which it does.")
-    component = Figure[str | None]("The component of a system that misses it.")
+    situation = Figure[str | None]("The situation in which that target is missed.")
+    component = Figure[str | None]("The component of a system that misses that target.")
     order_nodes = Figure[int]("The nodes of the first order.")
     exceeded_in = Figure[str | None]("The month of the history in which the peak was above `limit`.")
     cost_p50 = Figure[float | None]("The cost of all months for the median forecast.")
     reserved_nodes = Figure[int | None]("The nodes to reserve.")
     cost_reserved = Figure[float | None]("The expected node cost with that reservation.")
-    cost_on_demand = Figure[float | None]("The expected node cost without it.")
+    cost_on_demand = Figure[float | None]("The expected node cost without reservations.")
     backtest_error = Figure[float | None]("The relative error of forecasts within the history.")
-    backtest_coverage = Figure[float | None]("The share of their months within the band.")
+    backtest_coverage = Figure[float | None]("The share of past peaks within the 90% band of those forecasts.")
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -178,12 +180,12 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @property
     def runs_out_early(self) -> "pd.Timestamp | None":
-        """The month by which it has run out with a probability of 5%."""
+        """The month by which capacity has run out with a probability of 5%."""
         return self._run_out_date(EARLY_PROBABILITY)
 
     @property
     def runs_out_late(self) -> "pd.Timestamp | None":
-        """The month by which it has run out with a probability of 95%."""
+        """The month by which capacity has run out with a probability of 95%."""
         return self._run_out_date(LATE_PROBABILITY)
 
     def _run_out_date(self, probability: float) -> "pd.Timestamp | None":
@@ -213,13 +215,13 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @cached_property
     def _deciding_guesses(self) -> list[Estimate]:
-        """The guesses that move the month in which capacity runs out, or else those that decide what to order."""
+        """The uncertain defaults that move the month in which capacity runs out, or else decide what to order."""
         decision = self._analysis.decision
-        advises_less = decision.holds and not decision.search.options and decision.fix is not None
-        return super()._deciding_guesses or (decision.verdict_estimates if advises_less else decision.estimates)
+        advises_shrinking = decision.holds and not decision.search.options and decision.fix is not None
+        return super()._deciding_guesses or (decision.verdict_estimates if advises_shrinking else decision.estimates)
 
     def _find_shortfalls(self) -> Iterator[Estimate]:
-        """Yield the guesses with which the design at the end of the steps misses a target."""
+        """Yield the uncertain defaults that could make the final design of the forecast miss a target."""
         return (estimate for estimate in self._analysis.decision.estimates if estimate.is_shortfall)
 
     @property
@@ -229,7 +231,7 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @property
     def _accuracy_notes(self) -> tuple[str, ...]:
-        """The notes other than those on how the files were read."""
+        """The warnings, backtest results and risks that limit how far the forecast can be trusted."""
         evaluation = self.evaluation
         warnings = texts_of(note for note in evaluation._assumptions() if note.kind == "warning")
         history = wording.history_notes(self._outlook, self._analysis.backtest)
@@ -238,14 +240,17 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @property
     def paths(self) -> Floats:
-        """The peak in requests per second without events: a row for each path, and a column for each month."""
+        """The peak in requests per second without events: a row for each scenario, and a column for each month."""
         return self._outlook.model.rate * self._outlook.paths.peak[:, : self._outlook.months]
 
     @property
     def past_peaks(self) -> Floats:
         """The peak of each month of the history, in requests per second. It is empty without a history."""
         load = self._outlook.timeline.load
-        return np.empty(0) if load is None else load.past_peaks * (self._outlook.model.rate / load.history.recent)
+        if load is None:
+            return np.empty(0)
+        scale_to_planned_rate = self._outlook.model.rate / load.history.recent
+        return load.past_peaks * scale_to_planned_rate
 
     @property
     def numbers(self) -> Mapping[str, Any]:
@@ -273,12 +278,14 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     def to_dict(self) -> dict[str, Any]:
         """Return the answer for JSON, with its steps, its cost by part and its notes."""
-        bill = dict.fromkeys(Bill({}).to_dict()) if self._analysis.budget is None else self._analysis.budget.to_dict()
+        unknown_costs = dict.fromkeys(Bill({}).to_dict())  # the same fields, each None
+        bill = unknown_costs if self._analysis.budget is None else self._analysis.budget.to_dict()
         tables = plain({"table": wording.rows(self._outlook), "steps": wording.step_rows(self._outlook)})
         return {**super().to_dict(), **bill, **tables, "notes": list(self.notes)}
 
     @property
     def _columns(self) -> dict[str, list[str]]:
+        """The formatted cells of the monthly table, by heading."""
         outlook = self._outlook
         rows = wording.rows(self._outlook)
         is_uncertain = not outlook.is_certain
@@ -296,18 +303,18 @@ class Forecast(ForecastFigures, inherits_names=False):
             columns["risk of running out at today's size"] = cells("probability", "{:.0%}".format)
         else:
             columns["out of capacity"] = cells("probability", lambda runs_out: "yes" if runs_out else "no")
-        if not outlook.has_nodes:
-            return columns
-        columns[f"nodes needed (p{100 * outlook.confidence:g})" if is_uncertain else "nodes"] = cells(
-            "nodes", "{:,}".format
-        )
-        return columns | ({"nodes needed (p50)": cells("nodes_p50", "{:,}".format)} if is_uncertain else {})
+        if outlook.has_nodes and is_uncertain:
+            columns[f"nodes needed (p{100 * outlook.confidence:g})"] = cells("nodes", "{:,}".format)
+            columns["nodes needed (p50)"] = cells("nodes_p50", "{:,}".format)
+        elif outlook.has_nodes:
+            columns["nodes"] = cells("nodes", "{:,}".format)
+        return columns
 
     @property
     def table(self) -> Shown:
         """A formatted table with a row for each month."""
         columns = self._columns
-        # This column is about today's size, so it would mislead beside the nodes of each month.
+        # "out of capacity" is about today's size, so it would mislead beside the nodes of each month.
         hidden_columns = {name: cells for name, cells in columns.items() if name == "out of capacity"}
         return TitledTable("", pd.DataFrame(columns), _figures=hidden_columns)
 
@@ -338,14 +345,14 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @property
     def _summary_notes(self) -> list[str]:
-        """The notes without a backtest that confirms the band."""
+        """The notes of the summary. The backtest is left out if it confirms the forecast."""
         notes = [*self.file_notes, *self._accuracy_notes]
         if self._analysis.backtest is not None and self._analysis.backtest.inside >= MIN_GOOD_COVERAGE:
             notes.remove(backtest_note(self._analysis.backtest))
         return notes
 
     def __str__(self) -> str:
-        """Return a summary for one screen. Where it is too long, notes on the history go first, and then steps."""
+        """Return a summary for one screen. To fit, drop notes on the history, then steps, then other notes."""
         notes = self._summary_notes
         history = wording.history_notes(self._outlook, self._analysis.backtest)
         minor_notes = [note for note in notes if note in history]
@@ -362,25 +369,27 @@ class Forecast(ForecastFigures, inherits_names=False):
         return text
 
     def _text(self, max_steps: int, notes: Sequence[str], months_table: str = "") -> str:
-        outlook = self._outlook
-        steps = key_steps(outlook, max_steps)
-        steps_table = table_text(shown_step_columns(outlook, steps).items()) if steps else ""
-        hidden_counts = {
-            "more step": len(self._analysis.steps) - len(steps),
-            "more note": max(len(self._summary_notes) - len(notes), 0),
-        }
-        hidden_parts = [*(counted(count, noun) for noun, count in hidden_counts.items() if count), "every month"]
-        hint = f"`scalemodel forecast --all` shows {listed(hidden_parts)}."
+        """Lay out the forecast. With `months_table` the text is complete; without, it is a summary."""
+        is_summary = not months_table
+        steps = key_steps(self._outlook, max_steps)
         reasons = [*self._reasons, self._estimate_text()]
         paragraphs = [
             wrap(f"{self.decision}."),
-            steps_table,
-            "\n".join(map(bullet, filter(None, reasons if months_table else map(brief, reasons)))),
+            table_text(shown_step_columns(self._outlook, steps).items()) if steps else "",
+            "\n".join(map(bullet, filter(None, map(brief, reasons) if is_summary else reasons))),
             months_table,
             "\n".join(["Notes:", *map(bullet, notes)]) if notes else "",
-            "" if months_table else "\n".join(map(wrap, [*self.caveats, hint])),
+            "\n".join(map(wrap, [*self.caveats, self._omissions_hint(len(steps), len(notes))])) if is_summary else "",
         ]
         return "\n\n".join(filter(None, paragraphs))
+
+    def _omissions_hint(self, steps_shown: int, notes_shown: int) -> str:
+        hidden_counts = {
+            "more step": len(self._analysis.steps) - steps_shown,
+            "more note": max(len(self._summary_notes) - notes_shown, 0),
+        }
+        hidden_parts = [*(counted(count, noun) for noun, count in hidden_counts.items() if count), "every month"]
+        return f"`scalemodel forecast --all` shows {listed(hidden_parts)}."
 
 
 @question("forecast")

@@ -73,20 +73,21 @@ class LoadCourse(Shown):
 
 
 def load_profile_points(workload: Workload, share: float = 1.0) -> tuple[Moment, ...]:
-    """Return the points of the load profile, for a share of a workload."""
+    """Return the points of the load profile for a share of a workload, without those inside a flat stretch."""
     moments = list(_moments(workload))
-    corners = [trio[1] for trio in zip(moments, moments[1:], moments[2:], strict=False) if not _have_equal_rates(*trio)]
+    with_neighbours = zip(moments, moments[1:], moments[2:], strict=False)
+    corners = [moment for before, moment, after in with_neighbours if not _have_equal_rates(before, moment, after)]
     return tuple(Moment(second, round(share * rate, 3)) for second, rate in (moments[0], *corners, moments[-1]))
 
 
 def _moments(workload: Workload) -> Iterator[Moment]:
+    """Yield a compressed day that starts and ends at its quietest hour, then a spike for each event."""
     load = workload.load
     day_fractions = np.arange(_STEPS_PER_DAY + 1) / _STEPS_PER_DAY
-    rates = load.rate(day_fractions * (load.period or days))
-    quietest_step = int(np.argmin(np.round(rates[:-1], 6)))
-    for day_fraction, rate in zip(
-        day_fractions, np.append(np.roll(rates[:-1], -quietest_step), rates[quietest_step]), strict=True
-    ):
+    hourly_rates = load.rate(day_fractions * (load.period or days))[:-1]
+    quietest_hour = int(np.argmin(np.round(hourly_rates, 6)))  # rounded, so that noise does not break ties
+    rates = [*hourly_rates[quietest_hour:], *hourly_rates[: quietest_hour + 1]]
+    for day_fraction, rate in zip(day_fractions, rates, strict=True):
         yield Moment(DAY_SECONDS * float(day_fraction), float(rate))
     elapsed = DAY_SECONDS
     mean_rate = load.mean()

@@ -29,7 +29,7 @@ from .analysis import Analysis
 from .base_result import Result
 from .figure import Figure, from_analysis
 from .load_profile import LoadCourse
-from .measured_node import FittedNode
+from .measured_node import PERCENTILES, FittedNode
 from .result import DoesNotApply, question
 from .subject_search import holds_with, options_of, ranked_fixes
 from .tables import NotApplicable, TitledTable
@@ -37,12 +37,12 @@ from .tables import NotApplicable, TitledTable
 
 def _measured_settings(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]:
     """Return the settings that a load test has measured. A test with only one load cannot measure the contention."""
-    keys = {"cluster.capacity": node.planned_capacity.estimate.value}
+    capacity = {"cluster.capacity": node.planned_capacity.estimate.value}
     latencies = {f"latency.{name}": value for name, value in node.tables.get("latency", {}).items()}
-    if node._contention is None:
-        contention = plan.with_values(keys | latencies).design.latency.contention
+    if node._contention is None:  # the plan's own contention then gives the latencies of an idle node
+        contention = plan.with_values(capacity | latencies).design.latency.contention
         latencies = {f"latency.{side}": value for side, value in node._idle_percentiles(contention).items()}
-    return keys | latencies
+    return capacity | latencies
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -64,12 +64,12 @@ class LoadTestAnalysis(Analysis):
 
     @cached_property
     def measured_evaluation(self) -> Evaluation:
-        """The evaluation of that plan."""
+        """The evaluation of `measured_plan`."""
         return self.evaluation if self.measured_node is None else evaluate(self.measured_plan)
 
     @property
     def measured_decision(self) -> Decision[ClusterModel]:
-        """The figures of that evaluation."""
+        """The figures of `measured_evaluation`."""
         return self.measured_evaluation._decision
 
     @cached_property
@@ -82,7 +82,7 @@ class LoadTestAnalysis(Analysis):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the question tries: with measurements, all."""
+        """The kinds of change that the question tries. Without measurements, only the node count changes."""
         return [NODES.name] if self.measured_node is None else self.measured_decision.moves
 
     @cached_property
@@ -104,39 +104,42 @@ class LoadTestAnalysis(Analysis):
 
     @property
     def when(self) -> str:
-        """The phrase for the evaluated date; empty if that is today."""
+        """The planning horizon as a phrase, such as " in a year". Empty if the load does not grow."""
         period = self.measured_decision.period(self.measured_decision.horizon)
-        return period and f" in {period}"
+        return f" in {period}" if period else ""
 
     @cached_property
     def busiest_node_rate(self) -> float:
-        """Operations per second of the busiest node at that date, over all binding situations."""
-        binding_states = [state for situation, state in self.at_horizon.states.items() if situation.asked]
-        return max(state.cpu.utilisation.median for state in binding_states) * self.measured_plan.design.capacity
+        """Operations per second of the busiest node at the horizon, in the worst situation in which targets apply."""
+        states_with_targets = [state for situation, state in self.at_horizon.states.items() if situation.asked]
+        return max(state.cpu.utilisation.median for state in states_with_targets) * self.measured_plan.design.capacity
 
     @cached_property
     def next_test(self) -> LoadCourse:
-        """The next test, which puts that load on each tested node."""
-        planned_rate = max(moment.rate for moment in LoadCourse(self.plan).moments)
-        return LoadCourse(self.plan, float(f"{self.busiest_node_rate * self.tested_nodes / planned_rate:.3g}"))
+        """The plan's load profile, scaled so that each tested node gets the load of the busiest node."""
+        share = self.busiest_node_rate * self.tested_nodes / self._highest_planned_rate
+        return LoadCourse(self.plan, float(f"{share:.3g}"))
 
     @property
     def next_test_rate(self) -> float:
         """The highest requests per second of the next test."""
-        return self.next_test.share * max(moment.rate for moment in LoadCourse(self.plan).moments)
+        return self.next_test.share * self._highest_planned_rate
+
+    @property
+    def _highest_planned_rate(self) -> float:
+        return max(moment.rate for moment in LoadCourse(self.plan).moments)
 
     @cached_property
     def nodes(self) -> int | None:
-        """The minimum node count at the evaluated date, or None if no count meets the targets."""
+        """The minimum node count at the horizon, or None if no count meets the targets."""
         return fewest_nodes(self.at_horizon.model.design, self.at_horizon.model.workload, self.plan.targets)
 
     @cached_property
     def nodes_at_low_end(self) -> int | None:
         """The fewest nodes at the low end of the measured capacity."""
-        estimate = self.measured_node and self.measured_node.planned_capacity.estimate
-        slow_design = replace(
-            self.at_horizon.model.design, capacity=estimate.low if estimate else self.plan.design.capacity
-        )
+        node = self.measured_node
+        capacity = self.plan.design.capacity if node is None else node.planned_capacity.estimate.low
+        slow_design = replace(self.at_horizon.model.design, capacity=capacity)
         return fewest_nodes(slow_design, self.at_horizon.model.workload, self.plan.targets)
 
 
@@ -227,8 +230,9 @@ class LoadTests(Result):
     @property
     def numbers(self) -> Mapping[str, Any]:
         """The node capacity in operations per second, the node count needed, and the load of the next test."""
+        next_test_rate = self._analysis.busiest_node_rate * self.tested
         if self.found is None:
-            return {"next_test_per_s": self.most * self.tested}
+            return {"next_test_per_s": next_test_rate}
         estimate = self.found.planned_capacity.estimate
         return {
             "capacity": estimate.value,
@@ -237,7 +241,7 @@ class LoadTests(Result):
             "planned_capacity": self.plan.design.capacity,
             "nodes": self.nodes,
             "nodes_with_lowest_capacity": self.low_nodes,
-            "next_test_per_s": self.most * self.tested,
+            "next_test_per_s": next_test_rate,
         }
 
     def to_frame(self) -> "pd.DataFrame":
@@ -250,14 +254,15 @@ class LoadTests(Result):
         return frame.drop(columns="known").assign(plan=planned_values).reset_index(drop=True)
 
     def _planned_value(self, key: str) -> float:
-        table, side, *percentile_names = key.split(".")
-        if table == "cluster":
-            return self.plan.design.capacity
+        """Return the plan's value for a measured setting, such as "latency.read.p99". NaN if the plan has none."""
         latency = self.plan.design.latency
-        if side == "contention":
+        if key == "cluster.capacity":
+            return self.plan.design.capacity
+        if key == "latency.contention":
             return latency.contention
+        _, side, percentile_name = key.split(".")
         distribution = getattr(latency, side) or latency.read
-        return math.nan if distribution is None else float(distribution.quantile(float(f"0.{percentile_names[0][1:]}")))
+        return math.nan if distribution is None else float(distribution.quantile(PERCENTILES[percentile_name]))
 
     @property
     def table(self) -> TitledTable:
@@ -293,7 +298,8 @@ class LoadTests(Result):
 def load_tests(plan: ClusterDescription, log: str, tested: int) -> Result:
     """Evaluate the cluster with the results of a load test; the options are those of `Plan.load_tests`."""
     tested = _check.whole(tested, "tested", 1)
-    if plan.design.placing.partition:
+    has_partition_limits = plan.design.placing.partition is not None
+    if has_partition_limits:
         return DoesNotApply(plan, "the provider sets the capacity of each partition", "headroom")
     return LoadTests(plan, _fit_node(log, tested) if log else None, tested)
 

@@ -34,10 +34,13 @@ PERCENTILES = {"p50": 0.5, "p90": 0.9, "p95": 0.95, "p99": 0.99, "p999": 0.999}
 """The percentiles that a plan may get. It has p95 where a report lacks p90 or p99."""
 
 MAX_MEASURED_RATIO = 1.1
-"""A percentile whose range is wider than this factor is an estimate."""
+"""A percentile whose upper bound exceeds its lower bound by more than this factor is an estimate."""
 
-Z_95 = 1.645
-"""The 95th percentile of the standard normal distribution."""
+MIN_TAIL_JUMP = 1.5
+"""A percentile that exceeds the previous one by more than this factor cannot be extrapolated from the lower ones."""
+
+Z_90_INTERVAL = 1.645
+"""The half-width of a two-sided 90% confidence interval, in standard deviations."""
 
 MIN_UNCERTAIN_RATIO = 1.02
 """An interval narrower than this factor is written as a single number."""
@@ -73,7 +76,8 @@ class FittedValue(NamedTuple):
         low, middle, high = (_rounded(number) for number in self.estimate)
         if not low > 0 or high / low < MIN_UNCERTAIN_RATIO:
             return middle
-        if middle * (high / middle) ** 3 > self.most:  # the log-normal tail would exceed the maximum
+        far_tail = middle * (high / middle) ** 3  # a plan reads the quantiles as a log-normal distribution
+        if far_tail > self.most:
             return middle
         return {"p5": low, "p50": middle, "p95": high}
 
@@ -113,10 +117,13 @@ class FittedNode(Shown):
         """Whether the test reached the limit of the nodes."""
         if self.load._collapsed_window is not None:
             return True
-        if self.load.measured._runs:
+        if _is_summary_report(self.load.measured):
             return self.load._has_saturated_run
         usl = self.scaling
-        return usl is not None and min(usl.half_load, usl.peak_load) <= usl.most_measured
+        if usl is None:
+            return False
+        concurrency_where_throughput_flattens = min(usl.half_load, usl.peak_load)
+        return concurrency_where_throughput_flattens <= usl.most_measured
 
     @cached_property
     def capacity(self) -> FittedValue:
@@ -140,31 +147,28 @@ class FittedNode(Shown):
         if self._reached_saturation or not self._measured_percentiles:
             return self.capacity
         reached_capacity = self.capacity.estimate.value
-        unqueued_latencies = self._latencies(reached_capacity * 10 * CAPACITY_FACTORS[-1])
+        ample_capacity = reached_capacity * 10 * CAPACITY_FACTORS[-1]
+        unqueued_latencies = self._latencies(ample_capacity)
 
-        def is_enough(factor: float) -> bool:
-            return np.allclose(
-                self._latencies(reached_capacity * float(factor)), unqueued_latencies, rtol=LATENCY_TOLERANCE
-            )
+        def avoids_queueing(factor: float) -> bool:
+            latencies = self._latencies(reached_capacity * float(factor))
+            return np.allclose(latencies, unqueued_latencies, rtol=LATENCY_TOLERANCE)
 
-        index = bisect_left(CAPACITY_FACTORS[:-1].tolist(), True, key=is_enough)
+        index = bisect_left(CAPACITY_FACTORS[:-1].tolist(), True, key=avoids_queueing)
         if index == 0:
             return self.capacity
         estimated_capacity = reached_capacity * float(CAPACITY_FACTORS[index])
         note = f"estimated: the node handled {_rounded(reached_capacity):,g} operations/s"
         note += " without saturating" if self.load._shows_spare_capacity else f"; {UNKNOWN_LIMIT_CLAUSE}"
-        return FittedValue(
-            "cluster.capacity",
-            Estimate(reached_capacity, estimated_capacity, estimated_capacity**2 / reached_capacity),
-            note,
-        )
+        high = estimated_capacity**2 / reached_capacity  # the same factor above the estimate as the low end is below
+        return FittedValue("cluster.capacity", Estimate(reached_capacity, estimated_capacity, high), note)
 
     def _latencies(self, capacity: float) -> list[float]:
         """Return the model's percentiles at the mean load, for a given node capacity."""
         values = {fitted_value.key: fitted_value.estimate.value for fitted_value in self._direct_values()}
-        plan = PlanTables.model_validate(
-            fill_in(self._tables(values | {"cluster.capacity": capacity}, self._measured_percentiles))[0]
-        )
+        tables = self._tables(values | {"cluster.capacity": capacity}, self._measured_percentiles)
+        tables_with_defaults = fill_in(tables)[0]
+        plan = PlanTables.model_validate(tables_with_defaults)
         workload = plan.workload.build(plan.events)
         state = Model(plan.design(), workload).under(workload.load.mean())
         distributions = {"read": state.reads, "write": state.writes}
@@ -179,9 +183,8 @@ class FittedNode(Shown):
         """Every fitted number except the latencies."""
         fitted_values = [*self._direct_values(), self.planned_capacity]
         if self._contention is not None:
-            note = (
-                f"fitted to the p99 of {max(len(curve.p99s) for curve in self._curves.values())} steps below saturation"
-            )
+            step_count = max(len(curve.p99s) for curve in self._unsaturated_steps.values())
+            note = f"fitted to the p99 of {step_count} steps below saturation"
             fitted_values.append(FittedValue("latency.contention", _exact(self._contention), note))
         if self.load.everything.failures:
             failure_share = self.load.everything.failures / self.load.everything.requests
@@ -207,7 +210,7 @@ class FittedNode(Shown):
 
     @cached_property
     def samples(self) -> Mapping[str, Measurement]:
-        """The requests whose latencies the plan takes: reads, and writes if there were any."""
+        """The requests at low load, by side ("read" or "write"). Requests of unknown side all count as reads."""
         sides = ("read", "write") if self.load.read_fraction is not None else ("",)
         samples = {side or "read": self.load.at_low_load(side) or self.load.served(side) for side in sides}
         return without_none(samples)
@@ -215,11 +218,11 @@ class FittedNode(Shown):
     @cached_property
     def laws(self) -> Mapping[str, Latency]:
         """The latency distributions of the plan."""
-        return {side: _law_of(percentiles) for side, percentiles in self._percentiles.items()}
+        return {side: _distribution_of(percentiles) for side, percentiles in self._percentiles.items()}
 
     @cached_property
     def _steps(self) -> Mapping[str, MeasuredCurve]:
-        """The steps of the test that have a p99, for reads and for writes."""
+        """The utilisation and the p99 at each load step of the test, for reads and for writes."""
         saturation_rate = self.planned_capacity.estimate.value * self.nodes / self.operations
         curves = {}
         for side in self._measured_percentiles:
@@ -230,8 +233,8 @@ class FittedNode(Shown):
         return curves
 
     @cached_property
-    def _curves(self) -> Mapping[str, MeasuredCurve]:
-        """The steps below saturation, for the sides that have enough of them for a fit."""
+    def _unsaturated_steps(self) -> Mapping[str, MeasuredCurve]:
+        """The load steps below saturation, for reads and for writes. A side with too few steps to fit is left out."""
         curves = {}
         for side, steps in self._steps.items():
             is_unsaturated = steps.utilisations <= MAX_STEP_UTILISATION
@@ -241,47 +244,49 @@ class FittedNode(Shown):
 
     @cached_property
     def _contention(self) -> float | None:
-        """The contention that reproduces the steps; 0 if a plain queue does so as well, and None without steps."""
-        if not self._curves:
+        """How strongly load slows a node down beyond queueing; 0 if a plain queue fits best, and None without steps."""
+        if not self._unsaturated_steps:
             return None
         capacity = self.planned_capacity.estimate.value
 
         def error(contention: float) -> float:
             idle_percentiles = self._idle_percentiles(contention)
             return sum(
-                curve.error_of_node(capacity, _law_of(idle_percentiles[side]), contention)
-                for side, curve in self._curves.items()
+                curve.error_of_node(capacity, _distribution_of(idle_percentiles[side]), contention)
+                for side, curve in self._unsaturated_steps.items()
             )
 
-        return min(0.0, best_contention(list(self._curves.values())), key=error)
+        return min(0.0, best_contention(list(self._unsaturated_steps.values())), key=error)
 
     def _idle_percentiles(self, contention: float) -> dict[str, dict[str, float]]:
-        """Return the percentiles of an idle node that has the measured ones under load, with a contention."""
+        """Return the measured percentiles without the slowdown that contention caused during the test."""
         return {
             side: {name: self._idle_share(side, contention) * seconds for name, seconds in percentiles.items()}
             for side, percentiles in self._measured_percentiles.items()
         }
 
     def _idle_share(self, side: str, contention: float) -> float:
-        """Return the latency of an idle node as a share of that at the lowest load of the test."""
-        curve = self._curves.get(side) or self._steps.get(side) or next(iter(self._steps.values()), None)
+        """Return the latency of an idle node as a share of the latency at the lowest load of the test."""
+        curve = self._unsaturated_steps.get(side) or self._steps.get(side) or next(iter(self._steps.values()), None)
         if not contention or curve is None or curve.utilisations[0] > MAX_STEP_UTILISATION:
             return 1.0
-        exact_share = float(1 / stretch(contention, curve.utilisations[0]))
-        if side not in self._curves:
-            return exact_share
+        modelled_share = float(1 / stretch(contention, curve.utilisations[0]))
+        if side not in self._unsaturated_steps:
+            return modelled_share
         # The steps leave out pauses, so their p99 may only adjust the measured latencies, and not replace them.
-        share = curve.idle_p99(contention) / float(_law_of(self._measured_percentiles[side]).quantile(0.99))
-        return float(np.clip(share, exact_share / MAX_MEASURED_RATIO, exact_share * MAX_MEASURED_RATIO))
+        measured_p99 = float(_distribution_of(self._measured_percentiles[side]).quantile(0.99))
+        fitted_share = curve.idle_p99(contention) / measured_p99
+        return float(np.clip(fitted_share, modelled_share / MAX_MEASURED_RATIO, modelled_share * MAX_MEASURED_RATIO))
 
     @cached_property
     def _percentiles(self) -> Mapping[str, Mapping[str, float]]:
+        """The percentiles that the plan states, which are those of one idle replica."""
         by_side = self._idle_percentiles(self._contention or 0.0)
         return {side: _of_one_replica(percentiles, side, self._replicas) for side, percentiles in by_side.items()}
 
     @property
     def _replicas(self) -> int:
-        """The replicas of the plan. With one operation per request, more would add work that the capacity omits."""
+        """The plan's replica count. With one operation per request it is 1, as the capacity omits replication."""
         return 1 if self.operations <= 1 else min(self.nodes, DEFAULT_REPLICAS)
 
     @cached_property
@@ -304,9 +309,8 @@ class FittedNode(Shown):
         if self._replicas < DEFAULT_REPLICAS:
             tables["placement"] = {"replicas": self._replicas}
         if latencies:
-            tables["latency"] = {side: dict(percentiles) for side, percentiles in latencies.items()} | tables.pop(
-                "latency", {}
-            )
+            other_latency_settings = tables.pop("latency", {})
+            tables["latency"] = {side: dict(values) for side, values in latencies.items()} | other_latency_settings
         return tables
 
     def to_toml(self) -> str:
@@ -315,14 +319,7 @@ class FittedNode(Shown):
         notes["placement.replicas"] = "limited by the number of nodes tested"
         if self.nodes > 1 and self._replicas == 1:
             notes["placement.replicas"] = "if the test had more replicas, state its --operations"
-        lines = [*comment(f"from {self.load.counted}"), *(line for note in self.load.notes for line in comment(note))]
-        lines += self._run_lines()
-        for side, sample in self.samples.items():
-            if side not in self._percentiles and (percentile_texts := measured_text(sample)):
-                lines += comment(f"too few percentiles for latency.{side}; measured: {', '.join(percentile_texts)}")
-        if self.load.read_fraction is None and any(self.load.measured.labels):
-            lines += comment("The labels do not show the share of reads: name those that read with --reads PATTERN.")
-        lines += comment("The load and the node count are those of the test. Replace them with your own.")
+        lines = self._header_comments()
         for table, values in self.tables.items():
             lines += ["", f"[{table}]"]
             if table == "latency":
@@ -335,6 +332,17 @@ class FittedNode(Shown):
                 else:
                     lines += commented(f"{name} = {toml(value, grouped=True)}", notes[f"{table}.{name}"])
         return "\n".join(lines) + "\n"
+
+    def _header_comments(self) -> list[str]:
+        """Return the comment lines that open the plan file: what was measured, and what the user must still add."""
+        lines = [*comment(f"from {self.load.counted}"), *(line for note in self.load.notes for line in comment(note))]
+        lines += self._run_lines()
+        for side, sample in self.samples.items():
+            if side not in self._percentiles and (percentile_texts := measured_text(sample)):
+                lines += comment(f"too few percentiles for latency.{side}; measured: {', '.join(percentile_texts)}")
+        if self.load.read_fraction is None and any(self.load.measured.labels):
+            lines += comment("The labels do not show the share of reads: name those that read with --reads PATTERN.")
+        return lines + comment("The load and the node count are those of the test. Replace them with your own.")
 
     def _run_lines(self) -> list[str]:
         """Return a comment for each run, to compare with what the tool printed."""
@@ -374,9 +382,9 @@ class FittedNode(Shown):
         ax = axes(ax)
         min_share = min(0.3 / sample.requests for sample in self.samples.values()) if self.laws else 1e-3
         for side, percentiles in self._measured_percentiles.items():
-            _law_of(percentiles).plot(ax, f"{side}s, fitted", min_share)
+            _distribution_of(percentiles).plot(ax, f"{side}s, fitted", min_share)
             colour = ax.lines[-1].get_color()
-            tail_shares = np.geomspace(0.99, max(min_share, 10 / self.samples[side].requests), 100)
+            tail_shares = np.geomspace(0.99, max(min_share, MIN_SLOWER_REQUESTS / self.samples[side].requests), 100)
             intervals = np.array([confidence_interval(self.samples[side], 1 - share) for share in tail_shares])
             ax.fill_betweenx(
                 tail_shares, *intervals.T, alpha=0.25, color=colour, linewidth=0, label=f"{side}s, measured"
@@ -398,7 +406,7 @@ class FittedNode(Shown):
         return ax
 
 
-def _law_of(percentiles: Mapping[str, float]) -> Latency:
+def _distribution_of(percentiles: Mapping[str, float]) -> Latency:
     return from_percentiles({PERCENTILES[name]: seconds for name, seconds in percentiles.items()})
 
 
@@ -407,76 +415,97 @@ def _of_one_replica(percentiles: Mapping[str, float], side: str, replicas: int) 
     if replicas == 1:
         return percentiles
     shares = np.array([PERCENTILES[name] for name in percentiles])
+    # If a replica responds in time with probability p, two of two do so with p², and two of three with 3p² - 2p³.
     waits_for_two_of_three = side == "write" and replicas == DEFAULT_REPLICAS  # other requests ask only two
     request_shares = 3 * shares**2 - 2 * shares**3 if waits_for_two_of_three else shares**2
-    return dict(zip(percentiles, np.asarray(_law_of(percentiles).quantile(request_shares)).tolist(), strict=True))
+    replica_seconds = np.asarray(_distribution_of(percentiles).quantile(request_shares)).tolist()
+    return dict(zip(percentiles, replica_seconds, strict=True))
 
 
 class _Candidate(NamedTuple):
-    """A percentile in seconds, the range that the file leaves for it, and whether that lies far above the others."""
+    """A latency percentile in seconds. Histograms and summary reports only bound it between `low` and `high`."""
 
     seconds: float
     low: float
     high: float
-    is_far: bool
+    jumps_above_previous: bool
+
+    @property
+    def is_vague(self) -> bool:
+        """Whether both bounds are known, and they are too far apart to be useful."""
+        return self.low > 0 and math.isfinite(self.high) and self.high > MAX_RANGE_RATIO * self.low
 
 
 def plan_percentiles(sample: Measurement) -> dict[str, float]:
-    """Return the percentiles for a plan, in seconds. Poorly known ones are used only if fewer than two others exist."""
+    """Return the latency percentiles to write into a plan, in seconds.
+
+    A vague percentile is left out, with two exceptions. A distribution needs at least two percentiles. And a jump in
+    the tail must stay, because an extrapolation from the lower percentiles would miss it.
+    """
     candidates = _candidate_percentiles(sample)
-    well_known = [name for name, candidate in candidates.items() if name == "p50" or _is_well_known(candidate)]
+    reliable_names = [name for name, candidate in candidates.items() if name == "p50" or not candidate.is_vague]
     return {
         name: candidate.seconds
         for name, candidate in candidates.items()
-        if len(well_known) < 2 or name in well_known or candidate.is_far  # an extrapolation would stay below a far one
+        if name in reliable_names or len(reliable_names) < 2 or candidate.jumps_above_previous
     }
-
-
-def _is_well_known(candidate: _Candidate) -> bool:
-    """Return whether the range of a percentile is narrow. One that is only bounded on one side counts as well."""
-    return math.isinf(candidate.high) or not candidate.low or candidate.high <= MAX_RANGE_RATIO * candidate.low
 
 
 def _candidate_percentiles(sample: Measurement) -> dict[str, _Candidate]:
     """Return the percentiles that enough requests support, in increasing order."""
-    if not (np.isfinite(sample.high).any() or sample.low.any()):
-        return {}  # requests were counted, not timed
+    has_latencies = np.isfinite(sample.high).any() or sample.low.any()
+    if not has_latencies:
+        return {}
     skipped_name = _redundant_percentile(sample)
     candidates = {}
-    highest = 0.0
+    previous_seconds = 0.0
     for name, share in PERCENTILES.items():
         low, high = percentile_range(sample, share)
-        is_reported = sample._runs and _is_measured(sample, share)
+        is_reported = _is_summary_report(sample) and _is_measured(sample, share)
         seconds = (low + high) / 2 if is_reported else float(sample.law.quantile(share))
-        is_far = low > 1.5 * highest
+        jumps = low > MIN_TAIL_JUMP * previous_seconds
         has_enough_requests = round((1 - share) * sample.requests, 6) >= MIN_SLOWER_REQUESTS
-        if name != skipped_name and has_enough_requests and seconds > 0 and (is_far or math.isfinite(high)):
-            highest = max(seconds, highest)
-            candidates[name] = _Candidate(highest, low, high, is_far=is_far)
+        if name != skipped_name and has_enough_requests and seconds > 0 and (jumps or math.isfinite(high)):
+            seconds = max(seconds, previous_seconds)  # percentiles must not decrease
+            candidates[name] = _Candidate(seconds, low, high, jumps_above_previous=jumps)
+            previous_seconds = seconds
     return candidates
 
 
-def _redundant_percentile(sample: Measurement) -> str:
+def _redundant_percentile(sample: Measurement) -> str | None:
     """Return the percentile to leave out. That is the p95, unless it stands in for a p90 or a p99 that is missing."""
     if not _is_measured(sample, 0.95):
         return "p95"
     if not _is_measured(sample, 0.9):
         return "p90"
-    return "" if sample._runs and not _is_measured(sample, 0.99) else "p95"
+    report_lacks_p99 = _is_summary_report(sample) and not _is_measured(sample, 0.99)
+    return None if report_lacks_p99 else "p95"
+
+
+def _is_summary_report(sample: Measurement) -> bool:
+    """Return whether the sample is a load test tool's summary of each run, as opposed to a log of requests."""
+    return bool(sample._runs)
 
 
 def percentile_range(sample: Measurement, share: float) -> tuple[float, float]:
-    """Return the range of a percentile, or that of a neighbouring request if it is narrower."""
+    """Return the lower and the upper bound of a latency percentile in seconds. `share` is 0.99 for the p99.
+
+    A report fixes the latency only at the ranks of its percentiles, and leaves wide bounds between those ranks. Tools
+    round the rank differently, so this takes the tightest bounds among the four nearest ranks.
+    """
     last_rank = max(sample.requests - 1, 1)
-    neighbours = np.clip(np.floor(share * last_rank) + np.arange(-1, 3), 0, last_rank) / last_rank
-    return min((sample.percentile(float(rank)) for rank in neighbours), key=lambda ends: ends[1] - ends[0])
+    rank_below = math.floor(share * last_rank)
+    nearest_ranks = np.clip([rank_below - 1, rank_below, rank_below + 1, rank_below + 2], 0, last_rank)
+    bounds = (sample.percentile(float(rank / last_rank)) for rank in nearest_ranks)
+    return min(bounds, key=lambda ends: ends[1] - ends[0])
 
 
 def confidence_interval(sample: Measurement, share: float) -> tuple[float, float]:
-    """Return the 90% confidence interval of a percentile, from order statistics."""
-    margin = Z_95 * np.sqrt(share * (1 - share) / sample.requests)
-    low, high = (sample.percentile(float(np.clip(share + offset, 0, 1))) for offset in (-margin, margin))
-    return low[0], high[1]
+    """Return the 90% confidence interval of a percentile in seconds. The number of faster requests is binomial."""
+    share_margin = Z_90_INTERVAL * np.sqrt(share * (1 - share) / sample.requests)
+    low, _ = sample.percentile(float(max(share - share_margin, 0)))
+    _, high = sample.percentile(float(min(share + share_margin, 1)))
+    return low, high
 
 
 def measured_text(sample: Measurement) -> list[str]:
@@ -503,24 +532,23 @@ def estimates_text(sample: Measurement, percentiles: Mapping[str, float]) -> str
 
 
 def _is_measured(sample: Measurement, share: float) -> bool:
+    """Return whether the bounds of a percentile are tight, or only reflect the rounding to whole ms of ab or Locust."""
     low, high = percentile_range(sample, share)
-    is_rounded_to_ms = math.isclose(high - low, ms) and math.isclose(
-        low / ms % 1, 0.5
-    )  # ab and Locust round to whole ms
+    is_rounded_to_ms = math.isclose(high - low, ms) and math.isclose(low / ms % 1, 0.5)  # such as 2.5 to 3.5 ms
     return is_rounded_to_ms or 0 < high <= MAX_MEASURED_RATIO * low
 
 
 def zipf_exponent(trace: Trace) -> Estimate:
     """Return the Zipf exponent of key popularity, fitted to the most popular keys of a trace.
 
-    The interval is a jackknife estimate over ten blocks of the trace.
+    The 90% interval is a jackknife estimate over ten blocks of the trace.
     """
     value = trace.describe().zipf_alpha
     if not np.isfinite(value):
         raise InputError(f"the trace must have at least 20 distinct objects (got {trace.objects})")
     block = np.arange(len(trace)) * JACKKNIFE_BLOCKS // len(trace)
     leave_one_out = np.array([trace.take(block != i).describe().zipf_alpha for i in range(JACKKNIFE_BLOCKS)])
-    margin = Z_95 * float(np.sqrt((JACKKNIFE_BLOCKS - 1) * leave_one_out.var()))
+    margin = Z_90_INTERVAL * float(np.sqrt((JACKKNIFE_BLOCKS - 1) * leave_one_out.var()))
     low, middle, high = (x if x > ZIPF_NOISE else 0.0 for x in (value - margin, value, value + margin))
     return Estimate(low, middle, high)
 

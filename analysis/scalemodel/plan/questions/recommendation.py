@@ -42,14 +42,15 @@ class RecommendationAnalysis(Analysis):
 
     @cached_property
     def workload(self) -> Workload:
-        """The load to size for: that of the horizon, or today's for a failing plan that no change fixes for so long."""
+        """The load at the planning horizon, or today's load if the plan fails and no fix lasts until the horizon."""
         search = self.evaluation.search
-        is_for_today = self.evaluation.missed and not (search.options and search.lasts_horizon)
+        has_lasting_fix = bool(search.options) and search.lasts_horizon
+        is_for_today = self.evaluation.missed and not has_lasting_fix
         return self.plan.workload if is_for_today else self.decision.at_horizon.workload
 
     @cached_property
     def cheapest(self) -> Optimum:
-        """The design of `optimize`, or else the cheapest of all designs, also those with fewer replicas."""
+        """The cheapest design that meets the targets. Fewer replicas are tried only if nothing else passes."""
         plan = self.plan
         objective = "nodes" if Model(plan.design, plan.workload).cost is None else "cost"
         optimum = optimize(plan, objective=objective)
@@ -57,7 +58,7 @@ class RecommendationAnalysis(Analysis):
 
     @property
     def moves(self) -> list[str]:
-        """The names of the moves that the verdict and the search for the cheapest design try."""
+        """The kinds of change that the verdict and the search for the cheapest design try."""
         return list(dict.fromkeys([*self.evaluation.moves, *self.cheapest.moves]))
 
     @cached_property
@@ -67,15 +68,16 @@ class RecommendationAnalysis(Analysis):
         options.moves = self.moves
         listed_designs = [fix.model.design for fix in options.search.options]
         if "cheapest" in self.designs and self.cheapest.design not in listed_designs:
-            own_options = [option for option in self.cheapest.options if option.change == self.cheapest.change]
-            options.extend(replace(option, recommended=not options) for option in own_options[:1])
+            cheapest = next((option for option in self.cheapest.options if option.change == self.cheapest.change), None)
+            if cheapest is not None:
+                options.append(replace(cheapest, recommended=not options))
         return options
 
     @cached_property
     def explored(self) -> Exploration:
         """All designs that the search for the cheapest one compared.
 
-        If none of them passes, the table has the design that another move has found, such as more zones.
+        If none of them passes, the table has the passing design from outside the search space, such as with more zones.
         """
         cheapest = self.cheapest
         designs = explore(cheapest.space, self.workload, self.plan.targets, progress=False)
@@ -93,17 +95,19 @@ class RecommendationAnalysis(Analysis):
             designs["recommended"] = fix.model.design
         if self.cheapest.found and self._is_clearly_cheaper(self.cheapest.design, *designs.values()):
             designs["cheapest"] = self.cheapest.design
-        return {
-            name: design for i, (name, design) in enumerate(designs.items()) if design not in list(designs.values())[:i]
-        }
+        distinct_designs: dict[str, Design] = {}
+        for name, design in designs.items():
+            if design not in distinct_designs.values():
+                distinct_designs[name] = design
+        return distinct_designs
 
     def _is_clearly_cheaper(self, design: Design, *others: Design) -> bool:
         """Return whether a design costs at most `MAX_COST_RATIO` of each other one that meets the targets."""
-        cost = self._objective(design)
+        cost = self._cost_or_nodes(design)
         passing_designs = [other for other in others if evaluate(other, self.workload, self.plan.targets).holds]
-        return all(cost <= MAX_COST_RATIO * self._objective(other) for other in passing_designs)
+        return all(cost <= MAX_COST_RATIO * self._cost_or_nodes(other) for other in passing_designs)
 
-    def _objective(self, design: Design) -> float:
+    def _cost_or_nodes(self, design: Design) -> float:
         """Return the cost of a design, or its node count if there are no prices."""
         return Model(design, self.workload).cost or float(design.nodes)
 
@@ -154,7 +158,7 @@ def _cheaper_design_text(analysis: RecommendationAnalysis) -> str:
 
 @dataclass(frozen=True, eq=False, repr=False)
 class Recommendation(Result):
-    """The overall recommendation for a plan. All designs are sized for the same load, at the horizon if it grows.
+    """The overall recommendation for a plan. All designs serve the same load, which includes any growth.
 
     Attributes
     ----------
@@ -179,6 +183,7 @@ class Recommendation(Result):
 
     @property
     def _deciding_guesses(self) -> list[Estimate]:
+        """The uncertain defaults that could change the verdict or its advice."""
         return self._analysis.decision.estimates
 
     @property

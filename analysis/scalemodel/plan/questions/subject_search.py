@@ -1,4 +1,4 @@
-"""The planner's search as a question uses it: the moves of one subject with nodes, beside the verdict's options."""
+"""Find the node count for a change that a question suggests, and rank that change among the plan's other options."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -20,20 +20,20 @@ from ..file.inputs.editing import BaseDescription
 T = TypeVar("T")
 
 MAX_CACHED_RESULTS = 16
-"""Enough for a plan, and for its copies at the ends of its guesses."""
+"""Enough for a plan, and for its copies with other values of the uncertain defaults."""
 
-_UNVARIED: ContextVar[Decision[Any] | None] = ContextVar("unvaried", default=None)
+_ORIGINAL_DECISION: ContextVar[Decision[Any] | None] = ContextVar("unvaried", default=None)
 
 
 def cached_by_identity(function: Callable[..., T]) -> Callable[..., T]:
-    """Keep the last results of a function of a plan. An equal plan can have another title, file and notes."""
+    """Cache a function by the identity of its plan, because equal plans can differ in title, file and notes."""
     cached_function = lru_cache(MAX_CACHED_RESULTS)(lambda _, *arguments: function(*arguments))
     return wraps(function)(lambda plan, *arguments: cached_function(id(plan), plan, *arguments))
 
 
 def shared_evaluation(plan: BaseDescription) -> Verdict[Any]:
     """Return the evaluation that all answers about a plan use, so that its search runs once."""
-    return _evaluation(plan, _UNVARIED.get())
+    return _evaluation(plan, _ORIGINAL_DECISION.get())
 
 
 @cached_by_identity
@@ -44,16 +44,16 @@ def _evaluation(plan: BaseDescription, unvaried: Decision[Any] | None) -> Verdic
 
 @contextmanager
 def rechecking(decision: Decision[Any]) -> Iterator[None]:
-    """Let answers check the options of a decision in place of a search. Their evaluations are cached separately."""
-    token = _UNVARIED.set(decision)
+    """Within this context, `shared_evaluation` saves a search by only rechecking the fix that `decision` chose."""
+    token = _ORIGINAL_DECISION.set(decision)
     try:
         yield
     finally:
-        _UNVARIED.reset(token)
+        _ORIGINAL_DECISION.reset(token)
 
 
 def holds_with(plan: BaseDescription, change: Change) -> bool:
-    """Return the verdict on a changed plan, which also covers uncertain inputs and the lead time."""
+    """Return whether the changed plan meets all targets, allowing for uncertain inputs and the lead time."""
     try:
         changed_plan = plan.with_values(change)
     except InputError:  # no such design can exist
@@ -62,17 +62,20 @@ def holds_with(plan: BaseDescription, change: Change) -> bool:
 
 
 def search_with(decision: Decision[Any], suggestion: KeyChange | None, *, shrink: bool = False) -> Search[Any]:
-    """Return the nodes with which a suggestion, or the plan's own design, meets all targets until the horizon.
+    """Search for the node count with which a suggestion, or the plan's own design, meets all targets until the horizon.
 
-    A fix that is shown must go through `advised_fix`.
+    Pass the result through `advised_fix` before showing it to the user.
     """
     suggestions = () if suggestion is None else (suggestion,)
-    choice = MoveChoice(frozenset(), shrink=shrink, suggestions=suggestions, needs_suggestion=bool(suggestions))
+    choice = MoveChoice(names=frozenset(), shrink=shrink, suggestions=suggestions, needs_suggestion=bool(suggestions))
     return decision.search_without_context(choice, decision.horizon)
 
 
 def advised_fix(decision: Decision[Any], search: Search[Any]) -> Fix[Any] | None:
-    """Return the recommended fix of `search_with`, with the keys that keep the plan's observation valid."""
+    """Return the recommended fix of a search, unless it adds machines that are too small for the store.
+
+    The fix gains the [observed] settings that record the measured setup, so that the plan's calibration stays valid.
+    """
     fix = search.recommended
     return None if fix is None or fix._adds_undersized_nodes else fix_with_context(fix, decision.calibrated)
 
@@ -85,11 +88,12 @@ def suggested_fix(
     *,
     add_nodes: bool = False,
 ) -> Fix[Any] | None:
-    """Return a suggestion with its nodes, or None if it changes nothing or misses a target with any number of nodes.
+    """Return a suggested change together with the node count that it needs.
 
+    The result is None if the suggestion changes nothing, or misses a target with any number of nodes.
     Without `add_nodes`, a plan that meets its targets today must do so with the suggestion and today's nodes.
     """
-    if all(_is_same(key, plan.value(key), value) for key, value in suggestion.change.items()):
+    if all(_is_unchanged(key, plan.value(key), value) for key, value in suggestion.change.items()):
         return None
     if decision.holds and not add_nodes and not holds_with(plan, suggestion.change):
         return None
@@ -98,8 +102,8 @@ def suggested_fix(
     return fix if fix is not None and holds_with(plan, fix.change) else None
 
 
-def _is_same(key: str, old_value: Any, value: Any) -> bool:
-    """Return whether a key keeps its value. The order of the regions matters, because the first has the leader."""
+def _is_unchanged(key: str, old_value: Any, value: Any) -> bool:
+    """Return whether a setting keeps its value. The order of the regions matters: the first has the leader."""
     return bool(old_value == value) and (key != "cluster.regions" or list(old_value) == list(value))
 
 
@@ -111,33 +115,34 @@ def nodes_alone(decision: Decision[Any]) -> Fix[Any] | None:
 def ranked_fixes(decision: Decision[Any], proposed_fix: Fix[Any] | None, *, is_optional: bool) -> list[Fix[Any]]:
     """Return the changes that an answer lists, the recommended one first.
 
-    A plan that needs a change gets the verdict's recommendation. One that lasts gets the question's own change, unless
-    that is optional: a migration or a redesign that only saves money.
+    If the plan needs a change, the overall evaluation's recommendation comes first. Otherwise `proposed_fix` does,
+    unless it is optional: a migration or a redesign that only saves money.
     """
-    if decision.search.options or not decision.holds:
+    needs_change = bool(decision.search.options) or not decision.holds
+    if needs_change:
         return _distinct([decision.search.recommended, proposed_fix, nodes_alone(decision)])
     unchanged = Fix(decision.planned, decision.planned, {}, grown_model=decision.at_horizon)
     return _distinct([unchanged, proposed_fix] if is_optional else [proposed_fix, unchanged])
 
 
 def options_of(decision: Decision[Any], fixes: Sequence[Fix[Any]], moves: Iterable[str]) -> Options:
-    """Return some changes of a plan as its options, the first one recommended."""
+    """Return the table of options for `fixes`, with the first one recommended. `moves` names what was tried."""
     search = Search(options=tuple(fixes))
     if fixes and fixes[0] is decision.search.recommended:
         search = decision.search._replace(options=search.options)
-    options = decision.options_of(search, MoveChoice(frozenset()), decision.horizon)
+    options = decision.options_of(search, MoveChoice(names=frozenset()), decision.horizon)
     options.moves = list(moves)
     return options
 
 
 def sized_until(decision: Decision[Any], fix: Fix[Any]) -> int | None:
-    """Return the month of the forecast whose load a change is sized for, or None for today's load."""
+    """Return the month of the forecast whose load a change must serve, or None for today's load."""
     outlook = decision.outlook
     if outlook is None or fix.grown_model is None:
         return None
-    months = outlook.months_lasting(fix.model)
-    last_month = outlook.calendar.row(decision.horizon)
-    return last_month if months is None else min(last_month, months)
+    run_out_month = outlook.months_lasting(fix.model)
+    horizon_month = outlook.calendar.row(decision.horizon)
+    return horizon_month if run_out_month is None else min(horizon_month, run_out_month)
 
 
 def _distinct(fixes: Iterable[Fix[Any] | None]) -> list[Fix[Any]]:

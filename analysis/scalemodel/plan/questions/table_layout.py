@@ -10,6 +10,7 @@ NARROW_CELL_WIDTH = 10
 """Width to which cells are wrapped if the table would otherwise be split."""
 
 EMPTY_CELLS = ("", "none")
+NO_BREAK_SPACE = "\u00a0"
 
 Column = list[str]
 """A heading and its cells."""
@@ -23,7 +24,7 @@ def compact_text(table: Iterable[tuple[object, Iterable[object]]]) -> str:
     """
     columns = [[str(heading).strip(), *map(str, cells)] for heading, cells in table]
     text_indices = [index for index in range(1, len(columns)) if _longest_cell(columns[index]) > MAX_UNBROKEN_CELL]
-    text_indices.sort(key=lambda index: -_longest_cell(columns[index]))
+    text_indices.sort(key=lambda index: -_longest_cell(columns[index]))  # the widest become remarks first
     for max_unbroken in (MAX_UNBROKEN_CELL, NARROW_CELL_WIDTH):
         layouts = (_lines(columns, text_indices[:count], max_unbroken) for count in range(len(text_indices) + 1))
         if fitting_layouts := [layout for layout in layouts if layout]:
@@ -41,24 +42,33 @@ def _lines(columns: Sequence[Column], remark_indices: Sequence[int], max_unbroke
     rows = table_rows([column for index, column in enumerate(columns) if index not in remark_indices], max_unbroken)
     if not rows:
         return []
-    remark_columns = [columns[index] for index in sorted(remark_indices)]
-    shared_columns = [column for column in remark_columns if len(column) > 2 and len(set(column[1:])) == 1]
-    remarks = [f"In every row, {heading}: {cell}" for heading, cell, *_ in shared_columns]
-    for row, label in enumerate(columns[0][1:], 1):
-        texts = [
-            f"{column[0].capitalize()}: {column[row]}."
-            for column in remark_columns
-            if column not in shared_columns and column[row] not in EMPTY_CELLS
-        ]
-        remarks += [f"- {label}. {' '.join(texts)}"] if texts else []
+    _, *row_labels = columns[0]
+    remarks = _remarks(row_labels, [columns[index] for index in sorted(remark_indices)])
     remark_lines = (wrap(remark, others="  ").splitlines() for remark in remarks)
     return [line for row in (*rows, *remark_lines) for line in row]
 
 
+def _remarks(row_labels: Sequence[str], columns: Sequence[Column]) -> list[str]:
+    """Return the cells of some columns as sentences: first the texts that all rows share, then a remark per row."""
+    constant_columns = [column for column in columns if len(row_labels) > 1 and len(set(column[1:])) == 1]
+    remarks = [f"In every row, {heading}: {cell}" for heading, cell, *_ in constant_columns]
+    for row, label in enumerate(row_labels):
+        texts = [
+            f"{heading.capitalize()}: {cells[row]}."
+            for heading, *cells in (column for column in columns if column not in constant_columns)
+            if cells[row] not in EMPTY_CELLS
+        ]
+        if texts:
+            remarks.append(f"- {label}. {' '.join(texts)}")
+    return remarks
+
+
 def wrap_text(text: str, bullet: str = "", width: int = WIDTH) -> str:
     """Wrap a text for a terminal, without breaking before a unit or within a setting."""
-    protected_text = re.sub(r"(?<=\d) (?=(?:s|ms|µs|min|h)\b)| (?== )|(?<= =) ", "\u00a0", text)
+    space_before_unit = r"(?<=\d) (?=(?:s|ms|µs|min|h)\b)"
+    space_around_equals = r" (?== )|(?<= =) "
+    protected_text = re.sub(f"{space_before_unit}|{space_around_equals}", NO_BREAK_SPACE, text)
     lines = fill(
         protected_text, width, initial_indent=bullet, subsequent_indent=" " * len(bullet), break_on_hyphens=False
     )
-    return lines.replace("\u00a0", " ")
+    return lines.replace(NO_BREAK_SPACE, " ")

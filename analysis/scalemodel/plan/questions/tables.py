@@ -130,7 +130,7 @@ class ExtraTable(Shown):
         return self._text()
 
     def _text(self, max_lines: float = math.inf) -> str:
-        """Format the table for a terminal. Rows beyond a number of lines are left to `--all`."""
+        """Format the table for a terminal. Drop rows from the end until it fits, and point to `--all` for those."""
         table = self._formatted
         if not len(table):
             return ""
@@ -157,7 +157,7 @@ class TitledTable(ExtraTable):
     _former_names: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
     """Columns of earlier releases, each with its current name. `to_frame` has them, but they are not displayed."""
     _figures: Mapping[str, Any] = field(default_factory=dict, repr=False, kw_only=True)
-    """Columns of numbers and dates for a table of text. They are not displayed either."""
+    """The raw numbers and dates behind formatted columns. Only `to_frame` has them."""
 
     @property
     def _formatted(self) -> "pd.DataFrame":
@@ -220,8 +220,9 @@ def in_words(frame: "pd.DataFrame") -> "pd.DataFrame":
     {'failure': ['zone'], 'read p99 (ms)': ['overloaded'], 'rate/s': ['12,300']}
     """
     columns = {_heading(str(name)): [_cell(value, str(name)) for value in frame[name]] for name in frame}
-    for heading in list(columns)[:1]:
-        columns[heading] = list(map(row_label, columns[heading]))
+    if columns:
+        first_heading = next(iter(columns))  # the first column names the rows
+        columns[first_heading] = list(map(row_label, columns[first_heading]))
     return pd.DataFrame(columns)
 
 
@@ -257,7 +258,8 @@ def _heading(name: str) -> str:
 
 def _infinity_text(name: str) -> str:
     """Return the text for infinity in a column of latency percentiles, durations or amounts."""
-    if re.search(r"(?:^|_)p\d[\d.]*(?:_ms)?$", name):
+    is_latency_percentile = re.search(r"(?:^|_)p\d[\d.]*(?:_ms)?$", name)  # such as "p99" or "read_p99.9_ms"
+    if is_latency_percentile:
         return "overloaded"
     if name == "recovery_seconds":  # the end of the simulation
         return f"> {MAX_RECOVERY_TIME:g}"
@@ -265,6 +267,7 @@ def _infinity_text(name: str) -> str:
 
 
 def _cell(value: Any, column: str) -> str:
+    """Format a value for display. The name of its column gives the unit, and so the precision."""
     if value == math.inf:
         return _infinity_text(column)
     value = plain(value)

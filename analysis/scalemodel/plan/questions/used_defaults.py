@@ -16,7 +16,7 @@ Topic = Literal[
     "load", "size", "data", "latency", "contention", "distance", "downtime", "failovers", "layout", "retries", "price"
 ]
 
-KEYS_BY_TOPIC: Mapping[Topic, str] = {
+SETTINGS_BY_TOPIC: Mapping[Topic, str] = {
     "size": "object_bytes|message|partitions",
     "data": "retention|max_data|disk",
     "latency": "latency|latency.read|latency.write|write_p99|polling_interval",
@@ -28,7 +28,7 @@ KEYS_BY_TOPIC: Mapping[Topic, str] = {
     "retries": "attempts",
     "price": "price",
 }
-"""The ends of the keys that settle a default. Every other key sets the load on the nodes."""
+"""Regular expressions for the last part of a setting's dotted name. Any other setting has the topic "load"."""
 
 LOAD: tuple[Topic, ...] = ("load", "size", "data", "layout")
 RESPONSE: tuple[Topic, ...] = (*LOAD, "latency", "contention", "distance")
@@ -69,53 +69,58 @@ METRICS_BY_QUESTION: Mapping[str, tuple[str, ...]] = {
     "recovery": ("recovery",),
     "load-tests": (),
 }
-"""The ends of the names of the targets that are always a question's subject. The other questions are about all."""
+"""Suffixes of the metric names that each question is about. A question that is not listed is about all metrics."""
 
 
 def concerns(question: str, missed: Sequence[Check]) -> bool:
-    """Return whether the failure of a plan with some missed checks is on the subject of a question."""
+    """Return whether any of the missed checks is on the subject of a question."""
     metrics = METRICS_BY_QUESTION.get(question)
     return metrics is None or any(check.target.metric.name.endswith(metrics) for check in missed)
 
 
-def _topics_of(keys: str) -> set[Topic]:
-    return {
-        next((topic for topic, ends in KEYS_BY_TOPIC.items() if re.search(rf"(^|\.)({ends})$", key)), "load")
-        for key in keys.split(", ")
-    }
+def _topics_of(settings: str) -> set[Topic]:
+    """Return the topics of a comma-separated list of setting names."""
+    return set(map(_topic_of, settings.split(", ")))
+
+
+def _topic_of(setting: str) -> Topic:
+    matches = (topic for topic, suffix in SETTINGS_BY_TOPIC.items() if re.search(rf"(^|\.)({suffix})$", setting))
+    return next(matches, "load")
 
 
 def used_guesses(question: str, variations: Sequence[Variation[Any]]) -> list[Variation[Any]]:
-    """Return the guesses of latency and downtime that set the figures, even if no target depends on them."""
+    """Return the uncertain latency and downtime defaults that a question uses, even if no target depends on them."""
     topics = {"latency", "contention", "downtime"}.intersection(TOPICS_BY_QUESTION.get(question, ()))
-    return [variation for variation in variations if topics & _topics_of(variation.key) and not variation.metrics]
+    general_defaults = (variation for variation in variations if not variation.metrics)  # not tied to single metrics
+    return [variation for variation in general_defaults if topics & _topics_of(variation.key)]
 
 
 def used_notes(question: str, notes: Sequence[Note], decision: Decision[Any]) -> list[Note]:
-    """Return the notes on the defaults that set the figures of a question."""
+    """Return the notes on the defaults that a question uses. The page cache matters only if the disk can limit."""
     used = [note for note in notes if _is_used(question, note)]
     cluster = decision.planned
     if question in TOPICS_BY_QUESTION and isinstance(cluster, ClusterModel):
-        for guess in decision.variations:
-            if guess.name == "page_cache":
-                used = [note for note in used if note.key != guess.key or _disk_may_limit(cluster, guess)]
+        for default in decision.variations:
+            if default.name == "page_cache":
+                used = [note for note in used if note.key != default.key or _disk_may_limit(cluster, default)]
     return used
 
 
-def _disk_may_limit(cluster: ClusterModel, guess: Variation[ClusterModel]) -> bool:
-    """Return whether the disk is the busiest resource in any situation, at the adverse end of a guess about it."""
-    varied = TriedDesign(cluster).at(guess.adverse)
+def _disk_may_limit(cluster: ClusterModel, default: Variation[ClusterModel]) -> bool:
+    """Return whether the disk is the busiest resource in any situation, with an uncertain default at its worst."""
+    varied = TriedDesign(cluster).at(default.adverse)
     states = map(varied.state, varied.demand.situations)
     return any(state.bottleneck in (DISK_OPERATIONS, DISK_BANDWIDTH) for state in states)
 
 
 def _is_used(question: str, note: Note) -> bool:
-    """Return whether a default or an unchecked resource matters to a question. One without a key always does."""
-    keys = "price" if note.label.startswith("estimated prices") else note.key
-    note_topics = _topics_of(keys)
-    if question not in TOPICS_BY_QUESTION:
+    """Return whether a note on a default, or on a resource that was not checked, matters to a question."""
+    settings = "price" if note.label.startswith("estimated prices") else note.key
+    note_topics = _topics_of(settings)
+    if question not in TOPICS_BY_QUESTION:  # such a question uses all defaults, but the headroom needs no prices
         return question != "headroom" or note_topics != {"price"}
-    topics = TOPICS_BY_QUESTION[question]
-    if note.kind == "unchecked" and "load" not in topics and "downtime" not in note_topics:
+    question_topics = TOPICS_BY_QUESTION[question]
+    is_unchecked_capacity = note.kind == "unchecked" and "downtime" not in note_topics
+    if is_unchecked_capacity and "load" not in question_topics:
         return False
-    return not keys or not note_topics.isdisjoint(topics)
+    return not settings or not note_topics.isdisjoint(question_topics)
