@@ -69,10 +69,12 @@ def test_an_example_fits_40_lines_and_all_has_the_rest(path):
     assert one_line(evaluation.details()) in full_text
 
 
-def test_the_largest_miss_is_named_after_the_first():
+def test_the_largest_miss_comes_first():
     plan = Plan.of(**tomllib.loads(ORDERS_PLAN)).with_values({"events": {"Black Friday": 3.2}})
     text = one_line(str(plan.evaluate()))
-    assert text.index("Fails with one zone down") < text.index("Largest miss: 82% on Black Friday.")
+    assert "Fails on Black Friday" in text
+    assert "(82% on the busiest node)" in text
+    assert "Fails with one zone down" not in text
 
 
 def test_the_largest_miss_of_an_overload_is_the_utilisation():
@@ -80,7 +82,8 @@ def test_the_largest_miss_of_an_overload_is_the_utilisation():
     evaluation = small_plan(targets=targets, events={"Sale": 4}).evaluate()
     utilisation = max(check.value for check in evaluation.missed if check.target.metric.name == "utilisation")
     assert utilisation > 1
-    assert f"Largest miss: {utilisation:.0%} on Sale." in one_line(str(evaluation))
+    assert evaluation.finding.startswith("Fails on Sale")
+    assert f"{utilisation:.0%}" in evaluation.finding
 
 
 def test_a_single_miss_is_named_once():

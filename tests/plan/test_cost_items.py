@@ -95,12 +95,12 @@ def test_bytes_written_are_billed_at_the_mean_load(system, rate, cost):
     assert bill.get("io", 0) == pytest.approx(cost)
 
 
-def test_traffic_counts_the_misses_and_each_copy_of_a_write():
+def test_traffic_counts_hits_misses_and_each_copy_of_a_write():
     """Two thirds of the requests cross a zone. A write has two more copies in each region, and crosses over once."""
     levels = {"reads": "LOCAL_ONE", "writes": "LOCAL_QUORUM"}
     gigabytes = 2000 * SECONDS_PER_YEAR / 1e9
     bill = parts(cluster={"traffic_prices": {"zone": "0.03 / GB"}}, consistency=levels, cache=CACHE)
-    assert bill["traffic"] == pytest.approx((5600 * 2 / 3 + 3000 * (2 / 3 + 2)) * gigabytes * 0.03)
+    assert bill["traffic"] == pytest.approx((7000 * 2 / 3 + 3000 * (2 / 3 + 2)) * gigabytes * 0.03)
     cluster = TWO_REGIONS | {"traffic_prices": {"zone": "0.03 / GB", "region": "0.05 / GB"}}
     bill = parts("cassandra", cluster=cluster, placement={"replicas": 6}, consistency=levels)
     assert bill["traffic"] == pytest.approx(((10_000 * 2 / 3 + 3000 * 4) * 0.03 + 3000 * 0.05) * gigabytes)

@@ -117,7 +117,7 @@ def test_downtime_decides_near_the_availability_target():
         workload={"rate": 100}, cluster={"nodes": 3, "zones": 3, "capacity": 1000}, targets={"availability": "99.99%"}
     )  # two of three nodes are down 3 × 0.005² of the time, which gives 99.992%
     assert estimates(plan) == {"downtime": "verdict"}
-    assert "0.5% for a node, 0.01% for a zone" in notes_with(plan, "risks.down")[0]
+    assert "0.5% for a node and 0.01% for a zone" in notes_with(plan, "risks.down")[0]
     assert estimates(plan.replace(availability="99.9%")) == {}
     assert estimates(plan.replace(down={"node": 0.005})) == {}
 

@@ -42,7 +42,8 @@ def test_a_lost_zone_leaves_two_copies_that_answer_every_read():
     assert lost.utilisation.median == pytest.approx(330_000 * operations / 24 / 15_000, rel=0.002)
     hottest = orders().workload.popularity.pmf(0) * 330_000
     loads = [330_000 * model(orders()).under(330_000, lost).loaded.profile.hottest for lost in (None, "zone")]
-    assert loads == pytest.approx([hottest, hottest], rel=1e-9)  # one replica has all reads even before the loss
+    write_cost = 3 / 2 * (0.6 + 2 * 0.4) / (0.6 + 3 * 0.4)  # one replica has all reads even before the loss
+    assert loads == pytest.approx([hottest, hottest * (0.7 + 0.3 * write_cost)], rel=1e-9)
 
 
 def test_without_zone_spread_some_keys_lose_their_quorum_with_a_zone():

@@ -103,7 +103,8 @@ def test_a_zone_failure_that_breaks_the_quorum_is_not_tolerated():
     targets = {"tolerate": "zone", "utilisation": "70 %"}
     answer = even(workload__rate=100, consistency={"reads": "ONE", "writes": "ALL"}, targets=targets).evaluate()
     assert not answer.holds
-    assert "8.3% of the keys lose their quorum" in answer.finding
+    assert "8.3% of the keys lose their quorum" in answer.words.failure(answer.failure)
+    assert "with one zone down at any load: all keys lose their quorum" in answer.finding
 
 
 @pytest.mark.parametrize(("level", "asked"), [("LOCAL_QUORUM", 2), ("EACH_QUORUM", 4)])

@@ -24,6 +24,7 @@ from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.errors import InputError
 from scalemodel.plan import read_plan
+from scalemodel.plan.evaluation.decision import Decision
 from scalemodel.plan.evaluation.verdict import Verdict
 from scalemodel.plan.file.tables.cluster_tables import PlanTables
 from scalemodel.plan.file.tables.components import TargetKeys
@@ -293,8 +294,9 @@ def passes_review(form, base, tables, folder):
 
 def omit_advice(set_attribute):
     """Leave out the search for a fix, which takes most of the time of `check` and does not change its verdict."""
-    for name in ("_advice", "_code_edits", "_estimates"):
+    for name in ("_advice", "_code_edits"):
         set_attribute(Verdict, name, [])
+    set_attribute(Decision, "estimates", [])
     set_attribute(Verdict, "finding", "")
 
 

@@ -239,7 +239,8 @@ def test_more_nodes_share_120_connections(limit, nodes):
 def test_only_a_remedy_that_saves_a_tenth_is_combined_with_hardware():
     """Level ONE takes 1.6 operations instead of 2.3, and no cache saves more than 1%."""
     reliefs = _reliefs(round_cluster(cluster={"capacity": 5000}), MoveChoice())
-    assert list(map(changes_of, reliefs)) == [[], [{"consistency": {"reads": "ONE", "writes": "ONE"}}]]
+    weaker_levels = [[{"consistency": {"reads": "ONE", "writes": writes}}] for writes in ("QUORUM", "ONE")]
+    assert list(map(changes_of, reliefs)) == [[], *weaker_levels]
 
 
 def test_the_scarcest_resource_is_that_of_the_best_machine_at_the_highest_load():

@@ -88,7 +88,7 @@ def test_every_answer_fixes_a_plan_that_misses_its_targets(name, text):
 
 def test_a_suggestion_that_misses_a_target_is_rejected():
     def fix_of(plan, change):
-        return suggested_fix(plan, plan.evaluate(), KeyChange(ZONES, "zones", change))
+        return suggested_fix(plan, plan.evaluate()._decision, KeyChange(ZONES, "zones", change))
 
     plan = plan_of(TWO_ZONES)
     fix = fix_of(plan, {"cluster.zones": 3})

@@ -132,7 +132,7 @@ def test_the_headline_on_data_loss_leads_with_a_figure_that_the_assumed_mistakes
     frequency = format_frequency(plan.data_loss(mistakes=0).losses_per_year)
     rare, frequent = (plan.data_loss(mistakes=rate).decision for rate in (0.05, 1))
     assert rare.partition(". Take backups")[0] == frequent.partition(". Take backups")[0]
-    assert rare.endswith("is assumed once every 20 years")
+    assert rare.endswith("(assumed once every 20 years)")
     assert frequency in plan.data_loss().decision.partition(". Take backups")[0]
 
 

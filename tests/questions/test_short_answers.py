@@ -87,5 +87,5 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     ):
         if answer.change or answer._question == "headroom":
             fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate().missed)
-            assert answer.decision.endswith("may be missed, because the CPU cost is a guess") == fails
+            assert answer.decision.endswith("may be missed if the CPU cost is worse than assumed") == fails
             assert "Measure the CPU cost" in one_line(answer) or not fails

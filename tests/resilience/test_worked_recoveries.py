@@ -88,5 +88,5 @@ def test_speculative_reads_of_independent_mm1_nodes():
     reads = SpeculativeReads(lambda busy: Exponential(0.01 / (1 - busy)), 0.35, 0.8, 3, 1, correlation=0.0)
     mean_ms = 10 / 0.6
     expected = [mean_ms * math.log(4), 40, mean_ms * math.log(2), mean_ms * math.log(4 * 5)]
-    assert list(reads.to_frame().iloc[4, 1:]) == pytest.approx(expected)
-    assert reads.best == 0.95
+    assert list(reads.to_frame().iloc[list(reads.extra_load).index(0.75), 1:]) == pytest.approx(expected)
+    assert reads.best == pytest.approx(1 - 0.05 * 1.4 / 0.8, abs=0.001)  # this spends the budget of 5%

@@ -36,7 +36,7 @@ def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     """2,500 quorum reads/s cost 5,000 operations; without a zone, 16 of 24 nodes do 4,000, and 22 of 33 do 5,500."""
     full = shop(nodes=24, capacity=250).with_values({"requests.GET /.rate": 2_500, "services.web.nodes": 12})
     answer = full.with_values({"targets.tolerate": "zone"}).evaluate()
-    assert "Largest miss: orders 125% with one zone down" in " ".join(str(answer).split())
+    assert answer.finding.startswith('Fails with one zone down: store "orders" is overloaded (125%')
     assert answer.change == {"stores.orders.nodes": 33}
     assert full.full_at("zone").load == pytest.approx(0.8, rel=1e-3)
     assert full.with_values({"targets.tolerate": "zone", **answer.change}).evaluate().holds

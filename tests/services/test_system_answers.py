@@ -320,6 +320,7 @@ def test_an_outage_is_explained():
     answer = outage.evaluate()
     assert failure(answer) == overloaded("push", "today", 1.21)
     assert answer.failure.measured.resource == "threads"
+    assert answer.finding.startswith('Fails: service "push" is overloaded')
     assert answer.change == {"services.push.nodes": 4}
     assert outage.with_values({"stores.storage.latency": "60 ms"}).evaluate().holds
 

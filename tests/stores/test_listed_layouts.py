@@ -108,7 +108,7 @@ def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
         targets={"utilisation": "70%"},
     )
     assert plan.evaluate().holds == holds
-    assert any("its listing has 6" in note for note in plan.with_values({"stores.db.zones": 7}).notes)
+    assert any("its node list has 6" in note for note in plan.with_values({"stores.db.zones": 7}).notes)
 
 
 @pytest.mark.parametrize(
@@ -121,14 +121,14 @@ def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
     ],
 )
 def test_listed_tokens_cannot_move_to_other_sites(regions, keys):
-    with pytest.raises(InputError, match=r"but the listing has .* cluster.from = \[\]"):
+    with pytest.raises(InputError, match=r"but the node list has .* cluster.from = \[\]"):
         listed(status(regions), **keys)
 
 
 def test_more_zones_than_racks_only_warn_if_no_zone_must_fail():
     plan = listed(status([US], racks=1), zones=3)
     assert plan.evaluate().holds
-    assert any("states 3 zones, but its listing has 1" in note for note in plan.notes)
+    assert any("states 3 zones, but its node list has 1" in note for note in plan.notes)
 
 
 def test_a_plain_list_of_nodes_takes_the_stated_zones():

@@ -252,7 +252,7 @@ def test_a_new_layout_needs_nodes_that_form_equal_shards():
 def test_stated_replicas_protect_listed_primaries():
     path = redis(own_hosts(3, 1))
     assert run("check", path, "--set", "replicas=2", "--set", "nodes=6")[0] == 0
-    assert "placement.replicas differs from the listing, which has 1" in run("check", path, "--set", "replicas=2")[1]
+    assert "placement.replicas differs from the node list, which has 1" in run("check", path, "--set", "replicas=2")[1]
 
 
 @pytest.mark.slow

@@ -21,7 +21,8 @@ def replica_set(members, system="mongodb", **cluster):
 def test_members_without_a_vote_add_no_availability(members):
     seven, more = compare({"seven": replica_set(7), "more": replica_set(members)}).options
     assert more.figures.downtime == pytest.approx(seven.figures.downtime)
-    assert (more._guarantees[""].nodes, more._guarantees[""].write_copies) == (3, 4)
+    guarantees = more._record.guarantees[""]
+    assert (guarantees.nodes, guarantees.write_copies) == (3, 4)
 
 
 def test_the_votes_are_spread_over_the_regions():

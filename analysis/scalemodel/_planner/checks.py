@@ -224,17 +224,20 @@ def first_failure(missed: Sequence[Check]) -> Check:
 
 
 def largest_failure(missed: Sequence[Check]) -> Check:
-    """Return the missed check to report: the one that exceeds its limit by the largest factor.
+    """Return the missed check to report: that of the metric and situation with the largest factor above its limit.
 
     Of misses that are about equal, it is the first. An infinite time has no factor, and yields to its cause, which is
-    an overload or a lost quorum. A check that cannot be measured comes before all others.
+    an overload or a lost quorum. Of the components of a system, it is the first to fail, for which the others may wait.
+    A check that cannot be measured comes before all others.
     """
     if unmeasured := [check for check in missed if check.met is None]:
         return first_failure(unmeasured)
     causes = [check for check in missed if check.value != math.inf or check.target.metric.name == "utilisation"]
     candidates = causes or missed
     largest_factor = max(check.used for check in candidates)
-    return first_failure([check for check in candidates if EQUAL_MISS_RATIO * check.used >= largest_factor])
+    largest = first_failure([check for check in candidates if EQUAL_MISS_RATIO * check.used >= largest_factor])
+    kind = largest.target.metric, largest.situation
+    return first_failure([check for check in candidates if (check.target.metric, check.situation) == kind])
 
 
 def uncovered(model: Measurable) -> list[Situation]:

@@ -24,6 +24,8 @@ SUCCESSORS = {
     **{former_name: (name,) for former_name, name in RENAMED.items()},
 }
 
+_RENAMED_MEMBERS = {"Store": "BlockStore"}
+
 _FORMER_NAMES = {f"scalemodel.{name}": f"scalemodel.{former_name}" for former_name, name in RENAMED.items()}
 
 
@@ -41,6 +43,7 @@ def register_former_modules() -> None:
 
 
 def _moved_member(former_name: str, name: str) -> Any:
+    name = _RENAMED_MEMBERS.get(name, name)
     if not name.startswith("__"):  # tools ask every module for attributes such as __file__
         for successor in SUCCESSORS[former_name]:
             if hasattr(module := import_module(f"scalemodel.{successor}"), name):

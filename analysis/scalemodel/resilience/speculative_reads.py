@@ -55,7 +55,7 @@ class SpeculativeReads(Shown):
     >>> from scalemodel.latency import Exponential
     >>> reads = SpeculativeReads(lambda load: Exponential(0.001 / (1 - load)), busy=0.3, read_fraction=0.7)
     >>> print(reads.title)
-    Send a speculative read after 4.2 ms
+    Send a speculative read after 3.5 ms
 
     References
     ----------

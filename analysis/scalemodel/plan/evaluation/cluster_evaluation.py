@@ -327,7 +327,8 @@ class Evaluation(Verdict[ClusterModel]):
             )
         ]
         notes.append(Note(self.chance, "other" if has_changes(self.options) else "warning"))  # the table has the chance
-        if self.failure is None or self.failure.target.metric.name != "disk":  # else the failure explains the disk
+        miss = self._decision.largest_miss
+        if miss is None or miss.target.metric.name != "disk":  # else the finding explains the disk
             notes.append(Note(rebuild_note(self.planned)))
         if self.asked.recovery is None and design.placing.partition is None and design.clients is not None:
             peak, servable, _ = self.model.at_peak

@@ -10,7 +10,7 @@ from typing import Any, Generic, TypeVar, cast
 
 from ..._base.lazy import pd
 from ..._base.progress import Stage, Watched, steps
-from ..._planner.checks import Check, checks, holds, largest_failure, missed_checks, uncovered
+from ..._planner.checks import Check, checks, first_failure, holds, largest_failure, missed_checks, uncovered
 from ..._planner.fix import Fix, FixSearch, Lookahead, Rebuild, Search, find_fixes, search_of
 from ..._planner.headroom import LoadLimit, headroom
 from ..._planner.interface import Change, M, needs_quota
@@ -111,7 +111,12 @@ class Decision(Watched, Generic[M]):
 
     @cached_property
     def failure(self) -> Check | None:
-        """The largest miss, which the finding reports, or None if none is missed."""
+        """The missed check that a growing load meets first, or None if none is missed."""
+        return first_failure(self.missed) if self.missed else None
+
+    @cached_property
+    def largest_miss(self) -> Check | None:
+        """The missed check that the finding reports, or None if none is missed."""
         return largest_failure(self.missed) if self.missed else None
 
     @property

@@ -52,7 +52,8 @@ class ScenarioEvaluation(Evaluation):
             )
         if self._decision.lead_time_breach and not self.missed:
             return super().finding
-        median_failure_text = self.words.failure(self.failure) if self.failure else ""
+        miss = self._decision.largest_miss
+        median_failure_text = self.words.failure(miss) if miss else ""
         return joined(
             median_failure_text, f"{met_clause}, but the plan requires {format_share(self._decision.confidence)}."
         )

@@ -387,7 +387,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     @property
     def _drawn_situation(self) -> Situation:
         """The situation that the finding reports, or else the hardest one that the plan names."""
-        failure = self.failure
+        failure = self._decision.largest_miss
         if failure is not None and failure.target.metric.per_situation:
             return failure.situation
         return situations(self.system)[-1]

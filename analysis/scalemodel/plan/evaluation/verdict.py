@@ -183,8 +183,8 @@ class Verdict(Shown, Taught, Generic[M]):
     @cached_property
     def finding(self) -> str:
         """The largest miss and its cause, or how much more load the plan can take."""
-        if self.failure is not None:
-            failure = wording.failure_text(self.words, self.failure, self.search)
+        if (miss := self._decision.largest_miss) is not None:
+            failure = wording.failure_text(self.words, miss, self.search)
             return joined(failure, also_missed_text(self._decision), self.lasts or until_event_text(self._decision))
         if self._decision.lead_time_breach:
             return joined(f"Fails: {self._decision.lead_time_breach}.", self.lasts)

@@ -15,7 +15,7 @@ def also_missed_text(decision: Decision[Any]) -> str:
     missed_limits = [
         f"{decision.words.target(check.target)} (now {decision.words.value(check)})"
         for check in decision.missed
-        if check.target.metric.name == "disk" and check is not decision.failure and check.met is not None
+        if check.target.metric.name == "disk" and check is not decision.largest_miss and check.met is not None
     ]
     return f"Also missed: {', '.join(missed_limits[: wording.MAX_NAMES_LISTED])}." if missed_limits else ""
 

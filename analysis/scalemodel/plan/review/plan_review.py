@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from ..._planner.checks import largest_failure
 from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.figures import headroom_text, percent_text
 from ..evaluation.scenarios.odds import simulate_scenarios
@@ -24,7 +25,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     plan = version.plan
     evaluation: Any = version.evaluation
     decision = evaluation._decision
-    keys = (*keys_of(evaluation.failure.target), *SIZE_KEYS) if evaluation.failure else ("targets",)
+    keys = (*keys_of(largest_failure(evaluation.missed).target), *SIZE_KEYS) if evaluation.missed else ("targets",)
     review = Review(
         path=path,
         holds=evaluation.holds,

@@ -89,7 +89,8 @@ def hedge_delay(unhedged: State, budget: float) -> float | None:
         max(design.needed("reads").values()),
         is_forwarded=is_forwarded(design),
     )
-    latency = unhedged.loaded.reads  # a hit of the cache is never hedged
+    with_extra_load = replace(unhedged, rate=unhedged.rate * (1 + min(budget, full_load)))
+    latency = with_extra_load.loaded.reads  # a hit of the cache is never hedged
     if latency is None or not full_load or not budget:
         return None
     if full_load <= budget:

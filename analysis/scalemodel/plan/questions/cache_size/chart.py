@@ -54,8 +54,9 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     ax.xaxis.set_major_formatter("{x:g}")
     ax.minorticks_off()
     if has_band:
-        ticks = (factor * sizing.current_objects * units_per_object for factor in RESIZE_FACTORS)
-        ax.set_xticks([float(f"{tick:.3g}") for tick in ticks])
+        today = sizing.current_objects * units_per_object
+        doublings = range(round(math.log2(sizes[0] / today)), round(math.log2(sizes[-1] / today)) + 1)
+        ax.set_xticks([float(f"{today * 2**doubling:.3g}") for doubling in doublings])
     ax.set_title(f"Total cost of the cache and the {sizing.backend_units}")
     if costs or sizing.without_cache is not None:
         ax.legend(loc="lower left")
@@ -63,12 +64,12 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
 
 
 def _plotted_options(sizing: CacheAnalysis) -> list[CacheOption]:
-    """Return the feasible sizes. With an observed hit ratio, keep the range around today's size and the best size."""
+    """Return the feasible sizes. With an observed hit ratio, keep those near today's size or in the table."""
     options = [option for option in sizing.curve if math.isfinite(option.cost)]
     if not sizing.has_observed_hits:
         return options
     shown_sizes: list[float] = [math.ceil(factor * sizing.current_objects) for factor in RESIZE_FACTORS]
-    shown_sizes += [sizing.best.objects] if sizing.pays else []
+    shown_sizes += [option.objects for option in sizing.nearby_sizes]
     return [option for option in options if min(shown_sizes) <= option.objects <= max(shown_sizes)]
 
 

@@ -63,7 +63,7 @@ class LoadBalance(Result):
             "mean_utilisation": self.busy.mean(),
             "busiest_utilisation_if_keys_were_alike": self.busy_if_alike[0],
             "fullest_to_mean": data_per_node.max() / data_per_node.mean() if tokens is None else tokens.fullest,
-            "better_tokens": None if tokens is None else tokens.better_choice,
+            "better_tokens": None if tokens is None else tokens.better,
         }
 
     def to_frame(self) -> "pd.DataFrame":

@@ -52,7 +52,7 @@ def _hedge_advice(tail: TailAnalysis) -> str:
     gain = f"to lower the read p99 at peak to {format_time(tail.hedged_read_p99)}"
     advice = f"Let the client send a speculative read {timing} {gain}"
     if is_forwarded(tail.plan.design):
-        advice = f"Send a speculative read {timing}, set in both the driver and the table, {gain}"
+        advice = f"Send a speculative read {timing} {gain}"
     if (without_spare := tail.situation_without_spare) is None:
         return advice
     situation, state = without_spare
