@@ -73,7 +73,6 @@ def test_the_largest_miss_comes_first():
     plan = Plan.of(**tomllib.loads(ORDERS_PLAN)).with_values({"events": {"Black Friday": 3.2}})
     text = one_line(str(plan.evaluate()))
     assert "Fails on Black Friday" in text
-    assert "(82% on the busiest node)" in text
     assert "Fails with one zone down" not in text
 
 
@@ -82,8 +81,7 @@ def test_the_largest_miss_of_an_overload_is_the_utilisation():
     evaluation = small_plan(targets=targets, events={"Sale": 4}).evaluate()
     utilisation = max(check.value for check in evaluation.missed if check.target.metric.name == "utilisation")
     assert utilisation > 1
-    assert evaluation.finding.startswith("Fails on Sale")
-    assert f"{utilisation:.0%}" in evaluation.finding
+    assert evaluation.finding.startswith("Fails on Sale: the busiest node reaches its 70% limit")
 
 
 def test_a_single_miss_is_named_once():

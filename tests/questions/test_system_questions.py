@@ -102,3 +102,10 @@ def test_a_backlog_drains_with_the_spare_capacity_of_its_consumers():
     row = answer.to_frame().iloc[0]
     assert (row["largest_backlog"], row["drain_seconds"]) == pytest.approx((800 * 110, 800 * 110 / 2200), rel=0.03)
     assert "up to 3k requests/s" in answer.reasons[0]
+
+
+def test_the_p99_is_that_of_the_largest_event_in_any_order():
+    events = {"sale": 2.4, "newsletter": 1.7}
+    for names in (events, reversed(events)):
+        plan = shop(targets={"utilisation": 0.8}, events={name: events[name] for name in names})
+        assert "sale" in plan.tail_latency().decision

@@ -189,16 +189,17 @@ class SubjectAnalysis(Analysis):
         """Whether the answer states a size that meets all targets, and so depends on all defaults."""
         if self.proposed_fix is not None:
             return self.resized_design is not None
-        return self.misses_own_target and self.fix is not None
+        return self.misses_own_target and self.fix is not None  # the answer then repeats the verdict's fix
 
     def shortfalls_of_proposed_fix(self) -> Iterator[Estimate]:
         """Yield the uncertain defaults that, at their worst value, make the proposed change miss a target."""
         assert self.proposed_fix is not None
-        advised = self.decision.trial(
+        changed_design = self.decision.trial(
             self.proposed_fix.sized_for, self.proposed_fix.change, is_grown=self.sized_until is not None
         )
-        guesses = self.decision.relevant_variations
-        return filter(None, (shortfall(guess, advised, "the change is not enough", "answer") for guess in guesses))
+        for default in self.decision.relevant_variations:
+            if estimate := shortfall(default, changed_design, outcome="the change is not enough", decides="answer"):
+                yield estimate
 
 
 class WholePlanAnalysis(SubjectAnalysis):

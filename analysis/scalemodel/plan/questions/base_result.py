@@ -43,14 +43,16 @@ class Result(Shown, Taught):
     Attributes
     ----------
     plan : Plan
+    applies : bool
+        Whether the question makes sense for the plan's store.
     """
 
     plan: ClusterDescription
     applies = True
     _question = ""
-    _ask: "Callable[[Any], Result] | None" = None
+    _ask: "Callable[[Any], Result] | None" = None  # answers the same question for another plan
     _wording: AnswerWording[Any] = AnswerWording(headline=lambda _: "")
-    _documented_names: ClassVar[tuple[str, ...]] = (
+    _documented_names: ClassVar[tuple[str, ...]] = (  # `Taught` offers only these for tab completion
         "applies",
         "decision",
         "reasons",

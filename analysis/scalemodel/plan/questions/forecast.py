@@ -402,7 +402,7 @@ def forecast(plan: Any, months: int | None = None, on_demand: float | None = Non
     evaluation = shared_evaluation(plan)
     outlook = evaluation.outlook
     if outlook is None:
-        return DoesNotApply(plan, "the plan has neither workload.history nor workload.growth", "headroom")
+        return DoesNotApply(plan, "the plan has neither workload.history nor workload.growth", instead="headroom")
     if months is not None:
         outlook = replace(outlook, asked_months=months)
     return Forecast(plan, outlook, on_demand or on_demand_ratio(outlook), evaluation)

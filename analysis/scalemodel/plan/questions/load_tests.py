@@ -300,7 +300,7 @@ def load_tests(plan: ClusterDescription, log: str, tested: int) -> Result:
     tested = _check.whole(tested, "tested", 1)
     has_partition_limits = plan.design.placing.partition is not None
     if has_partition_limits:
-        return DoesNotApply(plan, "the provider sets the capacity of each partition", "headroom")
+        return DoesNotApply(plan, "the provider sets the capacity of each partition", instead="headroom")
     return LoadTests(plan, _fit_node(log, tested) if log else None, tested)
 
 

@@ -241,7 +241,7 @@ def quorum_systems(plan: ClusterDescription, older: float) -> Result:
     has_leader = design.placing.led
     if has_leader and design.replicas > 1:
         return DoesNotApply(
-            plan, f"a {design.placing.head} orders the writes, so clients cannot choose quorums", "consistency"
+            plan, f"a {design.placing.head} orders the writes, so clients cannot choose quorums", instead="consistency"
         )
     if replicas < 3:
         reason = (
@@ -249,5 +249,5 @@ def quorum_systems(plan: ClusterDescription, older: float) -> Result:
             if replicas == 1
             else "two replicas have no quorum that tolerates a failure"
         )
-        return DoesNotApply(plan, reason, "replicas-and-zones")
+        return DoesNotApply(plan, reason, instead="replicas-and-zones")
     return QuorumChoice(plan, older)

@@ -173,15 +173,15 @@ def cache_size(plan: ClusterDescription, object_bytes: float | None) -> Result:
     size = _check.positive(object_bytes or planned_size or DEFAULT_OBJECT_BYTES, "object_bytes", " of bytes")
     placing = plan.design.placing
     if placing.in_memory:
-        return DoesNotApply(plan, "the nodes already keep all data in memory", "hot-keys")
+        return DoesNotApply(plan, "the nodes already keep all data in memory", instead="hot-keys")
     if placing.fresh:
-        return DoesNotApply(plan, "reads must see the latest write, which a cache cannot guarantee", "headroom")
+        return DoesNotApply(plan, "reads must see the latest write, which a cache cannot guarantee", instead="headroom")
     if placing.sequential:
-        return DoesNotApply(plan, "reads are sequential, so a cache would have no hits", "headroom")
+        return DoesNotApply(plan, "reads are sequential, so a cache would have no hits", instead="headroom")
     if not workload.read_fraction:
-        return DoesNotApply(plan, "the plan has no reads", "headroom")
+        return DoesNotApply(plan, "the plan has no reads", instead="headroom")
     if workload.popularity is None:
-        return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", "headroom")
+        return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", instead="headroom")
     if Model(plan.design, workload).cost is None:
-        return DoesNotApply(plan, "the price of a node is unknown (set cluster.price)", "hot-keys")
+        return DoesNotApply(plan, "the price of a node is unknown (set cluster.price)", instead="hot-keys")
     return CacheSize(plan, size)

@@ -333,23 +333,27 @@ class CacheSearch(SubjectAnalysis):
 
     @cached_property
     def no_cache(self) -> SizedCache:
-        """The exact result with no cache."""
-        return self.sized(CacheOption(objects=0.0, nodes=math.inf, cost=math.inf, hit_ratio=0.0))
+        """The planner's search for the nodes that are needed with no cache."""
+        not_yet_sized = CacheOption(objects=0.0, nodes=math.inf, cost=math.inf, hit_ratio=0.0)
+        return self.sized(not_yet_sized)
 
-    def _comparable(self, cache: SizedCache) -> CacheOption:
-        """Return the figures of a cache size, as infeasible if it runs out before the horizon and the best does not."""
+    def _ranked_figures(self, cache: SizedCache) -> CacheOption:
+        """Return the figures of a cache size, with an infinite cost if it is out of the competition.
+
+        A cluster that runs out of capacity before the planning horizon must not look cheaper than one that lasts.
+        """
         return _infeasible(cache.option) if self.best_cache.lasts_horizon and not cache.lasts_horizon else cache.option
 
     @cached_property
     def curve(self) -> list[CacheOption]:
         """The result for each cache size: exact where it may be the cheapest, or else estimated."""
-        exact_options = {index: self._comparable(self._exact_at(index)) for index in self._rivals.indices}
+        exact_options = {index: self._ranked_figures(self._exact_at(index)) for index in self._rivals.indices}
         return [exact_options.get(index, estimate) for index, estimate in enumerate(self._estimates)]
 
     @cached_property
     def nearby_sizes(self) -> list[CacheOption]:
-        """The cheapest cache, between the smallest and the largest size that competed with it."""
-        smallest, largest = (self._comparable(self._exact_at(self._rivals.indices[end])) for end in (0, -1))
+        """Up to three sizes: the smallest that competed for the lowest cost, the winner, and the largest."""
+        smallest, largest = (self._ranked_figures(self._exact_at(self._rivals.indices[end])) for end in (0, -1))
         return list(dict.fromkeys([smallest, self.best, largest]))
 
     @property
@@ -370,5 +374,5 @@ class CacheSearch(SubjectAnalysis):
     @property
     def without_cache(self) -> CacheOption | None:
         """The fewest nodes without a cache, and their cost. None if no number of nodes is enough."""
-        option = self._comparable(self.no_cache)
+        option = self._ranked_figures(self.no_cache)
         return option if math.isfinite(option.cost) else None

@@ -142,9 +142,9 @@ def cold_cache(plan: ClusterDescription, lost: float) -> Result:
     _check.positive(_check.share(lost, "lost"), "lost")
     if plan.design.cache is not None:
         if plan.workload.popularity is None:
-            return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", "headroom")
+            return DoesNotApply(plan, "the number of objects is unknown (set workload.objects)", instead="headroom")
         if Model(plan.design, plan.workload).hits(plan.workload.load.mean()) is None:
-            return DoesNotApply(plan, "no reads reach the cache", "headroom")
+            return DoesNotApply(plan, "no reads reach the cache", instead="headroom")
         return ColdCache(plan, plan.design, lost)
     sizing = cache_size(plan, None)
     answer = _with_advised_cache(sizing, lost)
@@ -162,9 +162,9 @@ def _with_advised_cache(sizing: Result, lost: float) -> Result:
     """Answer for a plan without a cache, assuming the cache that `cache_size` advises."""
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
-        return DoesNotApply(plan, "the plan has no cache", "headroom")
+        return DoesNotApply(plan, "the plan has no cache", instead="headroom")
     if (fix := sizing._analysis.proposed_fix) is None:
         return DoesNotApply(
-            plan, "the plan has no cache, and none is worth its cost", "cache-size", _rests_on_guess=True
+            plan, "the plan has no cache, and none is worth its cost", instead="cache-size", _rests_on_guess=True
         )
     return ColdCache(plan, fix.model.design, lost)

@@ -108,12 +108,12 @@ def consistency(plan: ClusterDescription) -> Result:
     design = plan.design
     is_cache = design.placing.successors
     if design.replicas == 1 or is_cache:
-        return DoesNotApply(plan, "each key has a single replica", "replicas-and-zones")
+        return DoesNotApply(plan, "each key has a single replica", instead="replicas-and-zones")
     if design.latency.read is None:
         raise InputError("the node latency is unknown: set latency.read in the plan")
     designs = consistencies(design)
     if len(designs) == 1:
-        return DoesNotApply(plan, "the store has no configurable consistency level", "tail-latency")
+        return DoesNotApply(plan, "the store has no configurable consistency level", instead="tail-latency")
     return ConsistencyChoice(
         plan, tuple(ConsistencyOption(name, level_design, plan) for name, level_design in designs.items())
     )

@@ -11,6 +11,7 @@ from ...cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
 from ...cluster_model.state.consistency import level_name, waits_of
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, Advantage, survival_advantages, write_advantages
 from ..analysis import SubjectAnalysis
+from ..used_defaults import concerns
 from .levels import ConsistencyOption, own_guarantees, replicas_at_risk, stale_reads_clause
 
 MAX_LATENCY_RATIO = 0.98
@@ -62,14 +63,14 @@ class LevelAnalysis(SubjectAnalysis):
         return not all(level.missed for level in self.levels)
 
     @property
-    def misses_latency_or_consistency(self) -> bool:
+    def misses_target_that_levels_affect(self) -> bool:
         """Whether the plan misses a target for latency, stale reads or availability."""
-        return super().misses_own_target
+        return not self.decision.holds and concerns(self.question, self.decision.missed)
 
     @property
     def misses_own_target(self) -> bool:
-        """Whether `misses_latency_or_consistency` is true, or another level would meet a missed target."""
-        return (bool(self.current.missed) and self.some_level_passes) or self.misses_latency_or_consistency
+        """Whether the plan misses such a target, or any other that a different level would meet."""
+        return (bool(self.current.missed) and self.some_level_passes) or self.misses_target_that_levels_affect
 
     # ---- the choice
 

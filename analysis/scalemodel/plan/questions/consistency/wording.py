@@ -167,5 +167,5 @@ def gist(analysis: LevelAnalysis) -> Gist:
 
 
 WORDING = AnswerWording(
-    headline, findings, gist, names_verdict_fix=lambda analysis: analysis.misses_latency_or_consistency
+    headline, findings, gist, names_verdict_fix=lambda analysis: analysis.misses_target_that_levels_affect
 )

@@ -110,5 +110,5 @@ def data_loss(plan: ClusterDescription, mistakes: float, outages: float, restore
     _check.number(outages, "outages", hint=" of outages per year")
     _check.share(restore_fails, "restore_fails")
     if plan.design.placing.successors:
-        return DoesNotApply(plan, "the nodes are a cache, so lost data is reloaded", "cold-cache")
+        return DoesNotApply(plan, "the nodes are a cache, so lost data is reloaded", instead="cold-cache")
     return DataLoss(plan, mistakes, outages, restore_fails)

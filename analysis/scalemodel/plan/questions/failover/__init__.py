@@ -129,15 +129,17 @@ def failover(
     _check.positive(pause, "pause", " in seconds")
     design = plan.design
     if not design.placing.led:  # no leader
-        return DoesNotApply(plan, "any replica accepts writes, so there is no failover", "replicas-and-zones")
+        return DoesNotApply(plan, "any replica accepts writes, so there is no failover", instead="replicas-and-zones")
     if design.replicas > 1 and design.placing.promotable == 1:
         return DoesNotApply(
-            plan, "there is no standby, and an operator must promote a read replica", "replicas-and-zones"
+            plan, "there is no standby, and an operator must promote a read replica", instead="replicas-and-zones"
         )
     if not has_failovers(design):
-        return DoesNotApply(plan, "each key has a single replica, so there is no failover", "data-loss")
+        return DoesNotApply(plan, "each key has a single replica, so there is no failover", instead="data-loss")
     if design.takeover is None:
         if design.placing.partition or design.placing.hosted:
-            return DoesNotApply(plan, "the provider handles failover and does not publish its duration", "headroom")
+            return DoesNotApply(
+                plan, "the provider handles failover and does not publish its duration", instead="headroom"
+            )
         raise InputError("the failover time is unknown: set placement.takeover in the plan, such as 10 s")
     return Failover(plan, restarts, pauses, pause, disruption)

@@ -134,8 +134,8 @@ def hot_keys(plan: ClusterDescription, cached: int) -> Result:
     _check.whole(cached, "cached", 1)
     popularity = plan.workload.popularity
     if plan.design.placing.everywhere:
-        return DoesNotApply(plan, "every node holds all keys, so hot keys cause no imbalance", "headroom")
+        return DoesNotApply(plan, "every node holds all keys, so hot keys cause no imbalance", instead="headroom")
     if (popularity is None or isinstance(popularity, Uniform)) and not plan.design.hot_keys:
         reason = "all keys are equally popular in this plan (set workload.alpha if they are not)"
-        return DoesNotApply(plan, reason, "load-balance", _rests_on_guess=True)
+        return DoesNotApply(plan, reason, instead="load-balance", _rests_on_guess=True)
     return HotKeys(plan, cached)

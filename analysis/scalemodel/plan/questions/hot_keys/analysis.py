@@ -195,6 +195,11 @@ class HotKeyAnalysis(SubjectAnalysis):
         return self._choice_and_fix[1]
 
     @property
+    def remedy_adds_cache(self) -> bool:
+        """Whether the best remedy is a cache of the hottest keys, which each client keeps."""
+        return self.plan.design.cache not in self.caches
+
+    @property
     def caches(self) -> tuple[Cache | None, ...]:
         """The cache of the design with the best remedy."""
         return () if self.best_remedy is None else (self.states_by_remedy[self.best_remedy].model.design.cache,)

@@ -30,16 +30,18 @@ def _remedy_text(hot: HotKeyAnalysis, fix: Fix[ClusterModel]) -> str:
     """Advise the best remedy. If the plan's evaluation recommends another change, name the remedy as an alternative."""
     situation, state = hot.worst
     before = format_share(state.utilisation.median)
-    after = format_share(situation.of(fix.model.model).utilisation.median)
+    fixed_cluster = fix.model
+    after = format_share(situation.of(fixed_cluster.model).utilisation.median)
     if hot.proposed_fix_is_recommended:
         effect = f"the busiest {hot.unit} drops from {before} to {after} utilisation"
-        is_new_cache = hot.caches != (hot.plan.design.cache,)
-        condition = " in each client, if stale reads of these keys are acceptable" if is_new_cache else ""
+        condition = " in each client, if stale reads of these keys are acceptable" if hot.remedy_adds_cache else ""
         return joined(f"Use {hot.best_remedy}{condition}{resize_clause(hot)}: {effect}", situation.when)
     alternative = " and ".join(filter(None, (hot.best_remedy, node_count_text(hot))))
     load = joined(f"hot keys take the busiest {hot.unit} to {before} utilisation", situation.when)
+    chance = _chance_clause(hot.options[0].chance)
+    recommended = hot.ranked_fixes[0]
     return (
-        f"Use {hot.ranked_fixes[0].label}{_chance_clause(hot.options[0].chance)}: without a change, {load}. "
+        f"Use {recommended.label}{chance}: without a change, {load}. "
         f"The alternative is {alternative}, which lowers that to {after}"
     )
 

@@ -86,11 +86,11 @@ def leader_placement(plan: ClusterDescription) -> Result:
     """Compare the regions in which the leader can run, if the store has a leader and several regions."""
     design = plan.design
     if not design.placing.led:
-        return DoesNotApply(plan, "any replica accepts writes, so there is no leader to place", "consistency")
+        return DoesNotApply(plan, "any replica accepts writes, so there is no leader to place", instead="consistency")
     if design.placing.successors:
-        return DoesNotApply(plan, "each region has independent replicas and no leader", "cold-cache")
+        return DoesNotApply(plan, "each region has independent replicas and no leader", instead="cold-cache")
     if len(design.regions) < 2:
-        return DoesNotApply(plan, "the cluster runs in a single region", "failover")
+        return DoesNotApply(plan, "the cluster runs in a single region", instead="failover")
     if design.latency.read is None:
         raise InputError("the node latency is unknown: set latency.read in the plan")
     return LeaderPlacement(plan, tuple(LeaderRegion(region, plan) for region in design.regions))

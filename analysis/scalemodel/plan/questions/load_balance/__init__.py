@@ -148,5 +148,5 @@ class Tokens(ExtraTable):
 def load_balance(plan: ClusterDescription) -> Result:
     """Find how evenly the nodes share the load."""
     if plan.design.placing.everywhere:
-        return DoesNotApply(plan, "every node holds all keys", "headroom")
+        return DoesNotApply(plan, "every node holds all keys", instead="headroom")
     return LoadBalance(plan)

@@ -131,9 +131,9 @@ def moving_data(plan: ClusterDescription, bandwidth: float | None) -> Result:
         bandwidth = plan.design.bandwidth or DEFAULT_BANDWIDTH
     _check.positive(bandwidth, "bandwidth", " of bytes per second")
     if placing.everywhere:
-        return DoesNotApply(plan, "every node holds all data, so nothing is rebalanced", "failover")
+        return DoesNotApply(plan, "every node holds all data, so nothing is rebalanced", instead="failover")
     if placing.hosted or placing.partition:
-        return DoesNotApply(plan, "the provider rebalances the data", "headroom")
+        return DoesNotApply(plan, "the provider rebalances the data", instead="headroom")
     if placing.successors:
-        return DoesNotApply(plan, "replacement nodes start empty, so no data moves", "headroom")
+        return DoesNotApply(plan, "replacement nodes start empty, so no data moves", instead="headroom")
     return MovingData(plan, bandwidth)

@@ -107,8 +107,8 @@ def recovery(plan: ClusterDescription, outage: float) -> Result:
     """Find whether a cluster recovers from an outage; the option is that of `Plan.recovery`."""
     _check.positive(outage, "outage", " of seconds")
     if plan.design.placing.partition:
-        return DoesNotApply(plan, "the provider throttles excess calls, so no backlog builds up", "headroom")
+        return DoesNotApply(plan, "the provider throttles excess calls, so no backlog builds up", instead="headroom")
     _, saturation_rate, _ = Model(plan.design, plan.workload).at_peak
     if math.isinf(saturation_rate):
-        return DoesNotApply(plan, "the cache serves every request at peak", "cold-cache")
+        return DoesNotApply(plan, "the cache serves every request at peak", instead="cold-cache")
     return RecoveryByClients(plan, outage)

@@ -133,9 +133,11 @@ def replicas_and_zones(plan: ClusterDescription) -> Result:
     """Compare numbers of replicas and zones."""
     placing = plan.design.placing
     if placing.hosted or placing.partition:
-        return DoesNotApply(plan, "the provider chooses the replicas and their zones", "headroom")
+        return DoesNotApply(plan, "the provider chooses the replicas and their zones", instead="headroom")
     if placing.successors:
-        return DoesNotApply(plan, "each key has a single replica, which is not recovered after a failure", "cold-cache")
+        return DoesNotApply(
+            plan, "each key has a single replica, which is not recovered after a failure", instead="cold-cache"
+        )
     if plan.design.risks.failures is None:
         raise InputError("the downtime of a node is unknown: set risks.down in the plan")
     return ReplicasAndZones(plan, tuple(layouts_to_compare(plan.design, plan.workload)))
