@@ -48,7 +48,7 @@ def test_a_failing_verdict_fits_24_lines():
     assert max(map(len, lines)) <= 80
     assert lines[0].startswith("Orders: misses its targets")
     assert [line[0] for line in lines[3:9]] == list("✓✓✓✗✗!")
-    assert one_line("\n".join(lines[:-1])).endswith("disk I/O and disk space (cluster.machine).")
+    assert one_line("\n".join(lines[:-1])).endswith("disk I/O and disk space (set cluster.machine).")
     assert lines[-1].startswith("FAIL: 2 of 5 situations miss a target; requests fail in 1 more.")
 
 
@@ -179,7 +179,7 @@ def test_a_long_table_of_a_question_is_cut_to_40_lines():
 def test_a_long_text_of_every_row_is_written_once():
     reason = "the busiest node reaches its limit, and " * 2 + "requests wait"
     text = compact_text({"situation": ["mean", "peak", "sale"], "load": [1, 2, 3], "limit": [reason] * 3}.items())
-    assert one_line(text) == f"situation load mean 1 peak 2 sale 3 In every row, limit: {reason}"
+    assert one_line(text) == f"situation load mean 1 peak 2 sale 3 Limit in every row: {reason}"
 
 
 def printed_on(encoding, show):

@@ -314,7 +314,8 @@ def system_plan(path, **keys):
 @pytest.mark.parametrize("plan_of", [cluster_plan, system_plan])
 def test_answers_say_how_the_file_was_read(tmp_path, plan_of):
     plan = plan_of(write(tmp_path, table("Requests per 5 minutes", lambda rate: rate * 300)), burst=1)
-    line = "Read 'Requests per 5 minutes' of 'past.csv' as requests per 5 minutes: 12,000 requests/s on average."
+    line = "In 'past.csv', the column 'Requests per 5 minutes' was read as requests per 5 minutes: "
+    line += "12,000 requests/s on average."
     evaluation = plan.evaluate()
     assert (evaluation.files_read, evaluation.file_warnings) == ([line], [])
     for answer in (evaluation, plan.ask("headroom")):
@@ -351,7 +352,10 @@ def test_commands_show_the_reading_and_its_warning(tmp_path, command):
     )
     arguments = [*command.split(), str(plan)]
     output = " ".join(CliRunner().invoke(main, arguments).output.split())
-    assert output.count("Read 'value' of 'past.csv' as requests per second (assumed): 6,000 requests/s") == 1
+    assert (
+        output.count("In 'past.csv', the column 'value' was read as requests per second (assumed): 6,000 requests/s")
+        == 1
+    )
     assert output.count("may be partial, because the server reported 'a store timed out'") == 1
 
 

@@ -275,7 +275,7 @@ def test_a_lower_load_with_room_to_spare_gives_no_warning():
 
 def test_a_pass_that_needs_the_cpu_to_fall_with_the_load_is_an_estimate():
     evaluation = plan_of(CASSANDRA, observed={"rate": 24_000, "cpu": "92%"}).evaluate()
-    assert "the plan fails. Measure the CPU cost at a lower load" in evaluation.verdict
+    assert "the plan fails. Measure the CPU time per request at a lower load" in evaluation.verdict
 
 
 def test_notes_say_what_was_observed_and_what_is_not_measured():

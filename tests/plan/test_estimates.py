@@ -148,7 +148,7 @@ def test_a_system_names_the_store_that_rests_on_a_default():
     stores = {"db": {"system": "postgresql"} | PRIMARY, "log": {"system": "postgresql"} | PRIMARY}
     plan = system(40_000, ["db", {"to": "log", "share": 0.01}], stores=stores)
     assert plan.evaluate().to_dict()["estimates"] == [{"default": "cpu", "components": ["db"], "decides": "verdict"}]
-    assert "Measure the CPU cost of db (stores.db.observed.cpu)" in plan.evaluate().verdict
+    assert "Measure the CPU time per request of db (stores.db.observed.cpu)" in plan.evaluate().verdict
     assert estimates(plan.replace(**{"db.capacity": 60_000})) == {}
 
 
@@ -172,6 +172,7 @@ def test_searches_comparisons_and_forecasts_report_the_estimate():
     assert plan.optimize().best.title.endswith("(an estimate)")
     forecast = plan.replace(growth="10%").forecast()
     assert forecast.reasons[0].endswith(
-        "With three times the default CPU time, capacity is already exceeded. Measure the CPU cost (observed.cpu)."
+        "With three times the default CPU time, capacity is already exceeded. "
+        "Measure the CPU time per request (observed.cpu)."
     )
     assert forecast.notes[-1].startswith("Not checked: network")

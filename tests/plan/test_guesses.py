@@ -160,7 +160,7 @@ def test_a_guessed_size_neither_fails_the_network_nor_fills_the_bill():
     evaluation = cache_without_size().evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.55 - 1, rel=0.01)
     assert (evaluation.bill.unpriced, set(evaluation.bill.parts)) == (("traffic",), {"nodes"})
-    assert "Not checked: network (workload.object_bytes). Assumed: uniform keys (workload.alpha)." in one_line(
+    assert "Not checked: network (set workload.object_bytes). Assumed: uniform keys (set workload.alpha)." in one_line(
         evaluation
     )
 
@@ -230,7 +230,8 @@ def test_an_end_is_tried_with_a_new_calibration(starters):
 
 def test_a_verdict_has_one_line_of_notes_and_a_forecast_has_it_too(starters):
     plan = starters["postgresql"]
-    line = "Not checked: network and disk bandwidth (workload.object_bytes). Assumed: uniform keys (workload.alpha)."
+    line = "Not checked: network and disk bandwidth (set workload.object_bytes). "
+    line += "Assumed: uniform keys (set workload.alpha)."
     assert one_line(str(plan.evaluate()).split("\n\n")[-1]).startswith(f"{line} PASS")
     assert line in one_line(plan.forecast())
 
@@ -263,7 +264,7 @@ def test_check_passes_an_estimate_and_says_so(tmp_path):
         path.write_text(text % speed, encoding="utf-8")
         result = CliRunner().invoke(main, ["check", str(path)])
         assert (result.exit_code, result.output.splitlines()[0]) == (0, f"{path}: {outcome}")
-        assert ("Measure the CPU cost" in one_line(result.output)) == bool(estimates)
+        assert ("Measure the CPU time per request" in one_line(result.output)) == bool(estimates)
         review = json.loads(CliRunner().invoke(main, ["check", "--output-format", "json", str(path)]).stdout)[0]
         assert [row["default"] for row in review["estimates"]] == estimates
 

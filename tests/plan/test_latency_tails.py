@@ -43,7 +43,7 @@ def test_the_longer_tail_is_as_steep_as_the_step_to_a_pause():
 
 def test_a_distant_target_still_names_the_estimate():
     assert not decides(redis("1 s"))
-    assert "estimated read p99.9 (latency.read)" in " ".join(str(redis("1 s").evaluate()).split())
+    assert "estimated read p99.9 (set latency.read)" in " ".join(str(redis("1 s").evaluate()).split())
 
 
 @pytest.mark.slow

@@ -30,7 +30,7 @@ def test_a_summary_has_the_warnings_and_one_line_whatever_the_notes_say():
         Note("", "assumed", "what does not apply"),
         Note("Text.", "assumed", "hit ratio"),
     ]
-    last_line = "Not checked: network (cluster.network). Assumed: uniform keys (workload.alpha), hit ratio."
+    last_line = "Not checked: network (set cluster.network). Assumed: uniform keys (set workload.alpha), hit ratio."
     assert summary_texts(notes) == ["A warning.", last_line]
     assert summary_texts(notes, with_keys=False)[-1] == "Not checked: network. Assumed: uniform keys, hit ratio."
 

@@ -51,7 +51,7 @@ def test_new_memcached_servers_start_empty():
 def test_nodes_for_a_hot_key_say_that_further_nodes_help_little():
     workload = {"rate": 100_000, "objects": 10**7, "alpha": 0, "hot_keys": {"flags": "50%"}}
     plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 6, "capacity": 80_000}, targets=TARGETS)
-    assert "further nodes help little" in notes_of(plan)
+    assert "even more nodes would help little" in notes_of(plan)
 
 
 def test_a_primary_without_cpu_credits_leaves_the_burstable_classes():

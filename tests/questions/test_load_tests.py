@@ -93,5 +93,5 @@ def test_the_command_reads_a_log():
 @pytest.mark.slow
 def test_what_a_log_measures_is_no_longer_assumed():
     plan = Plan.of(system="cassandra", workload={"rate": 9_000}, cluster={"nodes": 3, "vcpu": 4})
-    assert "CPU cost" in " ".join(plan.load_tests().caveats)
-    assert "CPU cost" not in " ".join(plan.load_tests(str(LOG)).caveats)
+    assert "CPU time per request" in " ".join(plan.load_tests().caveats)
+    assert "CPU time per request" not in " ".join(plan.load_tests(str(LOG)).caveats)

@@ -24,7 +24,7 @@ def test_a_cold_cache_overloads_the_nodes_until_the_first_fetch_returns():
     question = cached().cold_cache()
     assert question.numbers["longest_wait"] == pytest.approx(0.18, rel=0.03)
     assert question.numbers["survives"]
-    assert question.decision.startswith("The nodes can barely handle")
+    assert question.decision.startswith("The nodes recover from a cold cache")
     assert evaluation.uncovered == []
     refreshes = question.expiry["refreshed_by_requests"].iloc[0]
     assert refreshes == pytest.approx(0.99 * 50_000 * 0.02, rel=0.03)

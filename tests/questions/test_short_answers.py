@@ -59,8 +59,8 @@ def test_the_full_text_and_the_json_lose_nothing(question):
 def test_a_guess_that_changes_nothing_is_left_to_the_full_text():
     evaluation = cassandra(1000).evaluate()
     assert "observed.cpu" not in str(evaluation)
-    assert "Assumed: CPU cost" in evaluation.full_text()
-    assert any(note.startswith("Assumed: CPU cost") for note in evaluation.to_dict()["notes"])
+    assert "Assumed: CPU time per request" in evaluation.full_text()
+    assert any(note.startswith("Assumed: CPU time per request") for note in evaluation.to_dict()["notes"])
     assert "Not checked" in str(evaluation)
     assert "uniform keys" in one_line(cassandra(1000).replace(**{"workload.objects": 10**6}).evaluate())
 
@@ -69,7 +69,9 @@ def test_a_caveat_says_what_to_measure():
     observed = {"rate": 60_000, "nodes": 6, "machine": "m6i.2xlarge", "cpu": "90%"}
     evaluation = cassandra(60_000, observed=observed).evaluate()
     assert "the advice may not be enough" in str(evaluation).splitlines()[0]
-    assert "option is not enough. Measure the CPU cost at a lower load (observed.cpu)." in one_line(evaluation)
+    assert "option is not enough. Measure the CPU time per request at a lower load (observed.cpu)." in one_line(
+        evaluation
+    )
 
 
 @pytest.mark.slow(after=2)
@@ -87,5 +89,5 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     ):
         if answer.change or answer._question == "headroom":
             fails = bool(with_dearer_cpu(plan).replace(**answer.change).evaluate().missed)
-            assert answer.decision.endswith("may be missed if the CPU cost is worse than assumed") == fails
-            assert "Measure the CPU cost" in one_line(answer) or not fails
+            assert answer.decision.endswith("may be missed if the CPU time per request is worse than assumed") == fails
+            assert "Measure the CPU time per request" in one_line(answer) or not fails

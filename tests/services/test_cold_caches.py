@@ -56,7 +56,7 @@ def test_a_zone_failure_empties_part_of_a_cache(pages):
     """Of 7,200 requests/s, 1 - 92% x 2/3 miss what is left of it: 2,784 for 4 nodes that can do 2,400."""
     answer = pages.with_values({"workload.peak": 2.4, "targets.tolerate": "zone"}).evaluate()
     assert answer.verdict.endswith(
-        "Risk: a failure of one zone also empties 33% of pages. Until the cache is warm again, "
+        'Risk: a failure of one zone also empties 33% of the cache "pages". Until the cache is warm again, '
         'store "products" is overloaded '
         "(116% of its capacity)."
     )
@@ -76,7 +76,7 @@ def test_partial_cache_loss_is_reported_even_if_a_cold_cache_is_safe():
         stores={"db": {"nodes": 4, "zones": 2, "workers": 3, "latency": "5 ms"}},
     )
     assert plan.evaluate().verdict.endswith(
-        "Risk: a failure of one zone also empties 50% of cache. Until the cache is warm again, "
+        'Risk: a failure of one zone also empties 50% of the cache "cache". Until the cache is warm again, '
         'store "db" uses 88% of its '
         "capacity (limit: 80%)."
     )

@@ -47,7 +47,7 @@ def test_redpanda_is_judged_while_its_brokers_are_down():
 def test_the_answer_names_the_state_the_topics_and_the_reassignment():
     text = text_of(six_brokers().evaluate())
     assert "is at 83% with one zone down, and at 111% when the lost brokers are back" in text
-    assert "one topic (placement.topics)" in text
+    assert "one topic (set placement.topics)" in text
     assert "also reassign them" in text
     assert "one topic" not in text_of(six_brokers(topics=1).evaluate())
 
@@ -55,7 +55,7 @@ def test_the_answer_names_the_state_the_topics_and_the_reassignment():
 def test_the_answer_of_a_system_names_the_topics_and_the_reassignment():
     tables = {"targets": {"utilisation": "70%", "tolerate": "zone"}}
     text = text_of(in_a_system(100_000, tables, nodes=6, zones=3, partitions=36, bandwidth="100 MB/s").evaluate())
-    assert "one topic (queues.log.topics)" in text
+    assert "one topic (set queues.log.topics)" in text
     assert "also reassign them" in text
 
 

@@ -58,7 +58,7 @@ def test_a_managed_standby_is_synchronous_and_serves_no_reads(system):
 def test_only_a_semi_synchronous_pair_continues_without_its_standby(word, holds, min_copies):
     plan = servers("mysql", 2, rate=1_000, **{"consistency.writes": word})
     assert (plan.evaluate().holds, guarantees(plan)["min_write_copies"]) == (holds, min_copies)
-    assert ("continue without a standby" in plan.consistency().decision) == holds
+    assert ("the primary commits alone" in plan.consistency().decision) == holds
 
 
 @pytest.mark.parametrize(

@@ -178,7 +178,7 @@ def _last_step(outlook: Outlook) -> str:
     end = f"reach {result(outlook, last)} {outlook.calendar.by(last.month)}"
     if second is last:
         return f"Order again {second.order.text}, to {end}"
-    return f"Further orders, starting {second.order.text}, {end}"
+    return f"Place further orders, the first {second.order.text}, to {end}"
 
 
 def limits(outlook: Outlook) -> str:

@@ -99,13 +99,13 @@ class FileReading:
 
     def text_with(self, how_to_set_period: str) -> str:
         """Return the line, with the words that introduce the period of the other likely reading."""
-        columns = quoted(self.columns[0])
+        columns = f"the column {quoted(self.columns[0])}"
         if len(self.columns) > MAX_NAMED_COLUMNS:
             columns = f"the sum of {len(self.columns):,} series"
         elif len(self.columns) > 1:
             columns = " + ".join(map(quoted, self.columns))
         assumption = " (assumed)" if self.is_assumed else ""
-        line = f"Read {columns} of {quoted(self.file)} as {self.unit}{assumption}: {self._result_text}."
+        line = f"In {quoted(self.file)}, {columns} was read as {self.unit}{assumption}: {self._result_text}."
         if self.other_period is None:
             return line
         period = period_text(self.other_period)

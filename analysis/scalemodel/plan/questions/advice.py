@@ -123,7 +123,7 @@ def _reminder(analysis: SubjectAnalysis, wording: AnswerWording[Any]) -> Reminde
     if analysis.misses_only_other_targets:
         breach = next(iter(analysis.evaluation.breaches), "")
         detail = f": {breach}" if breach else ""
-        return Reminder(f"For another reason, the plan misses its targets{detail}. {SEE_VERDICT}")
+        return Reminder(f"Note that the plan misses its targets{detail}. {SEE_VERDICT}")
     advice = _verdict_advice(analysis) if wording.names_verdict_fix(analysis) else SEE_VERDICT
     return Reminder(f"The plan misses its targets. {advice}")
 
@@ -143,7 +143,7 @@ def _other_recommendation(analysis: SubjectAnalysis, proposed_fix: Fix[Any]) -> 
         return Detail("For other ways to meet the targets, see `scalemodel evaluate`.")
     recommended = analysis.ranked_fixes[0]
     if not recommended.change:
-        return paragraph("The change is optional.", Detail("The plan meets its targets without it."))
+        return "The change is optional, because the plan meets its targets without it."
     includes_recommended = recommended.change.items() <= proposed_fix.change.items()
     if includes_recommended:
         return ""

@@ -24,6 +24,8 @@ from ..values.guesses import GUESSES
 from .subject_search import holds_with, options_of, ranked_fixes, shared_evaluation, sized_until, suggested_fix
 from .used_defaults import concerns, used_guesses
 
+FALLS_SHORT = "the plan misses its targets even with this change"
+
 
 @dataclass(frozen=True, eq=False, repr=False)
 class Analysis(Watched):
@@ -198,7 +200,7 @@ class SubjectAnalysis(Analysis):
             self.proposed_fix.sized_for, self.proposed_fix.change, is_grown=self.sized_until is not None
         )
         for default in self.decision.relevant_variations:
-            if estimate := shortfall(default, changed_design, outcome="the change is not enough", decides="answer"):
+            if estimate := shortfall(default, changed_design, outcome=FALLS_SHORT, decides="answer"):
                 yield estimate
 
 

@@ -51,7 +51,7 @@ def _lines(columns: Sequence[Column], remark_indices: Sequence[int], max_unbroke
 def _remarks(row_labels: Sequence[str], columns: Sequence[Column]) -> list[str]:
     """Return the cells of some columns as sentences: first the texts that all rows share, then a remark per row."""
     constant_columns = [column for column in columns if len(row_labels) > 1 and len(set(column[1:])) == 1]
-    remarks = [f"In every row, {heading}: {cell}" for heading, cell, *_ in constant_columns]
+    remarks = [f"{heading.capitalize()} in every row: {cell}" for heading, cell, *_ in constant_columns]
     for row, label in enumerate(row_labels):
         texts = [
             f"{heading.capitalize()}: {cells[row]}."
@@ -59,7 +59,7 @@ def _remarks(row_labels: Sequence[str], columns: Sequence[Column]) -> list[str]:
             if cells[row] not in EMPTY_CELLS
         ]
         if texts:
-            remarks.append(f"- {label}. {' '.join(texts)}")
+            remarks.append(f"- Row '{label}'. {' '.join(texts)}")
     return remarks
 
 

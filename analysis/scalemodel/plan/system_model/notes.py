@@ -169,7 +169,7 @@ def _failure_risk(system: System) -> str:
     effect = overuse_text(state, state.busiest, limit)
     failed_domains = " and one ".join(system.survive)
     emptied_text = " and ".join(
-        f"{format_share(1 - share)} of {name}" for name, share in surviving_shares.items() if share < 1
+        f'{format_share(1 - share)} of the cache "{name}"' for name, share in surviving_shares.items() if share < 1
     )
     return (
         f"Risk: a failure of one {failed_domains} also empties {emptied_text}. Until the cache is warm again, {effect}."

@@ -98,14 +98,14 @@ class Guess(NamedTuple):
 
 GUESSES: Mapping[GuessName, Guess] = {
     "cpu": Guess(
-        subject="the CPU cost",
-        label="CPU cost",
+        subject="the CPU time per request",
+        label="CPU time per request",
         key="observed.cpu",
         default="that of the store",
         range=f"÷{CPU_UNCERTAINTY:g} to ×{CPU_UNCERTAINTY:g}; see below once it is observed",
         measure="Read the CPU of the busiest node into observed.cpu, or set cluster.cpu or cluster.capacity from "
         "`scalemodel bench`.",
-        premise="the store's default CPU cost ({})",
+        premise="the store's default CPU time ({})",
         questions=("hot-keys", "recovery"),
     ),
     "hit_ratio": Guess(
@@ -122,7 +122,7 @@ GUESSES: Mapping[GuessName, Guess] = {
     ),
     "volume": Guess(
         subject="the volume's IOPS",
-        label="fastest volume",
+        label="the fastest volume that the machine allows",
         key="cluster.iops",
         default="the most that the machine allows",
         range="down to what a volume includes without surcharge",
@@ -133,7 +133,7 @@ GUESSES: Mapping[GuessName, Guess] = {
     ),
     "page_cache": Guess(
         subject="the disk operations per request",
-        label="disk operations",
+        label="disk operations per request",
         key="observed.iops",
         default=f"the misses of a page cache with {PAGE_CACHE_SHARE:.0%} of the memory, capped by an observation",
         range=f"a page cache that is {PAGE_CACHE_UNCERTAINTY:.0%} smaller, or as much larger with skewed keys; "
@@ -174,7 +174,7 @@ GUESSES: Mapping[GuessName, Guess] = {
     ),
     "contention": Guess(
         subject="the rise of latency with load",
-        label="contention",
+        label="the rise of latency with load",
         key="latency.contention",
         default="0.5, or 0.1 for Redis and memcached",
         range=f"{CONTENTION_RANGE[0]:g} to {CONTENTION_RANGE[1]:g}, if the latency is observed or stated",
@@ -185,7 +185,7 @@ GUESSES: Mapping[GuessName, Guess] = {
     ),
     "downtime": Guess(
         subject="the downtime of nodes and zones",
-        label="downtime",
+        label="downtime of nodes and zones",
         key="risks.down",
         default="0.5% of the time for a node",
         range=f"÷{DOWNTIME_IMPROVEMENT:g} (zones ÷{DOWNTIME_UNCERTAINTY:g}) to ×{DOWNTIME_UNCERTAINTY:g}",
@@ -195,7 +195,7 @@ GUESSES: Mapping[GuessName, Guess] = {
     ),
     "failovers": Guess(
         subject="the number of failovers",
-        label="failovers",
+        label="failovers per year",
         key="risks.failovers_per_year",
         default="24 per year",
         range=f"{FAILOVER_RANGE[0]} to {FAILOVER_RANGE[1]}",

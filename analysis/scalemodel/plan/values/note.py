@@ -56,12 +56,12 @@ def last_line(notes: Sequence[Note], *, with_keys: bool = True) -> str:
     Examples
     --------
     >>> last_line([assumed("uniform keys", "workload.alpha"), Note("Prices are not verified.")])
-    'Assumed: uniform keys (workload.alpha).'
+    'Assumed: uniform keys (set workload.alpha).'
     """
     sentences = []
     for kind, heading, separator in (("unchecked", "Not checked", "; "), ("assumed", "Assumed", ", ")):
         names = dict.fromkeys(
-            f"{note.label} ({note.key})" if with_keys and note.key else note.label
+            f"{note.label} (set {note.key})" if with_keys and note.key else note.label
             for note in notes
             if note.kind == kind and note.text
         )

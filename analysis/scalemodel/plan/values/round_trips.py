@@ -46,4 +46,4 @@ def assumed_round_trips(trips: Iterable[dict[str, Any]], key: str) -> Note:
     if not milliseconds:
         return Note("")
     span = " to ".join(map(str, dict.fromkeys((milliseconds[0], milliseconds[-1]))))
-    return assumed("round trips", key, f"{span} ms, measured in 2019 or 2020")
+    return assumed("round-trip times", key, f"{span} ms, measured in 2019 or 2020")

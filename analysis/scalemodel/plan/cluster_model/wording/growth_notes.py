@@ -31,7 +31,7 @@ def hot_key_note(current: Design, proposed: MeasuredCluster) -> str:
     share = loaded.hottest / (loaded.utilisation.median or 1.0)
     if share < MIN_SHARE_OF_LIMITING_KEY:
         return ""
-    return (
-        f"One key then causes {format_share(share)} of the busiest node's load, so further nodes help little. "
-        "Plan to cache or split that key."
-    )
+    load = f"{format_share(share)} of the busiest node's load, so even more nodes would help little"
+    if proposed.design.cache is not None:
+        return f"The writes and cache misses of one key then cause {load}. Plan to split that key."
+    return f"One key then causes {load}. Plan to cache or split that key."

@@ -97,7 +97,7 @@ def assumed_segments(segments: Segments | None, expired_share: float) -> list[No
     if segments is None or expired_share < MIN_EXPIRED_SHARE:
         return []
     advice = "A smaller segment.bytes needs less disk space."
-    return [assumed(f"segments of {format_bytes(segments.size)}", "", "the default of segment.bytes", advice)]
+    return [assumed(f"Kafka log segments of {format_bytes(segments.size)}", "", "the default of segment.bytes", advice)]
 
 
 def expired_share_of(model: Model) -> float:

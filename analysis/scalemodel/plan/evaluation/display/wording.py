@@ -98,7 +98,7 @@ def headroom_text(words: Wording, limit: LoadLimit, data_factor: float = math.in
     if replacement := words.unlimited(limit):
         return replacement
     extra_load = limit.factor - 1
-    headroom = f"{extra_load:.0%}" if extra_load < 1 else f"{limit.factor:,.1f} times the current load"
+    headroom = f"{extra_load:.0%}" if extra_load < 1 else f"up to {limit.factor:,.1f} times the current load"
     if extra_load < MIN_HEADROOM_SHOWN:
         headroom = f"less than {MIN_HEADROOM_SHOWN:.0%}"
     is_data_tighter = round(data_factor, 2) < round(limit.factor, 2) - MIN_HEADROOM_SHOWN
@@ -237,7 +237,7 @@ def context_text(fix: Fix[Any]) -> str:
     additions = [f"{context_lines(lines)} to [{table}]" for table, lines in fix.context.items()]
     if not additions:
         return ""
-    return paragraph(f"Also add {listed(additions)}.", Detail("This records the measured design."))
+    return f"Also add {listed(additions)}, to record how the cluster was set up when it was measured."
 
 
 def changes_text(words: Wording, fix: Fix[Any]) -> str:

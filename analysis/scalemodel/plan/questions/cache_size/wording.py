@@ -36,8 +36,8 @@ def headline(sizing: CacheAnalysis) -> str:
         return "No cache size meets the targets"
     alternative = f"adding {sizing.backend_units}" if sizing.cheaper_fix is None else sizing.cheaper_fix.label
     if has_cache:
-        return f"The cache has {_current_hits(sizing)}. Another size does not pay off compared with {alternative}"
-    return _sentences(f"A cache does not pay off compared with {alternative}", _best_hits_text(sizing))
+        return f"The cache has {_current_hits(sizing)}. Another size is not clearly cheaper than {alternative}"
+    return _sentences(f"A cache is not clearly cheaper than {alternative}", _best_hits_text(sizing))
 
 
 def _sentences(*texts: str) -> str:
@@ -67,7 +67,9 @@ def _steps(sizing: CacheAnalysis) -> list[str]:
         ]
     if sizing.proposed_fix_is_recommended:
         return [cache_step + resize_clause(sizing)]
-    return [cache_step, f"With that cache, the cluster needs {node_count}"] if node_count else [cache_step]
+    return (
+        [cache_step, f"With that cache, the cluster meets its targets on {node_count}"] if node_count else [cache_step]
+    )
 
 
 def _cache_step(sizing: CacheAnalysis) -> str:
@@ -155,8 +157,10 @@ def _resize_text(sizing: CacheAnalysis) -> str:
     if not sizing.has_observed_hits:
         return f"At peak, the current cache has an estimated hit ratio of {hits_now}."
     half, twice = map(sizing.peak_with_resized_cache, (0.5, 2.0))
-    utilisations = f"{format_share(half.utilisation.median)} and {format_share(twice.utilisation.median)}"
-    node_text = f"With all nodes up, the busiest one then runs at {utilisations} utilisation, respectively."
+    node_text = (
+        f"The busiest node would be {format_share(half.utilisation.median)} utilised with half, "
+        f"and {format_share(twice.utilisation.median)} with twice as much."
+    )
     return joined(
         f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
         f"half the memory and {format_share(twice.hit_ratio)} with twice as much.",
@@ -188,7 +192,11 @@ def gist(sizing: CacheAnalysis) -> Gist:
         return Gist("measure", "the cache should stay until its hit ratio is measured")
     if sizing.advises_cache:
         objects = sizing.best.objects
-        return Gist("cache", f"a cache of {sizing.size_label(objects)} costs less", objects * sizing.object_bytes)
+        return Gist(
+            "cache",
+            f"a cache of {sizing.size_label(objects)} gives the lowest total cost",
+            objects * sizing.object_bytes,
+        )
     if sizing.proposed_fix is not None:
         return Gist("remove", "the plan is cheaper without its cache")
     if sizing.has_observed_hits:
@@ -199,7 +207,9 @@ def gist(sizing: CacheAnalysis) -> Gist:
     )
     if meets_targets:
         return Gist("keep", clause, hit_ratio)
-    return Gist(("fails", sizing.pays or sizing.without_cache is None), f"the plan fails, and {clause}", hit_ratio)
+    return Gist(
+        ("fails", sizing.pays or sizing.without_cache is None), f"the plan misses its targets ({clause})", hit_ratio
+    )
 
 
 def assumptions(sizing: CacheAnalysis) -> list[Note]:

@@ -49,10 +49,10 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
     duration = f"for {format_time(warm_up.overloaded_for)}" if recovers else "permanently"
     if analysis.survives:
         wait = format_time(warm_up.longest_wait)
-        return f"The nodes can barely handle {loss}: they are overloaded {duration}, and reads wait up to {wait}"
+        return f"The nodes recover from {loss}, but are overloaded {duration}, and reads wait up to {wait}"
     safe_share = format_share(math.floor(100 * warm_up.most_lost) / 100)
     effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
-    return f"Restart well under {safe_share} of the cache at once, because more saturates the nodes: {effect}"
+    return f"Restart well under {safe_share} of the cache at once: {effect}"
 
 
 def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:

@@ -47,6 +47,8 @@ def _choice_text(analysis: LevelAnalysis) -> str:
         return f"Change the consistency level to {analysis.best.name} (now {current.name}){resize_clause(analysis)}"
     if analysis.misses_only_other_targets:
         return f"The fastest consistency level that keeps today's guarantees is {analysis.ranked[0].name}"
+    if not (analysis.decision.holds or analysis.some_level_passes):
+        return f"No consistency level meets the targets (now {current.name})"
     if not analysis.decision.holds:
         return f"No consistency level meets the targets without weakening today's guarantees ({current.name})"
     if risk := _lost_writes_risk(current):
@@ -68,7 +70,7 @@ def _lost_writes_risk(level: ConsistencyOption) -> str:
         return f"Writes are acknowledged by {writer} alone, so its failure can lose the latest ones"
     standby_is_optional = guarantees.min_write_copies == 1 and level.stored > 1
     if placing.ships_after_flush and standby_is_optional:
-        return f"Commits continue without a standby, and then {LOST_WRITES}"
+        return f"If the standby is down, the primary commits alone, and then {LOST_WRITES}"
     return ""
 
 

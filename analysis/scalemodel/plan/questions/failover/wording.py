@@ -106,7 +106,7 @@ def assumptions(failover: FailoverAnalysis) -> list[Note]:
     """Note the number of failovers per year if it is the default."""
     key = "risks.failovers_per_year"
     is_default = failover.plan.value(key) is None and failover.restarts == failover.plan.design.risks.failovers_per_year
-    return [assumed("failovers", key, f"{failover.restarts:g} per year")] if is_default else []
+    return [assumed("failovers per year", key, f"{failover.restarts:g}")] if is_default else []
 
 
 WORDING = AnswerWording(headline, findings, gist, assumptions)

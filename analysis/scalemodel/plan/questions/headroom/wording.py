@@ -55,7 +55,7 @@ def _alert_text(analysis: HeadroomAnalysis) -> str:
     # "Set an alert at 80k requests/s", preceded by an alert on the data size if the data reaches a limit first.
     advice = alert_order(analysis.decision.outlook, f"at {format_count(limit.rate)} requests/s")
     if not analysis.is_throttled:
-        advice += f" ({format_share(analysis.utilisation_at_lowest_limit)} average node utilisation)"
+        advice += f" ({format_share(analysis.utilisation_at_lowest_limit)} average CPU utilisation)"
     return paragraph(f"{advice}.", Detail(f"At that load, {beyond_clause(limit)}."))
 
 

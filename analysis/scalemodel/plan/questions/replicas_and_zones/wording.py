@@ -31,7 +31,7 @@ def headline(analysis: LayoutAnalysis) -> str:
     current = analysis.current
     best = analysis.best
     if best is not None and analysis.proposed_fix is not None:
-        effect = f"the availability of the worst-placed key becomes {availability_text(best.down)}"
+        effect = f"{_availability_name(analysis)} becomes {availability_text(best.down)}"
         return f"Use {best} (now {current}){resize_clause(analysis)}: {effect}"
     availability = _availability_clause(analysis)
     clients = analysis.plan.design.clients
@@ -52,7 +52,16 @@ def headline(analysis: LayoutAnalysis) -> str:
 
 def _availability_clause(analysis: LayoutAnalysis) -> str:
     availability = availability_text(analysis.current.down, analysis.allowed_unavailability)
-    return f"the availability of the worst-placed key is {availability}"
+    return f"{_availability_name(analysis)} is {availability}"
+
+
+def _availability_name(analysis: LayoutAnalysis) -> str:
+    return "the availability" if _places_keys_alike(analysis) else "the availability of the worst-placed key"
+
+
+def _places_keys_alike(analysis: LayoutAnalysis) -> bool:
+    """Return whether every node holds all keys."""
+    return bool(analysis.plan.design.placing.everywhere)
 
 
 def findings(analysis: LayoutAnalysis) -> tuple[str, ...]:
@@ -67,8 +76,9 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     target = "The target" if analysis.has_target else "A typical target"
     misses_clearly = current.down >= 1.01 * allowed  # a narrower miss needs more digits to differ from the target
     digits = 3 if misses_clearly else max(availability_digits(analysis, current), 3)
+    subject = "the cluster is" if _places_keys_alike(analysis) else "the key whose replicas are the least spread out is"
     return (
-        f"Today, that key is down for {yearly_downtime_text(current.down, digits)} per year. "
+        f"Today, {subject} down for {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
     )
 

@@ -3,6 +3,7 @@
 import math
 
 from ...._base.mapping import without_none
+from ...._planner.situations import down
 from ....display import format_count, format_share, format_time
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.hedges import MIN_HEDGE_DELAY, is_forwarded, never_asks_spare
@@ -81,10 +82,12 @@ def _limit_text(tail: TailAnalysis) -> str:
     if tail.target is None or tail.max_rate is None or math.isinf(tail.max_rate):
         return ""
     situation, state = tail.worst
-    claim = joined(f"The {tail.side} p99 exceeds {format_time(tail.target)}", situation.when if situation.lost else "")
+    subject = f"With {down(situation.lost)}, the {tail.side} p99" if situation.lost else f"The {tail.side} p99"
+    target = format_time(tail.target)
     if not tail.max_rate:
-        return f"{claim} at any load."
-    return f"{claim} above {format_count(tail.max_rate)} requests/s, and the plan needs {format_count(state.rate)}."
+        return f"{subject} exceeds {target} at any load."
+    limit = f"stays within {target} up to {format_count(tail.max_rate)} requests/s"
+    return f"{subject} {limit} (required: {format_count(state.rate)})."
 
 
 def _p99_by_change(tail: TailAnalysis) -> dict[str, float]:

@@ -1,0 +1,69 @@
+"""Sentences that once misled their readers: each names the cause, the unit or the assumed value."""
+
+import pytest
+
+from scalemodel.errors import InputError
+from scalemodel.plan import Plan, compare
+
+
+def one_line(answer):
+    return " ".join(str(answer).split())
+
+
+def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_counts():
+    evaluation = Plan.of(
+        system="kafka",
+        workload={"rate": 200_000, "peak": 2, "object_bytes": "1 kB", "retention": "3 days"},
+        cluster={"nodes": 6, "zones": 3, "machine": "m6i.2xlarge", "disk": "8 TB"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    ).evaluate()
+    assert {check.target.metric.name for check in evaluation.missed} == {"utilisation", "disk"}
+    assert evaluation.finding.startswith("Fails: usage of the fullest disk is 32")
+    assert evaluation.finding.count("32") == 1
+    assert "in + out" in one_line(evaluation)
+
+
+def test_a_key_whose_reads_all_hit_the_cache_has_no_read_latency():
+    text = (
+        Plan.of(
+            system="cassandra",
+            workload={"rate": 5_000, "read_fraction": 0.9, "objects": 10**7, "alpha": 1.1},
+            cluster={"nodes": 3, "machine": "i4i.xlarge"},
+            cache={"objects": 100_000, "writes": "write-through"},
+        )
+        .evaluate()
+        .full_text()
+    )
+    assert "write p99 of the hottest key" in text
+    assert "read p99 of the hottest key" not in text
+
+
+PAGES = {
+    "system": "postgresql",
+    "workload": {"rate": 3_000, "objects": 700_000},
+    "cluster": {"nodes": 2, "machine": "m6i.2xlarge"},
+}
+OBSERVED = {"rate": 3_000, "nodes": 2, "machine": "m6i.2xlarge", "hits": "80%"}
+
+
+def test_a_longer_ttl_is_not_called_more_memory():
+    plan = Plan.of(**PAGES, cache={"ttl": "5 min"}, observed=OBSERVED | {"cache": {"ttl": "2 s"}})
+    assert "no gain above 4 times the observed TTL" in one_line(plan.evaluate())
+
+
+def test_a_first_ttl_may_be_recorded_as_not_set_in_the_observation():
+    with pytest.raises(InputError, match='"not set"'):
+        Plan.of(**PAGES, cache={"objects": 9_000, "ttl": "20 s"}, observed=OBSERVED | {"cache": {"objects": 9_000}})
+
+
+@pytest.mark.slow(after=1)
+def test_a_copy_in_a_second_region_is_a_gain():
+    ledger = Plan.of(
+        system="postgresql",
+        workload={"rate": 3_000, "read_fraction": 0.7, "data": "600 GB", "object_bytes": "600 B"},
+        cluster={"nodes": 3, "zones": 3, "machine": "r6i.4xlarge", "disk": "1.5 TB"},
+        consistency={"writes": "sync"},
+    )
+    spread = ledger.with_values({"cluster.regions": {"eu-west-1": 2, "eu-central-1": 1}, "cluster.zones": 2})
+    reasons = " ".join(compare({"one region": ledger, "two regions": spread}).reasons)
+    assert "a region failure loses only the latest writes" in reasons
