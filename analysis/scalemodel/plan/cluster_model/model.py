@@ -241,9 +241,10 @@ class ClusterModel(MeasuredCluster):
         """Propose changes on today's machine, for a cluster that no number of nodes fixes."""
         if missed.target.metric.name in (POOL, CONNECTIONS):
             return map(self.remedy_of, connection_remedies(self))
+        useful_hedges = hedges(self) if missed.target in read_latency_targets(self) else ()
         design_remedies = [
             *longer_timeout(self),
-            *remedies(self.design, self.workload, self.stated_targets, hedges(self)),
+            *remedies(self.design, self.workload, self.stated_targets, useful_hedges),
         ]
         for check in missed_by_distance(self):
             if not any(self._shortens(check, edit) for edit in design_remedies):
