@@ -278,7 +278,7 @@ def test_evaluate_prints_the_summary_and_its_json():
     result = run("evaluate", EXAMPLE)
     assert result.exit_code == 0, result.output
     assert "Session store" in result.output
-    assert re.search(r"^> 60 nodes ", result.output, re.MULTILINE)
+    assert re.search(r"^> 66 nodes ", result.output, re.MULTILINE)
     assert "hottest key load" in run("evaluate", "--all", EXAMPLE).output
     (design,) = json.loads(run("evaluate", "--json", EXAMPLE).stdout)
     values = {number["name"]: number["value"] for number in design["numbers"]}
@@ -292,7 +292,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     assert broken.exit_code == 1
     assert "Missed target: busiest node ≤ 70% utilised. Result: 72% (peak)" in broken.output
     kept = tmp_path / "kept.toml"
-    kept.write_text(EXAMPLE.read_text(encoding="utf-8").replace("nodes = 24", "nodes = 45"), encoding="utf-8")
+    kept.write_text(EXAMPLE.read_text(encoding="utf-8").replace("nodes = 24", "nodes = 48"), encoding="utf-8")
     assert run("check", kept).exit_code == 0
     assert run("check", EXAMPLE, kept).exit_code == 1
     marked = run("check", EXAMPLE, kept, "--output-format", "github")
@@ -325,13 +325,13 @@ def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())
     assert re.match(
-        r"Sized for the next 12 months\. .*: 60 nodes, 3 replicas, consistency LOCAL_QUORUM, i4i\.xlarge", told
+        r"Sized for the next 12 months\. .*: 66 nodes, 3 replicas, consistency LOCAL_QUORUM, i4i\.xlarge", told
     )
     assert re.search(r"^now +\S.* 24 ", designs, re.M)
     assert "the busiest node exceeds 70% utilisation" in told
     best = json.loads(run("optimize", "--json", EXAMPLE).stdout)
     assert best["holds"]
-    assert "60 nodes of i4i.xlarge, 3 replicas, LOCAL_QUORUM" in best["title"]
+    assert "66 nodes of i4i.xlarge, 3 replicas, LOCAL_QUORUM" in best["title"]
     assert best["now"]["nodes"] == 24
     assert "the busiest node exceeds 70% utilisation" in best["now"]["broken"]
     front = json.loads(run("pareto", "--json", "--objectives", "cost,stale_reads", EXAMPLE).stdout)

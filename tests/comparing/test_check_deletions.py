@@ -112,7 +112,9 @@ def test_a_retired_cache_returns_its_measured_hits_to_the_nodes(review, context)
     plan = review(CACHED, edited(without_cache, ('hits = "83%"\ncache.bytes = "26 GB"\n', context)))
     assert not plan["passed"]
     assert plan["headroom"] == pytest.approx(review(CACHED, without_cache)["headroom"])
-    assert 0.7 / (1 + plan["headroom"]) == pytest.approx(1.5, rel=0.1)
+    reads, writes = 0.95 * 190 * (0.6 + 2 * 0.4), 0.05 * 225 * (0.6 + 3 * 0.4)  # µs of a coordinator and its replicas
+    cpu_without_cache = 0.4 * (reads + writes) / (0.17 * reads + writes)
+    assert 0.7 / (1 + plan["headroom"]) == pytest.approx(cpu_without_cache, rel=0.02)
 
 
 def test_a_cluster_that_is_measured_without_its_cache_passes(review):

@@ -30,6 +30,20 @@ FIX_FOR_TODAY = (
 FREE_FALSE_FAILOVERS = ("configuration.toml').failover()", "configuration.toml').failover(disruption=0)")
 """An answer with a change, and so with a cost. A shorter timeout only pays if false failovers disrupt nobody."""
 
+CACHE_PAYS = {"cluster.capacity": 11_500, "cluster.price": 5000}
+"""A cache is advised for `small` with these values. With its own, only the free traffic of hits made one pay."""
+
+CACHE_ADVICE = re.compile(r"\bsmall(?=\.(cache_size|cold_cache|optimize|recommend)\()")
+
+SET_CACHE_PAYS = " ".join(f"--set {key}={value}" for key, value in CACHE_PAYS.items())
+OVERRIDES_FOR_ADVICE = {
+    "ask cold-cache small.toml --json -o lost=50%": SET_CACHE_PAYS,
+    "optimize --json small.toml": SET_CACHE_PAYS,
+    "evaluate --json passive.toml semisync.toml": "--set rate=4000",
+    "evaluate --json stretched.toml contended.toml": "--set rate=3000",
+}
+"""Commands whose recorded fields belong to a cache or to fewer nodes, which are now advised at other values."""
+
 UNLISTED = {
     "display": "MAX_TITLE_WIDTH MOST_ROWS TITLE",
     "failures": "Chance FAILOVERS_PER_YEAR LIKELY_UP USUAL_NODE USUAL_ZONE",
@@ -49,6 +63,10 @@ def programs():
 def program(release, programs):
     """Share results between the releases whose calls read the same plans. The examples got new values in 0.4.0."""
     return programs[(release / "contended.toml").exists()]
+
+
+def with_paying_cache(expression):
+    return CACHE_ADVICE.sub(f"small.with_values({CACHE_PAYS})", expression)
 
 
 @releases_with("names.txt")
@@ -91,7 +109,7 @@ def test_tables_have_their_columns(release):
 def test_commands_end_as_they_did_and_print_the_same_fields(release):
     broken = []
     for line, then in json.loads((release / "commands.json").read_text(encoding="utf-8")).items():
-        now = answers.run(line)
+        now = answers.run(f"{line} {OVERRIDES_FOR_ADVICE.get(line, '')}")
         broken += [f"{line}: {each}" for each in answers.missing(then.get("json", ""), now.get("json", ""))]
         if now["status"] != then["status"]:
             broken.append(f"{line} ends with {now['status']}, and did with {then['status']}")
@@ -107,7 +125,7 @@ def test_returned_objects_have_their_attributes_and_methods(release, program):
         fault
         for expression, members in json.loads(recorded).items()
         for member, then in members.items()
-        for fault in returned.broken(program, expression + member, then)
+        for fault in returned.broken(program, with_paying_cache(expression + member), then)
     ]
     assert not broken, "\n".join(broken)
 
@@ -119,7 +137,7 @@ def test_formatted_tables_have_their_columns(release, program):
     recorded = recorded.replace(*CORRECTED_HEADING)
     gone = []
     for expression, columns in json.loads(recorded).items():
-        gone += tables.missing(program, expression, columns)
+        gone += tables.missing(program, with_paying_cache(expression), columns)
     assert not gone, "\n".join(gone)
 
 

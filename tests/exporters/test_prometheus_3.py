@@ -76,7 +76,7 @@ def test_observe_reads_a_histogram_of_opentelemetry(prometheus, name):
     figures = {figure.name: figure for figure in observed.compared}
     measured = [figures[name].low for name in ("mean load", "read fraction", "availability")]
     assert measured == pytest.approx([1000, 0.8, 0.999], rel=0.01)
-    assert figures["read_p99"][2:5] == (1 / 32, 1 / 16, False)
+    assert figures["read_p99"][2:5] == pytest.approx((1 / 32, 1 / 16, False))
     assert any("--exporter native" in note for note in observed.notes) == (name == NAME)
 
 
@@ -109,7 +109,7 @@ def test_observe_finds_a_native_histogram_by_itself():
     with serving(only_native_series) as url:
         figures = {figure.name: figure for figure in observe(PLAN, url).compared}
     assert figures["mean load"].low == 1000
-    assert figures["read_p99"][2:5] == (1 / 32, 1 / 16, False)
+    assert figures["read_p99"][2:5] == pytest.approx((1 / 32, 1 / 16, False))
 
 
 def test_quoted_names_are_written_inside_the_braces():
@@ -145,7 +145,7 @@ def test_a_quoted_status_label_marks_failures(tmp_path, label):
         for bound in ("0.1", "+Inf")
     ]
     path = tmp_path / "now.prom"
-    path.write_text("\n".join([*lines, ""]))
+    path.write_text("\n".join([*lines, ""]), encoding="utf-8")
     assert read(path).failures == 10
 
 

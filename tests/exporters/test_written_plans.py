@@ -34,7 +34,7 @@ def written_plan(folder, system, nodes, peak, zones=(), log=None):
         log=log or Log(),
     )
     path = folder / "plan.toml"
-    path.write_text(_PlanWriter(path, system, kind, survey, "").files()[path])
+    path.write_text(_PlanWriter(path, system, kind, survey, "").files()[path], encoding="utf-8")
     return read_plan(path)
 
 

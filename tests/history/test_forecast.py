@@ -73,7 +73,7 @@ def test_each_dated_event_gets_a_step():
     plan = Plan.of(**tomllib.loads(STORY))
     answer = plan.forecast().to_dict()
     steps = {step["month"]: (step["nodes"], step["event"]) for step in answer["steps"]}
-    assert answer["numbers"]["runs_out"] == "2027-08"
+    assert answer["numbers"]["runs_out"] == "2027-06"
     assert (steps["2027-11"], steps["2028-11"]) == ((15, "Black Friday"), (21, "Black Friday 2028"))
     assert answer["numbers"]["limit"] == pytest.approx(plan.headroom().numbers["alert_rate"], rel=0.006)
     assert plan.evaluate().to_dict()["forecast"]["steps"] == answer["steps"]
@@ -153,8 +153,8 @@ def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
 def test_without_a_date_only_the_command_reads_the_clock(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text(re.sub(r"(?m)^(as_of|events).*", "", STORY), encoding="utf-8")
-    assert "runs out of capacity in 8 months" in read_plan(path).evaluate().verdict
-    assert read_plan(path).forecast().numbers["runs_out"] == "+8"
+    assert "runs out of capacity in 6 months" in read_plan(path).evaluate().verdict
+    assert read_plan(path).forecast().numbers["runs_out"] == "+6"
     months = {f"{datetime.date.today():%Y-%m}"}
     table = json.loads(CliRunner().invoke(main, ["ask", "forecast", str(path), "--json"]).output)["table"]
     assert table[0]["month"] in months | {f"{datetime.date.today():%Y-%m}"}

@@ -265,7 +265,7 @@ def test_the_command_fits_one_screen(options):
     lines = run("forecast", GROWING, *options).output.splitlines()
     assert len(lines) <= 40
     assert max(map(len, lines)) <= 80
-    assert lines[0].startswith("Order 3 nodes by 2027-01-30")
+    assert lines[0].startswith("Order 3 nodes by 2026-12-30")
 
 
 @pytest.mark.slow

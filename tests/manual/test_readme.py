@@ -53,7 +53,7 @@ def test_a_command_answers_for_its_plan(command, tmp_path, monkeypatch):
         "ask": "99.9922%",
         "forecast": "Order",
         "compare": "meets all targets",
-        "check": "Fix: 18 nodes",
+        "check": "Fix: 21 nodes",
     }
     assert answers[name] in " ".join(run.stdout.split())
     assert run.exit_code == (1 if name == "check" else 0)

@@ -48,8 +48,8 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     evaluation = plan.evaluate()
     assert evaluation.title == "This plan: meets its targets (the advice is an estimate)"
     assert evaluation.paragraphs[0].endswith(
-        "The advice is an estimate. With three times the default CPU time, the smaller size is not enough. "
-        "Measure the CPU cost (observed.cpu)."
+        "With three times the default CPU time, the smaller size is not enough. "
+        "Measure the CPU time per request (observed.cpu)."
     )
     (note,) = notes_with(plan, "CPU cost")
     assert re.search(r"µs per read.*into observed\.cpu", note)

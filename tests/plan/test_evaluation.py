@@ -146,10 +146,10 @@ def test_the_answer_is_strict_json_with_the_released_field_names():
 def test_a_verdict_names_what_breaks_first_why_and_what_helps():
     told = orders(targets={"utilisation": "70 %", "tolerate": "zone"}).evaluate().verdict
     said = (
-        "Fails at the mean load",
+        "Fails with one zone down",
         "reaches its 70% limit at",
         "More nodes alone are not enough",
-        "14.7k operations/s",
+        "15.4k operations/s",
         "10 hottest keys",
     )
     assert [part for part in said if part not in told] == []

@@ -307,7 +307,7 @@ def test_thresholds_and_planned_lines_are_those_of_the_plan():
 
     burn_rates = [0.5, 0.144, 0.06, 0.01, 0.288, 0.12, 0.02]  # 14.4, 6 and 1 times a budget, where that is below 100%
     assert thresholds(plan) == pytest.approx([*burn_rates, 12 * 705, 1.05 * 7500, 0.705], rel=0.005)
-    assert thresholds(plan.with_values({"events": None}))[-2] == 1.05 * 4500
+    assert thresholds(plan.with_values({"events": None}))[-2] == pytest.approx(1.05 * 4500)
     lines = [
         {target["legendFormat"]: target["expr"] for target in panel["targets"]}
         for panel in json.loads(export(plan, "dashboard"))["panels"]

@@ -156,7 +156,7 @@ def test_requests_that_time_out_are_not_available():
 def test_the_verdict_names_the_timeout_and_advises_a_longer_one():
     plan = Plan.of(**IMPATIENT)
     evaluation = plan.evaluate()
-    assert "35% of the requests fail, because they exceed the timeout of 5 ms" in evaluation.verdict
+    assert "36% of the requests fail, because they exceed the timeout of 5 ms" in evaluation.verdict
     assert list(evaluation.recommended.change) == ["clients.timeout"]
     assert plan.with_values(evaluation.recommended.change).evaluate().holds
 

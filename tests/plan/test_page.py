@@ -172,7 +172,7 @@ def test_missed_targets_come_first_with_how_far_they_are_missed(written):
     missed = ["✗" in row for row in rows[:6]]
     assert missed == sorted(missed, reverse=True)
     assert missed[0]
-    assert "6% over the limit" in rows[0].replace("\N{NO-BREAK SPACE}", " ")
+    assert "15% over the limit" in rows[0].replace("\N{NO-BREAK SPACE}", " ")
 
 
 @pytest.mark.slow

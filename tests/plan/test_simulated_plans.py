@@ -153,8 +153,9 @@ def test_work_of_the_busiest_node(tables, lost, busiest):
         (plan("etcd", nodes=4, zones=2), "zone", 1),
         (plan("postgresql", nodes=2), "node", 0),
         (plan("redis-sentinel", nodes=2), "node", 1),
-        (plan("cassandra", nodes=3, replicas=2), "node", 2 / 3),  # both copies are a majority of two
-        (plan("cassandra", nodes=6), ["zone", "node"], 1 / 2),  # one copy is left of what the node held: half
+        # A majority of two needs both copies. With tokens allocated for three, the fullest node has 76% of the keys.
+        (plan("cassandra", nodes=3, replicas=2), "node", 0.76),
+        (plan("cassandra", nodes=6), ["zone", "node"], 1.03 / 2),  # the fullest node's keys have one copy left
         (plan("mongodb", nodes=6), [0, 2], 1 / 2),  # of one shard
         (plan("memcached", nodes=6), "zone", 0),
         (plan("redis-sentinel", nodes=3), "zone", 0),

@@ -41,7 +41,7 @@ def threshold(rule):
 
 def test_the_load_alerts_are_at_the_planned_load_and_at_the_headroom():
     """With a node down, two nodes of 100 requests/s may be 80% busy."""
-    assert list(map(threshold, alerts(SHOP, "MoreLoadThanPlanned"))) == [94.5, 31.5]
+    assert list(map(threshold, alerts(SHOP, "MoreLoadThanPlanned"))) == pytest.approx([94.5, 31.5])
     patient = SHOP.replace(**{"GET /items/{id}.p99": "1 s"})
     assert list(map(threshold, alerts(patient, "NoHeadroom"))) == pytest.approx([160], rel=0.01)
     load = threshold(*alerts(SHOP, "NoHeadroom")) / 60  # the p99 is missed first

@@ -74,7 +74,10 @@ def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
         (tmp_path / name).write_text(export(plan(text), "rules"), encoding="utf-8")
         names.append(tmp_path / name)
         labels = {"severity": "ticket"} | {"plan": plan(text).title}
-        summary = "The load is 3k requests/s. This exceeds the highest planned load (2k requests/s). Update the plan."
+        summary = (
+            "The load is 3k requests/s. This exceeds the highest planned load (2k requests/s) by over 5%. "
+            "Update the plan."
+        )
         expected = {"exp_labels": labels, "exp_annotations": {"summary": summary}}
         test = {
             "rule_files": [name],

@@ -230,7 +230,7 @@ def check_passes_an_estimate(answers):
         yield f"check ends with status {result.exit_code}"
     if ("(an estimate)" in text) != any(row["decides"] == "verdict" for row in estimates):
         yield f"check is marked wrongly for {estimates}"
-    if bool(re.search(r" is an estimate\. .*(Measure|Look up) [^(]*\([a-z]+\.", text)) != bool(estimates):
+    if bool(re.search(r" assumes .*(Measure|Look up) [^(]*\([a-z]+\.", text)) != bool(estimates):
         yield f"check does not name the keys of {estimates}: {text}"
     names = [row["default"] for row in estimates if row["decides"] == "verdict"]
     for guess in ("cpu", "latency", "failovers", "downtime") if answers.is_cluster else ():

@@ -161,17 +161,19 @@ def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
 
 
 def test_the_mean_load_counts_in_full_against_cpu_credits():
-    evaluation = Plan.of(
+    plan = Plan.of(
         system="rds",
         workload={"rate": 250, "peak": 1.6},
         cluster={"nodes": 1, "machine": "db.t3.medium"},
         observed={"rate": 400, "nodes": 1, "machine": "db.t3.medium", "cpu": "55%"},
         targets=ZONE,
-    ).evaluate()
+    )
+    evaluation = plan.evaluate()
     baseline = 0.2
     uses = [state.utilisation.median for state in evaluation.states.values()]
     assert uses == pytest.approx([0.55 / 1.6 / baseline] * 2)
-    assert "limit at 102 requests/s, below the required 250" in evaluation.finding
+    without_failure = plan.with_values({"targets.tolerate": None}).evaluate()
+    assert "limit at 102 requests/s, below the required 250" in without_failure.finding
     assert "✗ the cluster has a single zone" in str(evaluation)
     assert "172% of credits" in str(evaluation)
 

@@ -74,7 +74,8 @@ def evaluation():
 )
 def test_an_invariant_notices_a_wrong_option(number, fault, evaluation, monkeypatch):
     wrong_options = Options([replace(evaluation.recommended, **fault)])
-    monkeypatch.setitem(vars(evaluation), "options", wrong_options)
+    monkeypatch.setattr(type(evaluation), "options", wrong_options)
+    monkeypatch.setattr(type(evaluation), "recommended", wrong_options[0])
     answers = PlanAnswers(SLOW_VOLUMES)
     answers.evaluation = evaluation
     assert list(INVARIANTS[number](answers))

@@ -102,8 +102,10 @@ def test_more_nodes_help_a_full_index():
 
 
 def test_a_capped_disk_causes_no_order():
-    evaluation = case("scylladb-capped-disk").evaluate()
-    assert evaluation.months > 12
+    plan = case("scylladb-capped-disk")
+    evaluation = plan.evaluate()
+    assert evaluation.months == plan.with_values({"observed.iops": 20_000}).evaluate().months
+    assert "limit: CPU of the busiest node" in words(evaluation)
     assert "With a nearly saturated disk, the plan fails" in words(evaluation)
 
 
@@ -125,7 +127,7 @@ def test_a_warm_cache_neither_fails_nor_grows():
 def test_a_database_above_the_default_quota_has_a_higher_one():
     plan = case("etcd-raised-quota")
     assert plan.forecast().steps.empty
-    assert "the highest quota (placement.advised_data)" in words(plan.evaluate())
+    assert "the highest quota (set placement.advised_data)" in words(plan.evaluate())
     assert not plan.with_values({"placement.advised_data": "3.6 GB"}).forecast().steps.empty
 
 

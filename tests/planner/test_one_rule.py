@@ -242,13 +242,13 @@ def test_nodes_that_meet_the_failed_check_are_not_said_to_be_useless():
     assert "nodes" not in evaluation.finding
 
 
-def test_nodes_that_meet_only_the_first_check_are_not_enough():
+def test_nodes_that_meet_only_a_smaller_miss_do_not_help():
     workload = {"rate": 20_000, "read_fraction": 0, "objects": 10**7, "hottest": "10%"}
     cluster = {"nodes": 6, "capacity": 10_000}
     plan = Plan.of(
         system="cassandra", workload=workload, cluster=cluster, targets={"utilisation": "70%"}, events={"Sale": 5}
     )
-    assert "More nodes alone are not enough: on Sale, the hottest key" in plan.evaluate().finding
+    assert "Adding nodes does not help: on Sale, the hottest key" in plan.evaluate().finding
 
 
 def test_a_busy_primary_points_to_its_replicas():

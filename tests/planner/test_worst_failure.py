@@ -82,7 +82,9 @@ def test_no_zone_is_worse_for_two_tables_than_the_reported_one(seed):
     model = Model(plan.design, plan.workload)
     reported = model.under(10_000, "zone")
     outages = [model.under(10_000, zone) for zone in sorted(set(plan.design.topology.places["zone"]))]
-    assert reported.utilisation.median == pytest.approx(max(state.utilisation.median for state in outages), rel=0.02)
+    # The worst zone differs between placements of the hot keys, so the report may exceed the median of every zone.
+    assert reported.utilisation.median >= 0.98 * max(state.utilisation.median for state in outages)
+    assert reported.utilisation.median <= 1.02 * max(state.utilisation.high for state in outages)
     assert reported.without_quorum == pytest.approx(max(state.without_quorum for state in outages), abs=0.01)
 
 

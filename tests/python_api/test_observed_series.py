@@ -218,7 +218,7 @@ def test_a_close_pass_above_twice_the_observed_cpu_is_an_estimate(name, rate, cp
 def test_a_smaller_machine_counts_as_a_higher_load():
     plan = observed(12_000, 0.15, machine="r6id.8xlarge")
     assert cpu_at(plan) == pytest.approx(0.6)
-    assert "Measure the CPU time per request at a higher load" in plan.evaluate().verdict
+    assert "Measure the CPU time at a higher load" in plan.evaluate().verdict
 
 
 def test_a_plan_takes_the_result_of_fit_cpu():

@@ -10,8 +10,6 @@ from scalemodel.plan import Plan
 
 pytestmark = pytest.mark.slow
 
-POINTER = "The plan misses a target on another subject. See `scalemodel evaluate`."
-
 
 def example(name):
     return read_plan(ROOT / "notebooks" / f"{name}.toml")
@@ -40,7 +38,8 @@ def test_full_disks_start_no_search_until_the_fix_is_read(question):
 
 def test_a_miss_on_the_subject_keeps_its_fix():
     plan = ring(utilisation="30%")
-    assert POINTER in plan.tail_latency().reasons
+    pointer = "Note that the plan misses its targets: the busiest node exceeds 30% utilisation."
+    assert f"{pointer} See `scalemodel evaluate`." in plan.tail_latency().reasons
     assert f"Fix: {plan.evaluate().recommended.label}" in " ".join(plan.headroom().reasons)
 
 
@@ -54,13 +53,14 @@ def test_a_passing_availability_shows_the_downtime_that_misses_it():
 
 
 def test_a_missed_availability_shows_the_downtime_that_meets_it():
-    assert "With less downtime" in ring(availability="99.999%").replicas_and_zones().reasons[0]
+    assert "With a fifth of the downtime of nodes" in ring(availability="99.999%").replicas_and_zones().reasons[0]
 
 
 def test_a_latency_without_a_target_shows_the_higher_contention():
     plan = example("timelines")
     slower = plan.with_values({"latency.contention": 2}).tail_latency().worst_read_p99
-    assert f"With a steeper latency curve, the read p99 is {format_time(slower)}" in plan.tail_latency().reasons[0]
+    caveat = plan.tail_latency().reasons[0]
+    assert f"With 3 times the idle latency at 50% utilisation, the read p99 is {format_time(slower)}" in caveat
 
 
 @pytest.mark.parametrize(("objects", "disk_limits"), [(1e6, False), (2e9, True)])

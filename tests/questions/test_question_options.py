@@ -35,7 +35,7 @@ def test_the_questions_about_one_plan_mark_the_same_option():
 
 @pytest.mark.slow
 def test_only_the_recommended_option_is_an_instruction_and_it_has_its_chance():
-    answer = shared_plan(ORDERS).replace(rate=38_000).hot_keys()
+    answer = shared_plan(ORDERS).replace(rate=43_000, alpha=0.95).hot_keys()
     nodes, cache = answer.options
     assert (answer.change, cache.disruption) == (cache.change, "redesign")
     assert answer.decision.startswith(f"Use {nodes.label}, with a chance of {nodes.chance:.0%} to meet the targets:")
@@ -98,8 +98,8 @@ def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
 @pytest.mark.slow
 def test_a_new_cache_must_save_five_percent():
     """Three nodes are the minimum, so a cache saves only some traffic."""
-    workload = {"rate": 2_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
-    cluster = {"nodes": 3, "zones": 3, "capacity": 20_000, "price": 1_800}
+    workload = {"rate": 20_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
+    cluster = {"nodes": 3, "zones": 3, "capacity": 200_000, "price": 1_800}
     plan = Plan.of(system="cassandra", workload=workload, cluster=cluster, targets=TARGETS)
     answer = plan.cache_size()
     assert 0.95 < answer.numbers["cost"] / answer.numbers["cost_without_cache"] < 0.98
@@ -134,7 +134,8 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
     changed = plan.replace(**answer.change)
     assert changed.replace(rate=3 * 30_000, growth=0.0).evaluate().holds
     assert answer.cost == answer.numbers["cost"] == pytest.approx(changed.evaluate().cost)
-    assert answer.numbers["cost_without_cache"] == pytest.approx(plan.evaluate().recommended.cost)
+    more_nodes = next(option for option in plan.evaluate().options if option.change.keys() == {"cluster.nodes"})
+    assert answer.numbers["cost_without_cache"] == pytest.approx(more_nodes.cost)
     assert "sized for the load in 12 months" in " ".join(answer.reasons)
     for_today = plan.with_values({"explore.horizon": 0}).cache_size()
     assert for_today.numbers["nodes_without_cache"] < answer.numbers["nodes_without_cache"]

@@ -80,7 +80,9 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
     answer = plan.tail_latency()
     hedged = _zone_down(plan.with_values({"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
     assert hedged > answer.worst_read_p99
-    assert answer.decision.endswith(f"No replica is spare with one zone down, so the p99 is then {1e3 * hedged:.0f} ms")
+    assert answer.decision.endswith(
+        f"No spare replica is left with one zone down, so the p99 is then {1e3 * hedged:.0f} ms"
+    )
     assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision
 
 
@@ -88,7 +90,7 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
 def test_a_much_greater_gain_just_beyond_the_budget_is_named():
     plan = cluster("cassandra", 10_000).with_values(STALLS | {"read_fraction": 0.9})
     budget, p99_ms = re.search(
-        r"With (\d+)% more load \(budget\), .* be ([\d.]+) ms", plan.tail_latency().reasons[1]
+        r"may add (\d+)% of load \(option budget\), .* falls to ([\d.]+) ms", plan.tail_latency().reasons[1]
     ).groups()
     assert 1e3 * plan.tail_latency(budget=int(budget) / 100).read_p99_with_one_more == pytest.approx(
         float(p99_ms), rel=0.05

@@ -57,4 +57,4 @@ def test_the_tradeoffs_of_the_cheapest_design_are_reported():
     reason = with_stale_reads.recommend().reasons[2]  # after the guesses and the finding
     assert "can lose acknowledged writes" not in reason
     assert "reads may be stale" in reason
-    assert "Moves tried: nodes, " in reason
+    assert "could change these settings: nodes, " in reason

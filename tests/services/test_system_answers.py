@@ -200,7 +200,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
     ("command", "said"),
     [
         (["ask", "tail-latency"], "payment"),
-        (["ask", "headroom"], "reviews saturates first, at 1.7"),  # 3 x 536 of 600/640 of the requests
+        (["ask", "headroom"], "saturate is reviews, at 1.7"),  # 3 x 536 of 600/640 of the requests
         (["ask", "recovery"], "emails drains in 2 min"),  # 60 s x 0.667 / 0.333
         (["explore"], "Shop: 36 nodes (now 42) are enough to meet all targets"),
         (["optimize"], "Shop: meets its targets"),
@@ -209,7 +209,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
 def test_commands_answer_for_a_system(command, said):
     result = CliRunner().invoke(main, [*command, str(SHOP)])
     assert result.exit_code == 0
-    assert said in result.stdout
+    assert said in " ".join(result.stdout.split())
 
 
 def test_questions_about_one_store_are_refused():

@@ -89,6 +89,7 @@ def test_more_nodes_do_not_shorten_the_replay_of_a_zone():
 @pytest.mark.slow
 def test_the_question_on_consistency_says_how_long_reads_stay_stale_after_a_return():
     text = consistency_text(orders(tolerate="zone"))
-    assert "After a zone returns, reads at ONE can be stale until the hints are replayed: at least 13 min" in text
+    assert "After a zone returns, reads at ONE can be stale until the hints are replayed." in text
+    assert "that takes at least 13 min for each minute of the outage" in text
     assert "until the hints are replayed." in consistency_text(orders("scylladb", tolerate="node"))
     assert "hints" not in consistency_text(orders())

@@ -188,6 +188,19 @@ def test_fewer_nodes_of_a_listed_ring_are_never_less_busy(tmp_path, seed):
         assert (loads[:-1] >= (1 - tolerance) * loads[1:]).all(), loads
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(("nodes", "racks"), [(12, 3), (30, 3), (12, 1)])
+def test_a_list_of_nodes_without_tokens_does_not_soften_a_failure(tmp_path, nodes, racks):
+    workload = {"rate": 10_000, "read_fraction": 1}
+    plan = listed(tmp_path, status([300 / nodes] * nodes, racks, tokens=16), workload=workload)
+    unlisted = Plan.of(
+        system="cassandra", workload=workload, cluster={"nodes": nodes, "zones": racks, "capacity": 10_000}
+    )
+    assert busiest(plan, "node") / busiest(plan) == pytest.approx(
+        busiest(unlisted, "node") / busiest(unlisted), rel=0.03
+    )
+
+
 def test_a_primary_without_slots_gets_some(tmp_path):
     lines = []
     for i, slots in enumerate(["0-5460", "5461-10922", "10923-16383", ""]):

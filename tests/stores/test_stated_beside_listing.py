@@ -185,7 +185,7 @@ def fault_of(key, value, result, listed_plan):
     if isinstance(result, str):
         return "" if re.search(f"{subject}|{words}|replicas|nodes", result) else f"refused without its cause: {result}"
     new_notes = " ".join(set(result.notes) - set(listed_plan.notes))
-    is_explained = subject not in ("replicas", "rf") and re.search(f"listing.*{words}|{words}.*listing", new_notes)
+    is_explained = subject not in ("replicas", "rf") and re.search(f"node list.*{words}|{words}.*node list", new_notes)
     return "" if is_explained or is_used(key, value, result, listed_plan) else "ignored"
 
 

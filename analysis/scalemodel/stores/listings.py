@@ -14,7 +14,7 @@ from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from ..cluster import Shards
-from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_fullest_share
+from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_close_neighbour, with_fullest_share
 from ..errors import InputError
 from ..hashing import hash_keys
 
@@ -261,7 +261,12 @@ class Listing:
         owners = streams.stream(0).permutation(np.repeat(np.arange(len(counts)), simulated_counts))
         members, range_counts = np.unique(self._replicas_on_ring(owners.tolist(), replicas), axis=0, return_counts=True)
         shares = range_counts / range_counts.sum()
-        return Shards(members, self._fitted_to_ownership(members, shares, replicas) if self.ownership else shares)
+        if self.ownership:
+            shares = self._fitted_to_ownership(members, shares, replicas)
+        zone_sizes = [size for sizes in self.sizes for size in sizes]
+        zone = np.repeat(np.arange(len(zone_sizes)), zone_sizes)
+        region = np.repeat(np.arange(len(self.sizes)), list(map(sum, self.sizes)))
+        return Shards(members, with_close_neighbour(members, shares, zone, region))
 
     def _fitted_to_ownership(self, members: Ints, shares: Floats, replicas: Sequence[int]) -> Floats:
         """Scale the ranges until each node holds its listed share, in the regions whose listing has as many replicas.

@@ -143,7 +143,7 @@ def _other_recommendation(analysis: SubjectAnalysis, proposed_fix: Fix[Any]) -> 
         return Detail("For other ways to meet the targets, see `scalemodel evaluate`.")
     recommended = analysis.ranked_fixes[0]
     if not recommended.change:
-        return "The change is optional, because the plan meets its targets without it."
+        return "The plan also meets its targets without this change."
     includes_recommended = recommended.change.items() <= proposed_fix.change.items()
     if includes_recommended:
         return ""

@@ -43,10 +43,6 @@ DEFAULT_CONNECTIONS = Connections()
 """Defaults of a design."""
 
 
-MAX_OBJECTS_IN_CLIENT = 1000
-"""A cache of at most this many objects is kept in each client."""
-
-
 @dataclass(frozen=True)
 class Cache:
     """A cache in front of the nodes. Each region has one of this size, and every write reaches all of them.

@@ -16,7 +16,14 @@ from ...._base.array_cache import array_cache
 from ...._base.arrays import Floats, Ints
 from ....cluster import Cluster
 from ....cluster.placing import SINGLE_RACK_EXCESS
-from ....cluster.shares import fitted_shares, node_shares, resampled, with_even_leaders, with_fullest_share
+from ....cluster.shares import (
+    fitted_shares,
+    node_shares,
+    resampled,
+    with_close_neighbour,
+    with_even_leaders,
+    with_fullest_share,
+)
 from ....errors import InputError
 from ....stores.listings import Listing, Member, TokenRange
 from ....stores.placing import ALLOCATED_REPLICAS, Placing
@@ -159,7 +166,14 @@ def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...],
             shares = np.concatenate([listed_racks[rack] for rack in pool])
             ownership[nodes] = cluster.held[nodes].mean() * resampled(shares, len(nodes))
         first_rack += len(sizes)
-    return _with_ownership(cluster, ownership)
+    cluster = _with_ownership(cluster, ownership)
+    return cluster if keeps_tokens else _with_close_neighbour(cluster)
+
+
+def _with_close_neighbour(cluster: Cluster) -> Cluster:
+    shards, nodes = cluster.shards, cluster.nodes
+    shares = with_close_neighbour(shards.members[:, : shards.copies], shards.share, nodes.zone, nodes.region)
+    return replace(cluster, shards=replace(shards, share=shares))
 
 
 def _remaining_nodes(cluster: Cluster, listed_racks: list[Floats]) -> list[int]:

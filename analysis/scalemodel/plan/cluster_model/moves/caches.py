@@ -11,8 +11,9 @@ from ...._planner import moves
 from ...._planner.interface import Remedy
 from ...._planner.rule import MIN_SHARE_SAVED
 from ....workload import Workload
-from ..design.design import MAX_OBJECTS_IN_CLIENT, Cache, Design
+from ..design.design import Cache, Design
 from ..state.cache_hits import cached_objects, has_measured_hits
+from ..state.costs import MAX_OBJECTS_IN_CLIENT
 from ..state.state import Model
 from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, RESIZED_CACHE, cache_size_text, design_remedy, with_fields
 

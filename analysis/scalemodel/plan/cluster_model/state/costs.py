@@ -12,7 +12,7 @@ from ....units import GB, MiB, years
 from ....workload import Workload
 from ...values.catalogue import Volume
 from ...values.price_list import VOLUME_PRICE, machines, memory_price
-from ..design.design import MAX_OBJECTS_IN_CLIENT, Design
+from ..design.design import Design
 from ..design.load_profiles import overall_read_fraction
 from .resources import (
     DISK_BANDWIDTH,
@@ -42,6 +42,9 @@ HARDWARE_COSTS = ("nodes", "volumes", "provisioned volumes", "I/O")
 
 HOURS_PER_YEAR = 8766.0
 MONTHS_PER_YEAR = 12.0
+
+MAX_OBJECTS_IN_CLIENT = 1000
+"""A cache of at most this many objects is kept in each client."""
 
 
 def costs_of(design: Design, workload: Workload, hits: CheResult | None) -> dict[str, float] | None:

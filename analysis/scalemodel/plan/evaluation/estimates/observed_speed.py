@@ -48,7 +48,7 @@ def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
 def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
     end = End("more CPU time per request", slowed)
-    return Variation("cpu", None, end, subject="the CPU time per request at a higher load", premise=SAME_CPU_TIME)
+    return Variation("cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME)
 
 
 def peak_cpu(cluster: MeasuredCluster) -> float:

@@ -63,7 +63,7 @@ def _steps(sizing: CacheAnalysis) -> list[str]:
     if sizing.must_measure_before_downsizing:
         return [
             cache_step,
-            f"If it does reach {format_share(sizing.best.hit_ratio)}, you can resize the cluster to {node_count}",
+            f"If a measurement confirms that, you can resize to {node_count}",
         ]
     if sizing.proposed_fix_is_recommended:
         return [cache_step + resize_clause(sizing)]

@@ -15,6 +15,7 @@ from ...file.descriptions.cluster_description import ClusterDescription
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
+from ..tables import TitledTable
 from .analysis import AS_PLANNED, RecoveryAnalysis
 from .analysis import Change as Change  # pickles name this module
 from .chart import draw_recoveries
@@ -91,6 +92,11 @@ class RecoveryByClients(Result):
             "failed_requests": f"failed requests from the outage to {format_time(MAX_RECOVERY_TIME)} after it",
             "recovers_up_to_percent": "recovers_up_to_utilisation_percent",
         }
+
+    @property
+    def _short_table(self) -> TitledTable:
+        """The figures alone. The advice has the setting and the drawback of the recommended row."""
+        return TitledTable("", self.to_frame().drop(columns=["setting", "drawback"]).rename(columns=dict(self.heads)))
 
     @property
     def parts(self) -> Mapping[str, Shown]:
