@@ -31,7 +31,7 @@ def test_the_tolerable_cache_loss_matches_the_spare_capacity():
     answer = a_store(2).cold_cache()
     assert answer.numbers["most_lost"] == pytest.approx(1 / 3, rel=0.02)
     assert not answer.survives
-    assert answer.decision.startswith("Restart well under 3")
+    assert answer.decision.startswith("Restart the cache in batches of well under 3")
     assert a_store(2).cold_cache(lost=0.3).survives
 
 

@@ -162,8 +162,8 @@ def test_invalid_options_are_refused(option):
 @pytest.mark.parametrize(
     ("options", "named"),
     [
-        ({"mistakes": 0.05, "outages": 0}, "option mistakes"),
-        ({"mistakes": 0, "outages": 0.5}, "option outages"),
+        ({"mistakes": 0.05, "outages": 0}, "option `mistakes`"),
+        ({"mistakes": 0, "outages": 0.5}, "option `outages`"),
         ({"mistakes": 0, "outages": 0}, ""),
     ],
 )

@@ -81,7 +81,7 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
     hedged = _zone_down(plan.with_values({"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
     assert hedged > answer.worst_read_p99
     assert answer.decision.endswith(
-        f"No spare replica is left with one zone down, so the p99 is then {1e3 * hedged:.0f} ms"
+        f"find no spare replica with one zone down, and the p99 with them is {1e3 * hedged:.0f} ms"
     )
     assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision
 
@@ -89,8 +89,8 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
 @pytest.mark.slow
 def test_a_much_greater_gain_just_beyond_the_budget_is_named():
     plan = cluster("cassandra", 10_000).with_values(STALLS | {"read_fraction": 0.9})
-    budget, p99_ms = re.search(
-        r"may add (\d+)% of load \(option budget\), .* falls to ([\d.]+) ms", plan.tail_latency().reasons[1]
+    p99_ms, budget = re.search(
+        r"at peak to ([\d.]+) ms, but add (\d+)% of load \(option `budget`\)", plan.tail_latency().reasons[1]
     ).groups()
     assert 1e3 * plan.tail_latency(budget=int(budget) / 100).read_p99_with_one_more == pytest.approx(
         float(p99_ms), rel=0.05

@@ -24,7 +24,7 @@ from ..values.guesses import GUESSES
 from .subject_search import holds_with, options_of, ranked_fixes, shared_evaluation, sized_until, suggested_fix
 from .used_defaults import concerns, used_guesses
 
-FALLS_SHORT = "the plan misses its targets even with this change"
+FALLS_SHORT = "the changed plan misses its targets"
 
 
 @dataclass(frozen=True, eq=False, repr=False)

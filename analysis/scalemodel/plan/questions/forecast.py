@@ -385,11 +385,11 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     def _omissions_hint(self, steps_shown: int, notes_shown: int) -> str:
         hidden_counts = {
-            "more step": len(self._analysis.steps) - steps_shown,
+            "later change": len(self._analysis.steps) - steps_shown,
             "more note": max(len(self._summary_notes) - notes_shown, 0),
         }
-        hidden_parts = [*(counted(count, noun) for noun, count in hidden_counts.items() if count), "every month"]
-        return f"`scalemodel forecast --all` shows {listed(hidden_parts)}."
+        hidden_parts = [counted(count, noun) for noun, count in hidden_counts.items() if count]
+        return f"`scalemodel forecast --all` shows {listed([*hidden_parts, 'a table by month'])}."
 
 
 @question("forecast")

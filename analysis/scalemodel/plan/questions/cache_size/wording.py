@@ -146,7 +146,7 @@ def _horizon_text(sizing: CacheAnalysis) -> str:
     """Say that the node counts allow for future load. Empty if the load does not grow."""
     fix = sizing.best_cache.search.recommended
     clause = "" if fix is None else horizon_clause(sizing.decision, fix)
-    return f"The {sizing.backend_units} are sized {clause}, and costs are at today's load." if clause else ""
+    return f"The {sizing.backend_units} are sized {clause}. Network charges are for today's load." if clause else ""
 
 
 def _resize_text(sizing: CacheAnalysis) -> str:

@@ -52,7 +52,7 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
         return f"The nodes recover from {loss}, but are overloaded {duration}, and reads wait up to {wait}"
     safe_share = format_share(math.floor(100 * warm_up.most_lost) / 100)
     effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
-    return f"Restart well under {safe_share} of the cache at once: {effect}"
+    return f"Restart the cache in batches of well under {safe_share}: {effect}"
 
 
 def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
@@ -62,7 +62,7 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
     texts = []
     if analysis.is_for_advised_cache:
         cheapest_cache = f"{cache_size_text(cache)} in front of {size_text(analysis.design)}"
-        texts.append(f"The plan has no cache, so this answer assumes the cheapest one: {cheapest_cache}.")
+        texts.append(f"The plan has no cache, so this answer assumes the setup with the lowest cost: {cheapest_cache}.")
     if (wait := analysis.warm_up.longest_wait) > analysis.timeout:
         duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"
         texts.append(Essential(f"Reads queue {duration}. Clients time out and retry, which prolongs the overload."))
@@ -78,7 +78,8 @@ def gist(analysis: WarmUpAnalysis) -> Gist:
     warm_up = analysis.warm_up
     if warm_up.overloaded_for == 0:
         utilisation = analysis.utilisation_after_loss
-        return Gist(analysis.stays_within_limit, f"the busiest node reaches {format_share(utilisation)}", utilisation)
+        effect = f"a cold cache takes the busiest node to {format_share(utilisation)}"
+        return Gist(analysis.stays_within_limit, effect, utilisation)
     if not analysis.survives:
         return Gist(
             "overload", f"at most {format_share(warm_up.most_lost)} of the cache may be cold", warm_up.most_lost

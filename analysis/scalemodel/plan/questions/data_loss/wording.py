@@ -112,16 +112,16 @@ def assumptions(analysis: LossAnalysis) -> list[Note]:
     """Note the rates behind the figures."""
     notes = [
         Note("Assumed: no backups today.", "assumed", "no backups"),
-        assumed(f"{format_share(analysis.restore_fails)} of restores fail", "option restore_fails"),
+        assumed(f"{format_share(analysis.restore_fails)} of restores fail", "option `restore_fails`"),
     ]
     if not analysis.provider_keeps_replicas:
         notes += _node_assumptions(analysis)
     if analysis.mistakes:
         frequency = format_frequency(analysis.mistakes)
-        notes.append(assumed(f"a destructive mistake or attack {frequency}", "option mistakes"))
+        notes.append(assumed(f"a destructive mistake or attack {frequency}", "option `mistakes`"))
     if analysis.outages and not analysis.provider_keeps_replicas:
         nodes = "all nodes" if analysis.power_cut_loses_all else f"{format_share(OUTAGE_SHARE)} of the nodes"
-        notes.append(assumed(f"an outage that wipes {nodes} {format_frequency(analysis.outages)}", "option outages"))
+        notes.append(assumed(f"an outage that wipes {nodes} {format_frequency(analysis.outages)}", "option `outages`"))
     return notes
 
 

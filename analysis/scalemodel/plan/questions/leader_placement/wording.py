@@ -35,8 +35,8 @@ def _write_range_text(candidate: LeaderRegion) -> str:
     nearest = min(write_p50, key=write_p50.__getitem__)
     farthest = max(write_p50, key=write_p50.__getitem__)
     return (
-        f"The median write takes {format_time(write_p50[nearest])} from {nearest} "
-        f"and {format_time(write_p50[farthest])} from {farthest}."
+        f"The median write takes {format_time(write_p50[nearest])} for clients in {nearest}, "
+        f"and {format_time(write_p50[farthest])} in {farthest}."
     )
 
 

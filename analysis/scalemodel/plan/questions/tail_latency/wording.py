@@ -57,9 +57,8 @@ def _hedge_advice(tail: TailAnalysis) -> str:
     if (without_spare := tail.situation_without_spare) is None:
         return advice
     situation, state = without_spare
-    return (
-        f"{advice}. No spare replica is left {situation.when}, so the p99 is then {format_time(p99_of(state, 'read'))}"
-    )
+    p99 = format_time(p99_of(state, "read"))
+    return f"{advice}. Speculative reads find no spare replica {situation.when}, and the p99 with them is {p99}"
 
 
 def findings(tail: TailAnalysis) -> tuple[str, ...]:
@@ -110,7 +109,7 @@ def _gains_text(tail: TailAnalysis) -> str:
     gain_text = f"At peak, the p99 falls {listed(gains, 'or')}." if gains else ""
     idle_p99 = tail.idle_p99
     if idle_p99 >= clearly_lower:
-        return joined(gain_text, f"Even without load, the p99 would be less than {format_share(MIN_GAIN)} lower.")
+        return joined(gain_text, f"The load adds little: the p99 is within {format_share(MIN_GAIN)} of the idle p99.")
     gain_text = gain_text or f"The bottleneck of the busiest node is {tail.peak.bottleneck}."
     return joined(gain_text, f"Without load, the p99 is {format_time(idle_p99)}.")
 
@@ -165,7 +164,7 @@ def _larger_budget_text(tail: TailAnalysis) -> str:
         return ""
     budget = format_share(math.ceil(100 * hedge.extra_load) / 100)
     p99 = format_time(hedge.read_p99)
-    return f"If speculative reads may add {budget} of load (option budget), the p99 at peak falls to {p99}."
+    return f"Speculative reads sent sooner lower the p99 at peak to {p99}, but add {budget} of load (option `budget`)."
 
 
 def _keys_text(tail: TailAnalysis) -> str:
