@@ -23,7 +23,7 @@ def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_cou
     assert "in + out" in one_line(evaluation)
 
 
-def test_a_key_whose_reads_all_hit_the_cache_has_no_read_latency():
+def test_the_hottest_key_of_a_cache_has_the_latency_of_a_hit():
     text = (
         Plan.of(
             system="cassandra",
@@ -35,7 +35,7 @@ def test_a_key_whose_reads_all_hit_the_cache_has_no_read_latency():
         .full_text()
     )
     assert "write p99 of the hottest key" in text
-    assert "read p99 of the hottest key" not in text
+    assert "read p99 of the hottest key 900 µs" in " ".join(text.split())
 
 
 PAGES = {

@@ -30,7 +30,7 @@ FIX_FOR_TODAY = (
 FREE_FALSE_FAILOVERS = ("configuration.toml').failover()", "configuration.toml').failover(disruption=0)")
 """An answer with a change, and so with a cost. A shorter timeout only pays if false failovers disrupt nobody."""
 
-CACHE_PAYS = {"cluster.capacity": 11_500, "cluster.price": 5000}
+CACHE_PAYS = {"cluster.capacity": 11_500, "cluster.nodes": 9}
 """A cache is advised for `small` with these values. With its own, only the free traffic of hits made one pay."""
 
 CACHE_ADVICE = re.compile(r"\bsmall(?=\.(cache_size|cold_cache|optimize|recommend)\()")
@@ -39,6 +39,7 @@ SET_CACHE_PAYS = " ".join(f"--set {key}={value}" for key, value in CACHE_PAYS.it
 OVERRIDES_FOR_ADVICE = {
     "ask cold-cache small.toml --json -o lost=50%": SET_CACHE_PAYS,
     "optimize --json small.toml": SET_CACHE_PAYS,
+    "pareto --json small.toml": SET_CACHE_PAYS,
     "evaluate --json passive.toml semisync.toml": "--set rate=4000",
     "evaluate --json stretched.toml contended.toml": "--set rate=3000",
 }

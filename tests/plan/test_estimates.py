@@ -51,7 +51,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
         "With three times the default CPU time, the smaller size is not enough. "
         "Measure the CPU time per request (observed.cpu)."
     )
-    (note,) = notes_with(plan, "CPU cost")
+    (note,) = notes_with(plan, "µs per read")
     assert re.search(r"µs per read.*into observed\.cpu", note)
     slow = plan.replace(cpu={name: 3 * seconds for name, seconds in plan.design.node.default_cpu(False).value.items()})
     assert not slow.replace(nodes=evaluation.change.design.nodes).evaluate().holds

@@ -100,7 +100,7 @@ def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
     plan = small_cluster()
     listed = plan.optimize(cache=[0, 1_000])
     assert 0.95 * plan.evaluate().cost < listed.cost < plan.evaluate().cost
-    assert any("each client needs the cache" in clause and "stale" in clause for clause in listed.tradeoffs)
+    assert any("another service to run" in clause and "stale" in clause for clause in listed.tradeoffs)
     assert listed.recommended.disruption == "none"
     assert [option.disruption for option in listed.options] == ["none", "redesign"]
     for result in (plan.optimize(), plan.explore(progress=False), plan.pareto()):

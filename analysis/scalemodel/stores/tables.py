@@ -78,10 +78,11 @@ def cluster_tables(
         shards, zone_of = groups(zones, replicas, placing.apart)
     else:
         spread: Spread
-        if not placing.apart:
-            spread = "none"
-        elif placing.scheme == "cassandra":
+        has_single_zones = all(len(sizes) == 1 for sizes in zones)  # where it makes no difference to ignore them
+        if placing.scheme == "cassandra" and (placing.apart or has_single_zones):
             spread = "racks"
+        elif not placing.apart:
+            spread = "none"
         else:
             spread = "even"
         shards = ranges(

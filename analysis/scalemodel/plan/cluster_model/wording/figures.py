@@ -230,9 +230,11 @@ def _latency(peak_state: State) -> Iterator[ReportedValue]:
         for name, share in PERCENTILES.items():
             yield ReportedValue("latency", f"{side} {name}", float(latency.quantile(share)), "s", "at peak")
         hottest_p99 = float(node_latency.hottest.quantile(0.99))
-        is_all_cached = math.isinf(hottest_p99) and peak_state.hit_ratio and peak_state.utilisation.median < 1
-        if not is_all_cached:
-            yield ReportedValue("latency", f"{side} p99 of the hottest key", hottest_p99, "s", "at peak")
+        is_served = side == "read" and peak_state.utilisation.median < 1
+        is_all_cached = math.isinf(hottest_p99) and peak_state.hit_ratio and is_served
+        if is_all_cached and (hit_latency := peak_state.model.design.latency.hit) is not None:
+            hottest_p99 = float(hit_latency.quantile(0.99))
+        yield ReportedValue("latency", f"{side} p99 of the hottest key", hottest_p99, "s", "at peak")
 
 
 def _remote_latency(peak_state: State) -> Iterator[ReportedValue]:

@@ -282,8 +282,8 @@ class TailAnalysis(SubjectAnalysis):
         best_p99_within_budget = choices.seconds(choices.best)
         if p99 > MAX_P99_SHARE_OVER_BUDGET * best_p99_within_budget:
             return None
-        delay, _ = choices.choice(quantile)
-        return OverBudgetHedge(choices.extra_load[quantile], p99_of(self._peak_with_hedge(delay), "read"))
+        budget = math.ceil(100 * choices.extra_load[quantile]) / 100
+        return OverBudgetHedge(budget, p99_of(self._peak_with_hedge(hedge_delay(self.unhedged, budget)), "read"))
 
 
 def percentile(latency: Latency | None, share: float) -> float:

@@ -162,7 +162,7 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
 def _larger_budget_text(tail: TailAnalysis) -> str:
     if (hedge := tail.over_budget) is None:
         return ""
-    budget = format_share(math.ceil(100 * hedge.extra_load) / 100)
+    budget = format_share(hedge.extra_load)
     p99 = format_time(hedge.read_p99)
     return f"Speculative reads sent sooner lower the p99 at peak to {p99}, but add {budget} of load (option `budget`)."
 
