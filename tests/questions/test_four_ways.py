@@ -35,7 +35,8 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
         shown = CliRunner().invoke(main, ["ask", name, str(path)])
         assert (shown.exit_code, shown.output) == (0, f"{answer}\n")
     part = answer_section(QUESTIONS[name].asks, answer)  # of the report
-    findings = tuple(reason for reason in answer.reasons if not reason.startswith("Note that the plan misses "))
+    reminders = ("The plan misses ", "Note that the plan misses ")
+    findings = tuple(reason for reason in answer.reasons if not reason.startswith(reminders))
     if answer.applies and answer._named_guesses:  # only the appendix has keys
         findings = (re.sub(r" \([a-z]+\.[^)]*\)", "", findings[0]), *findings[1:])
     assert (part.decision, part.reasons) == (
