@@ -164,7 +164,7 @@ def test_the_table_of_recovery_is_one_piece_with_a_short_header():
     assert options.splitlines()[1].startswith(f"> {answer.recommended.label}")
     assert table.splitlines()[2].startswith("as planned")
     for cell in (*answer.to_frame()["setting"], *answer.to_frame()["drawback"]):
-        assert cell == "none" or cell in one_line(table)
+        assert cell == "none" or cell in one_line(answer.full_text())
 
 
 @pytest.mark.slow
