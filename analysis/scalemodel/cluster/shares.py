@@ -56,27 +56,28 @@ def with_close_neighbour(members: Ints, shares: Floats, zone: Ints, region: Ints
     This stands in for tokens that are unknown. Every node keeps its share, so only the effect of a failure changes.
     """
     node_count = len(zone)
-    held = node_shares(members, shares, node_count)
-    fullest = held.argmax()
+    held_shares = node_shares(members, shares, node_count)
+    fullest = held_shares.argmax()
     has_fullest = (members == fullest).any(axis=1)
     held_with_fullest = node_shares(members[has_fullest], shares[has_fullest], node_count)
     is_in_region = region == region[fullest]
     is_neighbour = is_in_region & (held_with_fullest > 0) & (np.arange(node_count) != fullest)
     if not is_neighbour.any():
         return shares
-    neighbour = (held * is_neighbour).argmax()
+    neighbour = (held_shares * is_neighbour).argmax()
     peers = (zone == zone[neighbour]) & (np.arange(node_count) != fullest)
-    mean_share = held_with_fullest[peers].sum() / held[peers].sum()
+    mean_share = held_with_fullest[peers].sum() / held_shares[peers].sum()
     has_racks = bool((zone[is_in_region] != zone[fullest]).any())
-    held_by_both = held[neighbour] * closest_neighbour_share(mean_share, has_racks=has_racks)
+    held_by_both = held_shares[neighbour] * closest_neighbour_share(mean_share, has_racks=has_racks)
     if held_by_both <= held_with_fullest[neighbour]:
         return shares
     # For the fitting, one more node holds the ranges of the pair, and another all other ranges.
     extra_member = np.where(has_fullest & (members == neighbour).any(axis=1), node_count, node_count + 1)
-    ownership = np.append(held, [held_by_both, 1 - held_by_both])
+    ownership = np.append(held_shares, [held_by_both, 1 - held_by_both])
     shares = fitted_shares(np.column_stack([members, extra_member]), shares, ownership)
-    shares = fitted_shares(members, shares, held)  # where the ranges cannot meet both, the nodes' shares come first
-    return with_fullest_share(members, shares, held.max())
+    # Where the ranges cannot meet both goals, the shares of the nodes come first.
+    shares = fitted_shares(members, shares, held_shares)
+    return with_fullest_share(members, shares, held_shares.max())
 
 
 def with_even_leaders(shards: Shards, copies: int) -> Shards:
