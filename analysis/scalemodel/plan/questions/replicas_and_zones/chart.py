@@ -42,7 +42,7 @@ def _cell_text(analysis: LayoutAnalysis, layout: Layout) -> str:
 
 
 def _colour_value(analysis: LayoutAnalysis, layout: Layout) -> float:
-    """Return the nines above or below the target, moved 1 away from zero to tell a near miss from a near pass."""
+    """Return the nines above or below the target, with a gap around zero that separates misses from passes."""
     allowed = max(analysis.allowed_unavailability, MIN_UNAVAILABILITY)
     extra_nines = math.log10(allowed) - math.log10(max(layout.down, MIN_UNAVAILABILITY))
     return float(np.clip(extra_nines, -MAX_NINES_SHOWN, MAX_NINES_SHOWN)) + (1 if analysis.meets(layout) else -1)
