@@ -7,7 +7,7 @@ import numpy as np
 
 from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Floats, Ints
-from .operations import Requests, Work, work, work_by_kind
+from .operations import Requests, Work, current_work_by_kind, work, work_by_kind
 from .routes import refuses_without
 from .tables import Cluster
 
@@ -56,6 +56,7 @@ def handover_of(cluster: Cluster) -> Handover:
     share = cluster.shards.share
     nodes = len(cluster.nodes)
     kind_of_shard = cluster._kinds_of_shards[1]
+    _, work_before_loss = current_work_by_kind(cluster)
     work_after_loss = [operations for _, operations in without_each_member(cluster)]
     unserved = np.tile((base_work.unserved @ share)[:, None], nodes)
     for failed_slot, operations in enumerate(work_after_loss):
@@ -64,14 +65,13 @@ def handover_of(cluster: Cluster) -> Handover:
             unserved[side] += np.bincount(members[:, failed_slot], share * newly_unserved, nodes)
     refused = refuses_without(cluster)
     unserved[:, refused] = 1.0
-    return Handover(**added_work(cluster, base_work, work_after_loss), refused=refused, unserved=unserved)
+    return Handover(**added_work(work_before_loss, work_after_loss), refused=refused, unserved=unserved)
 
 
-def added_work(cluster: Cluster, base_work: Work, work_after_loss: list[Work]) -> dict[str, Floats]:
-    """Return the operations of a `Handover`, from the work by shard and that by kind after each loss."""
-    example_shards = cluster._kinds_of_shards[0]
+def added_work(work_before_loss: Work, work_after_loss: list[Work]) -> dict[str, Floats]:
+    """Return the operations of a `Handover`, from the work by kind of shard before and after each loss."""
     return {
-        name: np.stack([getattr(after, name) for after in work_after_loss]) - getattr(base_work, name)[example_shards]
+        name: np.stack([getattr(after, name) for after in work_after_loss]) - getattr(work_before_loss, name)
         for name in ("reads", "writes", "hot_reads")
     }
 

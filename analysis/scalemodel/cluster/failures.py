@@ -5,9 +5,9 @@ from collections.abc import Iterable
 import numpy as np
 
 from .._base.arrays import Bools, Ints
-from .operations import work_by_kind
+from .operations import current_work_by_kind
 from .resources import task_work
-from .routes import MemberWait, refuses, serve
+from .routes import MemberWait, serve
 from .tables import Cluster
 
 SAME_HARM_TOLERANCE = 0.01
@@ -54,13 +54,12 @@ def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
     loads = np.zeros((3, len(cluster.nodes)))
     waits = []
     for share, table in tables:
-        example_shards, kind_of_shard = table._kinds_of_shards
-        up = table.up[example_shards]
-        operations = work_by_kind(table, up, refuses(table))
+        kind_of_shard = table._kinds_of_shards[1]
+        up, operations = current_work_by_kind(table)
         unserved += list(operations.unserved @ np.bincount(kind_of_shard, table.shards.share))
         copies = task_work(table, up, operations, "copy").writes  # these load the network of a leader
         for row, tasks in enumerate((operations.reads, operations.writes, copies)):
-            loads[row] += share * table.on_nodes(tasks.take(kind_of_shard, axis=0))
+            loads[row] += share * table._kinds_on_nodes(tasks)
         waits += _delays_and_needs(table)
     loads /= cluster.nodes.capacity
     concentrations = np.linalg.norm(loads, axis=1)  # higher if a hot key is more likely to land on a busy node

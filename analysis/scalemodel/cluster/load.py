@@ -16,7 +16,7 @@ from .._base.arrays import Bools, Floats, Ints
 from ..streams import stream
 from ..workload import Popularity
 from .extra_failure import ExtraFailure, handover_of, worst_failure
-from .operations import Requests, Work, work
+from .operations import Requests, Work, current_work_by_kind, work
 from .tables import Cluster, Shards
 
 MAX_PLACEMENTS = 400
@@ -246,7 +246,8 @@ def _placed_load(cluster: Cluster, key_table: bytes, placements: int) -> PlacedL
     requests = _split_hot_keys(cluster, Keys(*np.frombuffer(key_table).reshape(3, -1)))
     random_shards = _draw_hot_shards(cluster.shards, placements)[:, : len(requests.shard)]
     hot_shards = np.where(requests.shard < 0, random_shards, requests.shard)
-    loads, hot_key_loads = node_loads(cluster, work(cluster), requests, hot_shards)
+    _, operations = current_work_by_kind(cluster)
+    loads, hot_key_loads = node_loads(cluster, operations, requests, hot_shards)
     return PlacedLoad(requests=requests, hot_shards=hot_shards, loads=loads, hot_key_loads=hot_key_loads)
 
 
@@ -296,10 +297,10 @@ def _placed_profile(
     cluster: Cluster, keys: Keys, placement_count: int, lost: Ints | None, is_eligible: Bools | None
 ) -> Profile:
     """Return the profile of a number of placements, each without its node in `lost`."""
-    base_work = work(cluster)
+    _, operations = current_work_by_kind(cluster)
     inverse_capacity = 1 / cluster.nodes.capacity
     requests, hot_shards, loads, hot_key_loads = _placed_load(cluster, np.array(keys, float).tobytes(), placement_count)
-    unserved = base_work.unserved @ cluster.shards.share
+    unserved = work(cluster).unserved @ cluster.shards.share
     if lost is not None:
         extra_failure = ExtraFailure(cluster, handover_of(cluster), requests, hot_shards)
         loads = extra_failure.shifted(loads, lost)
@@ -308,7 +309,7 @@ def _placed_profile(
     shard_use = limits_used(cluster, requests.hot, requests.others, hot_shards) if cluster.limits else utilisation
     busiest = np.maximum(utilisation.max(axis=1), shard_use.max(axis=1))
     live_nodes = len(cluster.nodes) - (lost is not None) - int(cluster.down.sum())
-    reads, writes = map(cluster.on_nodes, np.array(base_work[:2]) * requests.total_shares[:, None, None])
+    reads, writes = map(cluster._kinds_on_nodes, np.array(operations[:2]) * requests.total_shares[:, None, None])
     hottest_key_members = cluster.shards.members[hot_shards[:, :1]]
     hottest_key_use = (
         (hot_key_loads[:, :1] * inverse_capacity[hottest_key_members]).max(axis=2).mean() if hot_key_loads.size else 0.0
@@ -337,11 +338,15 @@ def _placed_profile(
 
 
 def node_loads(cluster: Cluster, operations: Work, requests: Requests, hot_shards: Ints) -> tuple[Floats, Floats]:
-    """Return the load of each node, ``[placements, nodes]``, and of each hot key, ``[placements, keys, replicas]``."""
+    """Return the load of each node, ``[placements, nodes]``, and of each hot key, ``[placements, keys, replicas]``.
+
+    The operations have a row for each kind of shard.
+    """
+    hot_kinds = cluster._kinds_of_shards[1].take(hot_shards)
     holders = cluster.shards.members.take(hot_shards, axis=0)  # several times as fast as indexing
     loads = _other_key_loads(cluster, operations, requests, len(hot_shards))
     reads, writes = (
-        member_work[:1] if _rows_equal(member_work) else member_work.take(hot_shards, axis=0)
+        member_work[:1] if _rows_equal(member_work) else member_work.take(hot_kinds, axis=0)
         for member_work in (operations.hot_reads, operations.writes)
     )
     hot_key_loads = np.broadcast_to(reads * requests.hot[0][:, None] + writes * requests.hot[1][:, None], holders.shape)
@@ -380,14 +385,14 @@ def limits_used(cluster: Cluster, hot: Floats, others: Floats, hot_shards: Ints)
 
 def _other_key_loads(cluster: Cluster, operations: Work, requests: Requests, placements: int) -> Floats:
     """Return the operations on each node for all keys but the hot ones, ``float64[placements, nodes]``."""
-    mean_loads = cluster.on_nodes(requests.others[0] * operations.reads + requests.others[1] * operations.writes)
+    mean_loads = cluster._kinds_on_nodes(requests.others[0] * operations.reads + requests.others[1] * operations.writes)
     squared_reads, cross_terms, squared_writes = requests.squares
     squared_loads = (
         squared_reads * operations.reads**2
         + cross_terms * operations.reads * operations.writes
         + squared_writes * operations.writes**2
     )
-    variance = cluster.on_nodes(squared_loads) * np.maximum(1 - cluster.held, 0.0)
+    variance = cluster._kinds_on_nodes(squared_loads) * np.maximum(1 - cluster.held, 0.0)
     loads, deviates = _draw_cluster_shares(cluster, placements)
     if cluster.places.shape[1] == 1:  # the nodes of a shard hold the same keys
         deviates = deviates[:, cluster.places[:, 0] // cluster.there.shape[1]]

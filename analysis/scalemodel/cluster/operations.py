@@ -51,10 +51,17 @@ class Work(NamedTuple):
 
 
 @array_cache(maxsize=64)
+def current_work_by_kind(cluster: Cluster) -> tuple[Bools, Work]:
+    """Return which members are up now, and their work, by kind of shard."""
+    up = cluster.up[cluster._kinds_of_shards[0]]
+    return up, work_by_kind(cluster, up, refuses(cluster))
+
+
+@array_cache(maxsize=64)
 def work(cluster: Cluster) -> Work:
     """Sum the operations that clients cause on each member that is up."""
-    example_shards, kind_of_shard = cluster._kinds_of_shards
-    by_kind = work_by_kind(cluster, cluster.up[example_shards], refuses(cluster))
+    kind_of_shard = cluster._kinds_of_shards[1]
+    _, by_kind = current_work_by_kind(cluster)
     reads = by_kind.reads.take(kind_of_shard, axis=0)
     return Work(
         reads=reads,

@@ -23,7 +23,7 @@ from .extra_failure import (
     worst_failure,
 )
 from .load import Profile, band_of, node_loads
-from .operations import Requests, Work, work
+from .operations import Requests, Work, current_work_by_kind, work
 from .tables import Cluster
 
 
@@ -110,7 +110,7 @@ def _requests(profile: Profile, *, is_cold: bool) -> tuple[Requests, Ints]:
 def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
     """Count a task of one request, before `profile.lost` fails: by node, and by replica of the hottest key."""
     cluster = profile.cluster
-    base_work = task_work(cluster, cluster.up, work(cluster), task)
+    base_work = task_work(cluster, *current_work_by_kind(cluster), task)
     loads, hot_key_loads = node_loads(cluster, base_work, *_requests(profile, is_cold=task in COLD_TASKS))
     return np.maximum(loads, 0.0), hot_key_loads[:, :1].sum(axis=1)
 
@@ -118,9 +118,9 @@ def _task_loads(profile: Profile, task: str) -> tuple[Floats, Floats]:
 @array_cache(maxsize=256)
 def _task_handover(cluster: Cluster, task: str) -> dict[str, Floats]:
     """Return how much more often each member does a task when another member fails."""
-    base_work = task_work(cluster, cluster.up, work(cluster), task)
+    base_work = task_work(cluster, *current_work_by_kind(cluster), task)
     work_after_loss = [task_work(cluster, up, operations, task) for up, operations in without_each_member(cluster)]
-    return added_work(cluster, base_work, work_after_loss)
+    return added_work(base_work, work_after_loss)
 
 
 def _extra_failures(tables: TableProfiles, demand: ResourceDemand) -> Iterator[ExtraFailure]:

@@ -337,6 +337,26 @@ class Cluster(ArrayHolder):
         weighted = self.shards.share[:, None] * each
         return np.bincount(self.shards.members.ravel(), weighted.ravel(), len(self.nodes)).astype(np.float64)
 
+    def _kinds_on_nodes(self, each: Floats) -> Floats:
+        """Return `on_nodes` for a value that has a row for each kind of shard."""
+        nodes, cells, shares = self._shares_by_kind
+        return np.bincount(nodes, shares * each.ravel().take(cells), len(self.nodes)).astype(np.float64)
+
+    @cached_property
+    def _shares_by_kind(self) -> tuple[Ints, Ints, Floats]:
+        """Each node and cell of a table by kind of shard, with the share of the keys for which the node is there."""
+        members = self.shards.members
+        example_shards, kind_of_shard = self._kinds_of_shards
+        replicas = members.shape[1]
+        cell_count = len(example_shards) * replicas
+        cells = replicas * kind_of_shard[:, None] + np.arange(replicas)
+        shares = np.repeat(self.shards.share, replicas)
+        if cell_count * len(self.nodes) >= members.size:  # too many kinds to gain from a sum
+            return members.ravel(), cells.ravel(), shares
+        totals = np.bincount((cell_count * members + cells).ravel(), shares).astype(np.float64)
+        nodes, cells = np.divmod(np.arange(len(totals)), cell_count)
+        return nodes, cells, totals
+
     @cached_property
     def places(self) -> Ints:
         """Places in the table of shards where each node stands, ``int64[nodes, most]``; -1 where it has fewer."""

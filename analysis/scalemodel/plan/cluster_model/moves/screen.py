@@ -42,7 +42,7 @@ SCALING_MARGIN = 0.95
 SIZE_FACTOR = 1.25
 """The factor between the sizes that are screened first, so that many machines share them."""
 
-MAX_SCREENED_NODES = 400
+MAX_SCREENED_NODES = 1000
 MAX_SINGLE_SIZES = 16
 """Limits of the screen: the largest size, and the sizes of a layout that say nothing about other sizes."""
 
