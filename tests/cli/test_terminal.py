@@ -87,7 +87,7 @@ def test_the_largest_miss_of_an_overload_is_the_utilisation():
 def test_a_single_miss_is_named_once():
     evaluation = small_plan().evaluate()
     assert len(evaluation.missed) == 1
-    assert "Largest miss" not in str(evaluation)
+    assert str(evaluation).count("Fails") == 1
     assert "FAIL: 1 of 2 situations misses a target" in str(evaluation)
 
 

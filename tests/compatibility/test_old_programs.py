@@ -33,11 +33,10 @@ FREE_FALSE_FAILOVERS = ("configuration.toml').failover()", "configuration.toml')
 CACHE_PAYS = {"cluster.capacity": 11_500, "cluster.nodes": 9}
 """A cache is advised for `small` with these values. With its own, only the free traffic of hits made one pay."""
 
-CACHE_ADVICE = re.compile(r"\bsmall(?=\.(cache_size|cold_cache|optimize|recommend)\()")
+CACHE_ADVICE = re.compile(r"\bsmall(?=\.(cache_size|optimize|recommend)\()")
 
 SET_CACHE_PAYS = " ".join(f"--set {key}={value}" for key, value in CACHE_PAYS.items())
 OVERRIDES_FOR_ADVICE = {
-    "ask cold-cache small.toml --json -o lost=50%": SET_CACHE_PAYS,
     "optimize --json small.toml": SET_CACHE_PAYS,
     "pareto --json small.toml": SET_CACHE_PAYS,
     "evaluate --json passive.toml semisync.toml": "--set rate=4000",

@@ -254,7 +254,7 @@ def test_a_gain_from_hedging_says_that_one_p99_gives_no_shape():
     shape = {"latency.read": {"p50": 0.0006, "p95": 0.0015, "p99": 0.0055}}
     stated = plan.with_values(shape).tail_latency()
     assert stated.faster
-    assert "assumed shape" not in " ".join(stated.reasons)
+    assert "State their percentiles in latency.read" not in " ".join(stated.reasons)
 
 
 @pytest.mark.slow

@@ -215,7 +215,7 @@ def a_question_names_its_guess(answers):
 
 
 def _is_estimate(sentence):
-    return " is an estimate. " in sentence
+    return bool(re.search(r"(This|The advice) assumes ", sentence))
 
 
 def check_passes_an_estimate(answers):

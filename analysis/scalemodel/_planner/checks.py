@@ -226,18 +226,30 @@ def first_failure(missed: Sequence[Check]) -> Check:
 def largest_failure(missed: Sequence[Check]) -> Check:
     """Return the missed check to report: that of the metric and situation with the largest factor above its limit.
 
-    Of misses that are about equal, it is the first. An infinite time has no factor, and yields to its cause, which is
-    an overload or a lost quorum. Of the components of a system, it is the first to fail, for which the others may wait.
-    A check that cannot be measured comes before all others.
+    Of misses that are about equal, it is the first. Of the components of a system, it is the first to fail, for which
+    the others may wait. A check that cannot be measured comes before all others.
     """
     if unmeasured := [check for check in missed if check.met is None]:
         return first_failure(unmeasured)
-    causes = [check for check in missed if check.value != math.inf or check.target.metric.name == "utilisation"]
-    candidates = causes or missed
+    has_overload = any(check.target.metric.name == "utilisation" and (check.value or 0.0) >= 1 for check in missed)
+    candidates = [check for check in missed if not _yields_to_others(check, has_overload=has_overload)] or missed
     largest_factor = max(check.used for check in candidates)
     largest = first_failure([check for check in candidates if EQUAL_MISS_RATIO * check.used >= largest_factor])
     kind = largest.target.metric, largest.situation
     return first_failure([check for check in candidates if (check.target.metric, check.situation) == kind])
+
+
+def _yields_to_others(check: Check, *, has_overload: bool) -> bool:
+    """Return whether a miss is reported only if there is no other, whatever its factor is.
+
+    An infinite latency yields to its cause, which is an overload or a lost quorum. An availability and an endless
+    recovery yield to an overload, because overloaded nodes fail requests without any outage.
+    """
+    metric = check.target.metric
+    is_infinite = check.value == math.inf
+    if metric.at_least or (metric.name == "recovery" and is_infinite):
+        return has_overload
+    return is_infinite and metric.name != "utilisation"
 
 
 def uncovered(model: Measurable) -> list[Situation]:

@@ -87,7 +87,8 @@ class ObservedHits:
         if self.end is not None or self._solved(use, MEMORY_EXPONENT) - self.at(use) < MIN_IGNORED_HITS:
             return ""
         fewest, most = map(format_share, self.band(use))
-        setting = "TTL" if use.size <= self.use.size and use.reads_per_ttl > self.use.reads_per_ttl else "memory"
+        has_more_reads = use.size <= self.use.size and use.reads_per_ttl > self.use.reads_per_ttl
+        setting = "reads per TTL" if has_more_reads else "memory"
         return (
             f"The hit ratio of {format_share(self.at(use))} is a precaution, which counts no gain above "
             f"{MAX_TESTED_FACTOR:g} times the observed {setting}. The likely range is {fewest} to {most}."

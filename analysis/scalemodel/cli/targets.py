@@ -25,7 +25,7 @@ from .plan_values import load_plan, set_option
 def evaluate(paths: tuple[Path, ...], everything: bool, as_json: bool, overrides: dict[str, Any]) -> None:
     """Check whether a plan meets its targets.
 
-    Shows each situation, what fails first and why, and the options for fixing it.
+    Shows each situation, the largest miss and its cause, and the options for fixing it.
     """
     from ..plan import simulate_scenarios
 

@@ -409,7 +409,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return f"Calls between components, and the utilisation of each ({self._drawn_situation.label})"
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Draw the call graph, with each component's utilisation at the first failure, or else at the highest load."""
+        """Draw the call graph, with each component's utilisation at the largest miss, or else at the highest load."""
         situation = self._drawn_situation
         utilisations = {name: self.planned.utilisation(name, situation) for name in self.system.parts}
         return draw(self.title, self.system, utilisations, self.planned.busiest(situation), ax)

@@ -385,7 +385,7 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     def _omissions_hint(self, steps_shown: int, notes_shown: int) -> str:
         hidden_counts = {
-            "later change": len(self._analysis.steps) - steps_shown,
+            "more step": len(self._analysis.steps) - steps_shown,
             "more note": max(len(self._summary_notes) - notes_shown, 0),
         }
         hidden_parts = [counted(count, noun) for noun, count in hidden_counts.items() if count]

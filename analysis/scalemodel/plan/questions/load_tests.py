@@ -148,7 +148,7 @@ def _headline(tests: LoadTestAnalysis) -> str:
     if tests.measured_node is None:
         nodes = "one node" if tests.tested_nodes == 1 else f"{tests.tested_nodes:,} nodes"
         rate = format_count(tests.next_test_rate)
-        return f"Test {nodes} with up to {rate} requests/s, which is the load of the busiest node{tests.when}"
+        return f"Test {nodes} with up to {rate} requests/s, to match the load of the busiest node{tests.when}"
     decision = tests.measured_decision
     if (fix := decision.recommended_fix) is not None:
         consequence = f"the cluster needs {changes_text(decision.words, fix)}"

@@ -252,11 +252,19 @@ class End(Generic[T]):
         Puts any design at this end, or returns it as it is if the guess does not apply to it.
     keys : mapping
         Instead of `vary`, the keys to write into the plan.
+    value : str
+        The value at this end, if the label does not state it.
     """
 
     label: str
     vary: Callable[[T], T] | None = None
     keys: Mapping[str, Any] = FrozenMapping({})
+    value: str = ""
+
+    @property
+    def text(self) -> str:
+        """The label with its value."""
+        return f"{self.label} ({self.value})" if self.value else self.label
 
 
 @dataclass(frozen=True, eq=False)

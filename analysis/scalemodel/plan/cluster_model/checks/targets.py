@@ -357,9 +357,9 @@ MEASURES: Mapping[str, Measure] = {
         of=lambda state, targets: state.stale_reads(targets.stale_after),
     ),
     "availability": Measure(
-        words="availability of the worst-placed key",
+        words="lowest availability of any key",
         target_template="availability per key ≥ {}",
-        breach_template="the availability of the worst-placed key is below {}",
+        breach_template="the availability of some keys is below {}",
         unit="share",
         at_least=True,
         of=lambda state, _: state.uptime,

@@ -73,7 +73,7 @@ def _unchanged(model: Any) -> Any:
 OTHER_ZONES = ClassedMove(moves.ZONES, "nodes move to other zones, and traffic between zones can add latency and cost")
 MORE_REPLICAS = ClassedMove(moves.REPLICAS, "every write goes to more replicas")
 FEWER_REPLICAS = ClassedMove(moves.REPLICAS, "the data has fewer replicas")
-RESIZED_CACHE = ClassedMove(moves.CACHE.classed("resize"), "the hit ratio of another size is an estimate")
+RESIZED_CACHE = ClassedMove(moves.CACHE.classed("resize"), "the hit ratio of the resized cache is an estimate")
 REPARTITIONING = ClassedMove(moves.PARTITIONS, "the data must be repartitioned")
 MORE_LOG_PARTITIONS = ClassedMove(
     moves.PARTITIONS.classed("resize"), "keys move to other partitions, which breaks their order once"

@@ -284,16 +284,18 @@ def _safer_writes(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
     if one.durable_levels > other.durable_levels:
         loses_both = other.writes_lost_with == "zone" and one.writes_lost_with is None
         level = "zone or region" if loses_both else other.writes_lost_with
-        yield Advantage(f"no data loss if a {level} fails", f"a {level} failure can lose acknowledged writes")
+        failure = f"a {level} failure"
+        yield Advantage(f"protection against data loss from {failure}", f"{failure} can lose acknowledged writes")
     elif one.min_durable_levels > other.min_durable_levels:
-        level = LEVELS[other.min_durable_levels]
-        gain = "no data loss" if level == "node" else f"no data loss if a {level} fails"
+        failure = f"a {LEVELS[other.min_durable_levels]} failure"
         yield Advantage(
-            f"{gain} while replicas lag", f"a {level} failure can lose acknowledged writes while replicas lag"
+            f"protection against data loss from {failure} while replicas lag",
+            f"{failure} can lose acknowledged writes while replicas lag",
         )
     elif (one.min_write_copies, one.write_copies) > (other.min_write_copies, other.write_copies):
         copies = other.min_write_copies if one.min_write_copies > other.min_write_copies else other.write_copies
-        yield Advantage(f"no data loss if {copies} nodes fail", f"{copies} node failures can lose acknowledged writes")
+        failures = f"{copies} node failures"
+        yield Advantage(f"protection against data loss from {failures}", f"{failures} can lose acknowledged writes")
 
 
 def survival_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:

@@ -48,6 +48,8 @@ TRIAL_OBJECTS = 1_000_000
 
 FORMULA_HITS = "from a formula that can be off by tens of percentage points"
 
+HALF_THE_DOWNTIME = "half the downtime"
+
 MIN_BAND_WIDTH = 1e-6
 """Below this width of its band, a hit ratio is the observed one."""
 
@@ -260,9 +262,10 @@ def _page_cache(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
         is_uniform = _has_default_popularity(model, stated)
         larger_cache = partial(_with_page_cache, factor=1 + PAGE_CACHE_UNCERTAINTY, skewed=is_uniform)
         smaller_cache = partial(_with_page_cache, factor=1 - PAGE_CACHE_UNCERTAINTY, skewed=False)
+        skew = " and skewed keys" if is_uniform else ""
         yield Variation(
             "page_cache",
-            End("more hits in the page cache", larger_cache),
+            End(f"a page cache that is {format_share(PAGE_CACHE_UNCERTAINTY)} larger{skew}", larger_cache),
             uncapped if caps else End("a page cache of half that size", smaller_cache),
             premise=capped_premise if caps else "",
             value=capped_value if caps else f"a page cache of {format_share(PAGE_CACHE_SHARE)} of the memory",
@@ -321,8 +324,8 @@ def band_variation(with_hits: Callable[..., T], observed: ObservedHits, use: Cac
     value = f"{format_share(observed.at(use))}, likely {format_share(fewest)} to {format_share(most)}"
     return Variation(
         "hit_ratio",
-        End("the highest likely hit ratio", partial(with_hits, end="most hits")),
-        End("the lowest likely hit ratio", partial(with_hits, end="fewest hits")),
+        End("the highest likely hit ratio", partial(with_hits, end="most hits"), value=format_share(most)),
+        End("the lowest likely hit ratio", partial(with_hits, end="fewest hits"), value=format_share(fewest)),
         value=value if most - fewest > MIN_BAND_WIDTH else "",
         subject="the new hit ratio",
         premise="that the hit ratio changes with the memory as in typical caches",
@@ -460,7 +463,7 @@ def _contention(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     if stated("latency.contention") is not None or not contention or not is_known:
         return
     low = End(
-        "a latency that does not rise before saturation", partial(_with_contention, contention=min(CONTENTION_RANGE))
+        "the same latency at any load below saturation", partial(_with_contention, contention=min(CONTENTION_RANGE))
     )
     high = End(
         f"{1 + max(CONTENTION_RANGE):g} times the idle latency at 50% utilisation",
@@ -486,7 +489,9 @@ def _risks(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
         more = partial(
             _with_downtime, levels=tuple(guessed), node_factor=DOWNTIME_UNCERTAINTY, factor=DOWNTIME_UNCERTAINTY
         )
-        yield downtime_variation(less, more, guessed)
+        less_label = "a fifth of the downtime of nodes" if "node" in guessed else HALF_THE_DOWNTIME
+        less_label += " and half that of zones" if guessed.keys() >= {"node", "zone"} else ""
+        yield downtime_variation(End(less_label, less), more, guessed)
     if stated("risks.failovers_per_year") is None and has_failovers(model.design):
         yield failover_variation(_with_failovers, risks.failovers_per_year)
 
@@ -496,17 +501,12 @@ def guessed_downtimes(down: Mapping[str, T], stated: Stated) -> dict[str, T]:
     return {level: share for level, share in down.items() if level not in (stated("risks.down") or ())}
 
 
-def downtime_variation(less: Callable[[T], T], more: Callable[[T], T], down: Mapping[str, object]) -> Variation[T]:
+def downtime_variation(less: End[T], more: Callable[[T], T], down: Mapping[str, object]) -> Variation[T]:
     """Return the variation of the downtime, given the share of the time that a node and a zone are down."""
     shares = (
         f"{format_share(share)} for a {level}" for level, share in down.items() if isinstance(share, float) and share
     )
-    variation = Variation(
-        "downtime",
-        End("a fifth of the downtime of nodes" if "node" in down else "half the downtime", less),
-        End("twice the downtime", more),
-        listed(shares),
-    )
+    variation = Variation("downtime", less, End("twice the downtime", more), listed(shares))
     if len(down) > 1:
         return variation
     (level,) = down

@@ -18,7 +18,7 @@ from ..state.state import NEGLIGIBLE_SHARE, Model, State
 
 REASSIGNMENT = "Kafka moves no partitions by itself, so also reassign them, and check that the leaders are even."
 
-AFTER_RETURN = "That is when the lost brokers are back, but do not lead yet."
+AFTER_RETURN = "That is when the lost brokers are back, but lead no partitions yet."
 
 MIN_EXPIRED_SHARE = 0.01
 """Share of the stored bytes from which the size of a segment is named as an assumption."""
@@ -65,7 +65,7 @@ def return_text(cluster: MeasuredCluster) -> str:
         return ""
     return (
         f"The busiest broker is at {use_when_down} {situation.when}, and at {use_after_return} when the lost brokers "
-        "are back but do not lead yet. The target applies to the higher figure."
+        "are back but lead no partitions yet. The target applies to the higher figure."
     )
 
 

@@ -167,9 +167,10 @@ class ClusterWording:
             format_count(multiple * workload.load.mean()) for multiple in (max_load, situation.load)
         )
         limit_clause = f"{fails(situation)}: {self._reached(check.target)}"
+        unit = "messages/s (in + out)" if self.cluster.design.placing.sequential else "requests/s"
         if max_rate_text == required_rate_text:
-            return f"{limit_clause} just below the load of {required_rate_text} requests/s."
-        return f"{limit_clause} at {max_rate_text} requests/s, below the required {required_rate_text}."
+            return f"{limit_clause} just below the load of {required_rate_text} {unit}."
+        return f"{limit_clause} at {max_rate_text} {unit}, below the required {required_rate_text}."
 
     def _causes(self, check: Check) -> Iterator[str]:
         cluster = self.cluster

@@ -22,9 +22,8 @@ def outcome_clauses(
     elif situation_count:
         clauses.append(f"{situation_count:,} of {total} {'misses' if situation_count == 1 else 'miss'} a target")
     elif not missed:
-        clauses.append(f"{'targets met' if has_targets else 'no overload'} in {total}")
+        checked = {1: "the only situation", 2: "both situations"}.get(binding_count, f"all {total}")
+        clauses.append(f"targets are met in {checked}" if has_targets else f"the load is served in {checked}")
     if uncovered:
-        follows_count = situation_count or not missed
-        amount = f"{len(uncovered):,} more" if follows_count else counted(len(uncovered), "situation")
-        clauses.append(f"requests fail in {amount}")
+        clauses.append(f"requests fail in {counted(len(uncovered), 'situation')} without targets")
     return clauses

@@ -33,7 +33,7 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
 
 
 def _cluster_end(end: End[Model]) -> End[ClusterModel]:
-    return End(end.label, end.vary and partial(_varied, end.vary), end.keys)
+    return End(end.label, end.vary and partial(_varied, end.vary), end.keys, end.value)
 
 
 def _varied(vary: Callable[[Model], Model], cluster: ClusterModel) -> ClusterModel:

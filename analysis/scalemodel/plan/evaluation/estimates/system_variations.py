@@ -18,6 +18,7 @@ from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import (
     CHEAPER_CPU,
     DEARER_CPU,
+    HALF_THE_DOWNTIME,
     End,
     Stated,
     Variation,
@@ -112,7 +113,8 @@ def _together(variations: Mapping[str, Variation[Part]]) -> Variation[SystemMode
         ends = {name: variation.ends[first.ends.index(first_end)] for name, variation in variations.items()}
         changes = {name: end.vary for name, end in ends.items() if end.vary is not None}
         keys = {key: value for end in ends.values() for key, value in end.keys.items()}
-        return End(first_end.label, partial(_varied, changes) if changes else None, keys)
+        end_values = dict.fromkeys(end.value for end in ends.values() if end.value)
+        return End(first_end.label, partial(_varied, changes) if changes else None, keys, ", ".join(end_values))
 
     values = dict.fromkeys(variation.value for variation in variations.values() if variation.value)
     keys = {name: variation.key for name, variation in variations.items()}
@@ -130,7 +132,7 @@ def _shared_downtime(down: Mapping[str, float], of_stores: Variation[SystemModel
     """Return the variation of the downtime that all components have, together with that of the stores."""
     less = partial(_with_downtime, tuple(down), 1 / DOWNTIME_UNCERTAINTY, of_stores.favourable if of_stores else None)
     more = partial(_with_downtime, tuple(down), DOWNTIME_UNCERTAINTY, of_stores.adverse if of_stores else None)
-    return downtime_variation(less, more, down)
+    return downtime_variation(End(HALF_THE_DOWNTIME, less), more, down)
 
 
 def _with_downtime(
@@ -192,7 +194,7 @@ def _system_key(part: Part, key: str) -> str:
 
 def _store_end(part: Part, end: End[Model]) -> End[Part]:
     keys = {_system_key(part, key): value for key, value in end.keys.items()}
-    return End(end.label, end.vary and partial(_with_varied_store, end.vary), keys)
+    return End(end.label, end.vary and partial(_with_varied_store, end.vary), keys, end.value)
 
 
 def _speed_text(part: Part) -> str:

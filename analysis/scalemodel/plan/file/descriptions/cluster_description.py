@@ -9,10 +9,9 @@ from typing import Any, Self
 from ...._base import check as _check
 from ...._base.reprs import summarised
 from ...._planner.interface import Change
-from ....display import format_bytes, format_count, format_share, format_time
+from ....display import format_count, format_share, format_time
 from ....errors import BAD_INPUT, InputError
 from ....stores.any_store import CONTENTION_KEY
-from ....units import MB
 from ....workload import Workload
 from ...cluster_model.checks.targets import Targets, inverted_target_warnings
 from ...cluster_model.design.calibration import Calibration
@@ -247,8 +246,6 @@ class ClusterDescription(BaseDescription):
         if len(design.regions) > 1:
             zones_text += f" in each of {', '.join(design.regions)}"
         cache_text = "" if design.cache is None else f", cache of {cache_size_text(design.cache)}"
-        if design.cache is not None and design.cache.by == "bytes":
-            cache_text = f", cache of {format_bytes(design.cache.size, decimal=design.cache.size % MB == 0)}"
         machine_text = f" of {design.machine}" if design.machine else ""
         nodes_text = f"{counted(design.nodes, 'node')}{machine_text} in {zones_text}"
         nodes_text += f", {format_count(design.capacity)} operations/s each"

@@ -67,9 +67,12 @@ class CacheAnalysis(CacheSearch):
     # ---- the decision
 
     @property
+    def _uncached_cost(self) -> float:
+        return math.inf if self.without_cache is None else self.without_cache.cost
+
+    @property
     def _is_cheaper_than_no_cache(self) -> bool:
-        uncached_cost = math.inf if self.without_cache is None else self.without_cache.cost
-        return self.best.cost < MAX_COST_RATIO * uncached_cost
+        return self.best.cost < MAX_COST_RATIO * self._uncached_cost
 
     @cached_property
     def cheaper_fix(self) -> Fix[ClusterModel] | None:
@@ -114,6 +117,12 @@ class CacheAnalysis(CacheSearch):
         if cache_is_priced and saves_little and decision.holds and decision.lasts_horizon:
             return None
         return fix if holds_with(self.plan, fix.change) else None
+
+    @property
+    def fix_with_cheapest_cache(self) -> Fix[ClusterModel] | None:
+        """For a plan without a cache: the proposed change, or else a cache that saves too little to be advised."""
+        saves_little = not self._is_cheaper_than_no_cache and self.best.cost < self._uncached_cost
+        return self.best_cache.search.recommended if saves_little else self.proposed_fix
 
     @property
     def proposed_fix_is_optional(self) -> bool:

@@ -127,7 +127,7 @@ def _total_cost_text(sizing: CacheAnalysis) -> str:
         return ""
     uncached = None if sizing.has_unknown_load else sizing.without_cache
     need = _need_without_cache(sizing) if uncached is None else f"the plan costs {_cost_text(sizing, uncached)}"
-    with_cache = f"A cache of {sizing.size_label(best.objects)} brings the total to {_cost_text(sizing, best)}."
+    with_cache = f"With a cache of {sizing.size_label(best.objects)}, the plan costs {_cost_text(sizing, best)}."
     text = joined("" if sizing.advises_cache else with_cache, f"Without a cache, {need}.", _horizon_text(sizing))
     return Detail(text) if sizing.advises_cache and uncached is not None else text  # the table has both costs
 
@@ -146,7 +146,7 @@ def _horizon_text(sizing: CacheAnalysis) -> str:
     """Say that the node counts allow for future load. Empty if the load does not grow."""
     fix = sizing.best_cache.search.recommended
     clause = "" if fix is None else horizon_clause(sizing.decision, fix)
-    return f"The {sizing.backend_units} are sized {clause}. Network charges are for today's load." if clause else ""
+    return f"The {sizing.backend_units} are sized {clause}. Usage charges are for today's load." if clause else ""
 
 
 def _resize_text(sizing: CacheAnalysis) -> str:
@@ -158,8 +158,8 @@ def _resize_text(sizing: CacheAnalysis) -> str:
         return f"At peak, the current cache has an estimated hit ratio of {hits_now}."
     half, twice = map(sizing.peak_with_resized_cache, (0.5, 2.0))
     node_text = (
-        f"The busiest node would be {format_share(half.utilisation.median)} utilised with half, "
-        f"and {format_share(twice.utilisation.median)} with twice as much."
+        f"With today's nodes all up, the busiest is {format_share(half.utilisation.median)} utilised with half the "
+        f"memory, and {format_share(twice.utilisation.median)} with twice as much."
     )
     return joined(
         f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
@@ -200,16 +200,14 @@ def gist(sizing: CacheAnalysis) -> Gist:
     if sizing.proposed_fix is not None:
         return Gist("remove", "the plan is cheaper without its cache")
     if sizing.has_observed_hits:
-        return Gist("keep", "another cache size does not pay off") if meets_targets else verdict_gist(sizing)
+        return Gist("keep", "no other cache size is clearly cheaper") if meets_targets else verdict_gist(sizing)
     hit_ratio = sizing.small_cache_hit_ratio
     clause = (
         f"a cache of {format_share(SMALL_CACHE_SHARE)} of the objects serves {format_share(hit_ratio)} of the reads"
     )
     if meets_targets:
         return Gist("keep", clause, hit_ratio)
-    return Gist(
-        ("fails", sizing.pays or sizing.without_cache is None), f"the plan misses its targets ({clause})", hit_ratio
-    )
+    return Gist(("fails", sizing.pays or sizing.without_cache is None), "the plan misses its targets", hit_ratio)
 
 
 def assumptions(sizing: CacheAnalysis) -> list[Note]:
@@ -230,6 +228,6 @@ WORDING = AnswerWording(
     findings,
     gist,
     assumptions,
-    change_heading=lambda sizing: "Final change" if sizing.must_measure_before_downsizing else "Change",
+    change_heading=lambda sizing: "Change after measuring" if sizing.must_measure_before_downsizing else "Change",
     names_verdict_fix=lambda _: False,
 )

@@ -159,11 +159,11 @@ def _with_checked_cache(sizing: CacheSize, lost: float, plan: ClusterDescription
 
 
 def _with_advised_cache(sizing: Result, lost: float) -> Result:
-    """Answer for a plan without a cache, assuming the cache that `cache_size` advises."""
+    """Answer for a plan without a cache, assuming the cache with which `cache_size` finds the lowest cost."""
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
         return DoesNotApply(plan, "the plan has no cache", instead="headroom")
-    if (fix := sizing._analysis.proposed_fix) is None:
+    if (fix := sizing._analysis.fix_with_cheapest_cache) is None:
         return DoesNotApply(
             plan, "the plan has no cache, and none is worth its cost", instead="cache-size", _rests_on_guess=True
         )

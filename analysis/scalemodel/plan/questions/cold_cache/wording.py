@@ -50,9 +50,10 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
     if analysis.survives:
         wait = format_time(warm_up.longest_wait)
         return f"The nodes recover from {loss}, but are overloaded {duration}, and reads wait up to {wait}"
-    safe_share = format_share(math.floor(100 * warm_up.most_lost) / 100)
     effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
-    return f"Restart the cache in batches of well under {safe_share}: {effect}"
+    if safe_percent := math.floor(100 * warm_up.most_lost):
+        return f"Restart the cache in batches of well under {format_share(safe_percent / 100)}: {effect}"
+    return f"Warm the cache before it takes traffic: {effect}"
 
 
 def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:

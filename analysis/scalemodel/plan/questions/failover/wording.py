@@ -83,7 +83,7 @@ def _timers_text(failover: FailoverAnalysis) -> str:
     current = failover.election
     if current is None:
         return ""
-    basis = f"if each needless failover disrupts the clients for {format_time(failover.disruption)}"
+    basis = f"if each false failover disrupts the clients for {format_time(failover.disruption)}"
     if (advised := failover.advised_election) is None:
         timeout = format_time(timeout_of(current))
         return f"Keep the election timeout of {timeout}. No other timers clearly cut the downtime, {basis}."

@@ -97,7 +97,7 @@ def gist(balance: BalanceAnalysis) -> Gist:
     if change := change_gist(balance):
         return change
     if balance.is_only_assumed_even:
-        return Gist("unknown", "the node list has no ownership")
+        return Gist("unknown", "the node list does not say how much data each node owns")
     if balance.is_even:
         return Gist("even", _excess_clause(balance))
     return Gist("hot keys" if balance.is_due_to_hot_keys else "uneven", _excess_clause(balance), balance.excess)

@@ -64,7 +64,7 @@ class Layout:
     def __str__(self) -> str:
         """Describe the layout: "3 replicas in 3 zones", or "a primary and 1 standby in 2 zones"."""
         if isinstance(self.held, str):  # the regions have different replica counts
-            return f"{self.held} replicas over the regions, with {counted(self.zones, 'zone')} each"
+            return f"{self.held} replicas in regions of {counted(self.zones, 'zone')}"
         replicas = counted(self.replicas, "replica")
         zones = counted(self.zones, "zone")
         has_several_regions = len(self.design.held) > 1
@@ -77,7 +77,7 @@ class Layout:
             }
             members = listed(["a primary", *(counted(count, role) for role, count in roles.items() if count)])
             replicas = members if is_unsharded else f"{members} per shard, on nodes"
-        return f"{replicas} in each region, with {zones} each" if has_several_regions else f"{replicas} in {zones}"
+        return f"{replicas} in each region of {zones}" if has_several_regions else f"{replicas} in {zones}"
 
 
 def _has_standbys(design: Design) -> bool:

@@ -6,7 +6,7 @@ from ....units import years
 from ...cluster_model.checks import targets
 from ...cluster_model.wording.availability_wording import downtime_inputs_text, replica_setting_cause
 from ...values.shape import Essential
-from ...values.text import digits_near, joined, sentence
+from ...values.text import counted, digits_near, joined, sentence
 from ..advice import AnswerWording, resize_clause
 from ..answer_estimates import Gist
 from .analysis import FULL_OUTAGE, LayoutAnalysis
@@ -56,7 +56,7 @@ def _availability_clause(analysis: LayoutAnalysis) -> str:
 
 
 def _availability_name(analysis: LayoutAnalysis) -> str:
-    return "the availability" if _places_keys_alike(analysis) else "the availability of the worst-placed key"
+    return "the availability" if _places_keys_alike(analysis) else "the lowest availability of any key"
 
 
 def _places_keys_alike(analysis: LayoutAnalysis) -> bool:
@@ -76,9 +76,9 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     target = "The target" if analysis.has_target else "A typical target"
     misses_clearly = current.down >= 1.01 * allowed  # a narrower miss needs more digits to differ from the target
     digits = 3 if misses_clearly else max(availability_digits(analysis, current), 3)
-    subject = "the cluster is" if _places_keys_alike(analysis) else "the key whose replicas are the least spread out is"
+    subject = "the cluster is down for" if _places_keys_alike(analysis) else "a key is down for up to"
     return (
-        f"Today, {subject} down for {yearly_downtime_text(current.down, digits)} per year. "
+        f"Today, {subject} {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
     )
 
@@ -96,7 +96,8 @@ def _risks_text(analysis: LayoutAnalysis) -> str:
     """State the availability while a zone is down, or a node if there is only one zone."""
     failure, unavailability = analysis.unavailability_by_failure[-1]
     is_outage = unavailability > FULL_OUTAGE
-    effect = "some keys are unavailable" if is_outage else f"the availability is {availability_text(unavailability)}"
+    availability = f"{_availability_name(analysis)} is {availability_text(unavailability)}"
+    effect = "some keys are unavailable" if is_outage else availability
     surprise = _surprise_text(analysis)
     text = joined(f"While {failure} is down, {effect}.", replica_setting_cause(analysis.current.design), surprise)
     return Essential(text) if is_outage or isinstance(surprise, Essential) else text
@@ -108,14 +109,14 @@ def _surprise_text(analysis: LayoutAnalysis) -> str:
     if layout is None:
         return ""
     if analysis.gains_by_single_copy_writes(layout):
-        count = layout.design.replicas
-        return Essential(f"With {count} replicas, the downtime is lower only because a write may then be on one alone.")
+        replicas = counted(layout.design.replicas, "replica")
+        return Essential(f"With {replicas}, the downtime is lower only because one replica may acknowledge a write.")
     if not analysis.newly_fails_with_zone(layout):
         return ""
     cause = "they would lose their quorum when a single zone fails"
     if layout.design.tables.majority == "leaders":
         cause = "one zone would hold at least half of the primaries, and a failover needs a majority"
-    return f"With {layout}, the worst-placed keys would have more downtime, because {cause}."
+    return f"With {layout}, some keys would have more downtime, because {cause}."
 
 
 def gist(analysis: LayoutAnalysis) -> Gist:

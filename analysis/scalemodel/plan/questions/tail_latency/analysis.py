@@ -45,6 +45,9 @@ from ..subject_search import cached_by_identity, nodes_alone
 IDLE_SHARE = 1e-6
 """The share of the peak load that stands for an idle cluster, in which no request queues."""
 
+MIN_GAIN_FOR_ADVICE = 0.03
+"""The share of the p99 that speculative reads must save to be advised where no target needs them."""
+
 MAX_P99_SHARE_OVER_BUDGET = 2 / 3
 """A hedge beyond the load budget is mentioned if its p99 is at most this share of the best p99 within the budget."""
 
@@ -256,6 +259,8 @@ class TailAnalysis(SubjectAnalysis):
             return False
         if not (self.decision.holds and self.hedge_is_faster):
             return False
+        if self.hedged_read_p99 > (1 - MIN_GAIN_FOR_ADVICE) * p99_of(self.unhedged, "read"):
+            return False
         cluster = self._hedged_cluster
         load_targets = [
             target for target in cluster.targets if target.metric.per_situation and not target.metric.yearly
@@ -282,7 +287,7 @@ class TailAnalysis(SubjectAnalysis):
         best_p99_within_budget = choices.seconds(choices.best)
         if p99 > MAX_P99_SHARE_OVER_BUDGET * best_p99_within_budget:
             return None
-        budget = math.ceil(100 * choices.extra_load[quantile]) / 100
+        budget = math.ceil(round(100 * choices.extra_load[quantile], 6)) / 100
         return OverBudgetHedge(budget, p99_of(self._peak_with_hedge(hedge_delay(self.unhedged, budget)), "read"))
 
 

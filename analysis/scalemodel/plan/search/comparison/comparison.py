@@ -68,8 +68,8 @@ MAX_SUMMARY_LINES = 6
 MAX_GAINS_IN_SUMMARY = 3
 
 LEGEND = (
-    "p99 is at peak load. Failures are survived if every key keeps its quorum, and tolerated if all targets are met at "
-    "peak. Lost writes are acknowledged ones, and the lower end of their range applies while replicas lag. "
+    "p99 is at peak load. A failure is survived if every key keeps its quorum, and tolerated if all targets are met "
+    "at peak. Only acknowledged writes count as lost. Fewer failures can lose them while replicas lag. "
     "Headroom is how much the load can grow before a target is missed."
 )
 
