@@ -5,6 +5,7 @@ import json
 import re
 import tomllib
 from collections import defaultdict
+from functools import partial
 
 import pytest
 from compatibility import answers, promises, returned, tables
@@ -44,6 +45,12 @@ OVERRIDES_FOR_ADVICE = {
 }
 """Commands whose recorded fields belong to a cache or to fewer nodes, which are now advised at other values."""
 
+WITHDRAWN_ADVICE = re.compile(
+    r"(\.change\.(cache|cluster\.nodes) is gone|has the column cache|has an empty cache|has cost of cache|has hit ratio"
+    r"|has load while it is empty|has time to nine tenths of the hits|cache_size\(\)\.cost is null, and was number)$"
+)
+"""What those calls may lack with their recorded values, because it describes a change that is no longer advised."""
+
 UNLISTED = {
     "display": "MAX_TITLE_WIDTH MOST_ROWS TITLE",
     "failures": "Chance FAILOVERS_PER_YEAR LIKELY_UP USUAL_NODE USUAL_ZONE",
@@ -67,6 +74,21 @@ def program(release, programs):
 
 def with_paying_cache(expression):
     return CACHE_ADVICE.sub(f"small.with_values({CACHE_PAYS})", expression)
+
+
+def faults_of(check, call, call_with_advice):
+    """Check a recorded call. If its advice is withdrawn, check the parts of that advice with the second call."""
+    faults = list(check(call))
+    if call_with_advice == call:
+        return faults
+    return [*(fault for fault in faults if not WITHDRAWN_ADVICE.search(fault)), *check(call_with_advice)]
+
+
+def command_faults(then, line):
+    now = answers.run(line)
+    yield from (f"{line}: {each}" for each in answers.missing(then.get("json", ""), now.get("json", "")))
+    if now["status"] != then["status"]:
+        yield f"{line} ends with {now['status']}, and did with {then['status']}"
 
 
 @releases_with("names.txt")
@@ -109,10 +131,8 @@ def test_tables_have_their_columns(release):
 def test_commands_end_as_they_did_and_print_the_same_fields(release):
     broken = []
     for line, then in json.loads((release / "commands.json").read_text(encoding="utf-8")).items():
-        now = answers.run(f"{line} {OVERRIDES_FOR_ADVICE.get(line, '')}")
-        broken += [f"{line}: {each}" for each in answers.missing(then.get("json", ""), now.get("json", ""))]
-        if now["status"] != then["status"]:
-            broken.append(f"{line} ends with {now['status']}, and did with {then['status']}")
+        with_advice = f"{line} {OVERRIDES_FOR_ADVICE[line]}" if line in OVERRIDES_FOR_ADVICE else line
+        broken += faults_of(partial(command_faults, then), line, with_advice)
     assert not broken, "\n".join(broken)
 
 
@@ -121,12 +141,11 @@ def test_commands_end_as_they_did_and_print_the_same_fields(release):
 def test_returned_objects_have_their_attributes_and_methods(release, program):
     recorded = (release / "returned.json").read_text(encoding="utf-8")
     recorded = recorded.replace(*CORRECTED_HEADING).replace(*FIX_FOR_TODAY).replace(*FREE_FALSE_FAILOVERS)
-    broken = [
-        fault
-        for expression, members in json.loads(recorded).items()
-        for member, then in members.items()
-        for fault in returned.broken(program, with_paying_cache(expression + member), then)
-    ]
+    broken = []
+    for expression, members in json.loads(recorded).items():
+        for member, then in members.items():
+            call = expression + member
+            broken += faults_of(partial(returned.broken, program, then=then), call, with_paying_cache(call))
     assert not broken, "\n".join(broken)
 
 
@@ -137,7 +156,7 @@ def test_formatted_tables_have_their_columns(release, program):
     recorded = recorded.replace(*CORRECTED_HEADING)
     gone = []
     for expression, columns in json.loads(recorded).items():
-        gone += tables.missing(program, with_paying_cache(expression), columns)
+        gone += faults_of(partial(tables.missing, program, columns=columns), expression, with_paying_cache(expression))
     assert not gone, "\n".join(gone)
 
 
