@@ -1,5 +1,7 @@
 """Sentences that once misled their readers: each names the cause, the unit or the assumed value."""
 
+import re
+
 import pytest
 
 from scalemodel.errors import InputError
@@ -48,7 +50,7 @@ OBSERVED = {"rate": 3_000, "nodes": 2, "machine": "m6i.2xlarge", "hits": "80%"}
 
 def test_a_longer_ttl_is_not_called_more_memory():
     plan = Plan.of(**PAGES, cache={"ttl": "5 min"}, observed=OBSERVED | {"cache": {"ttl": "2 s"}})
-    assert "no gain above 4 times the observed TTL" in one_line(plan.evaluate())
+    assert "no gain above 4 times the observed reads per TTL" in one_line(plan.evaluate())
 
 
 def test_a_first_ttl_may_be_recorded_as_not_set_in_the_observation():
@@ -67,3 +69,33 @@ def test_a_copy_in_a_second_region_is_a_gain():
     spread = ledger.with_values({"cluster.regions": {"eu-west-1": 2, "eu-central-1": 1}, "cluster.zones": 2})
     reasons = " ".join(compare({"one region": ledger, "two regions": spread}).reasons)
     assert "a region failure loses only the latest writes" in reasons
+
+
+BUSY_RING = {"system": "cassandra", "workload": {"rate": 30_000, "peak": 2}}
+
+
+def test_an_overload_leads_a_verdict_before_a_missed_availability():
+    evaluation = Plan.of(
+        **BUSY_RING,
+        cluster={"nodes": 6, "zones": 3, "capacity": 15_000},
+        targets={"utilisation": "70%", "availability": "99.999%"},
+    ).evaluate()
+    assert {"utilisation", "availability"} <= {check.target.metric.name for check in evaluation.missed}
+    assert "the busiest node reaches its 70% limit" in evaluation.finding
+
+
+def test_an_endless_recovery_leads_a_verdict_before_a_narrow_miss():
+    evaluation = Plan.of(
+        **BUSY_RING,
+        cluster={"nodes": 12, "zones": 3, "capacity": 15_000},
+        clients={"timeout": "1 s", "attempts": 3},
+        targets={"utilisation": "66%", "recovery": "1 min"},
+    ).evaluate()
+    assert {check.target.metric.name for check in evaluation.missed} == {"utilisation", "recovery"}
+    assert "recovery" in evaluation.finding
+
+
+def test_the_short_table_of_levels_marks_those_with_weaker_guarantees():
+    text = str(Plan.of(**BUSY_RING, cluster={"nodes": 12, "zones": 3, "capacity": 15_000}).consistency())
+    assert re.search(r"^LOCAL_ONE .* weaker +met$", text, re.MULTILINE)
+    assert re.search(r"\(now\) .* kept +met$", text, re.MULTILINE)

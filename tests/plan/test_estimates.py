@@ -48,7 +48,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     evaluation = plan.evaluate()
     assert evaluation.title == "This plan: meets its targets (the advice is an estimate)"
     assert evaluation.paragraphs[0].endswith(
-        "With three times the default CPU time, the smaller size is not enough. "
+        "With three times the default CPU time, the cheaper option is not enough. "
         "Measure the CPU time per request (observed.cpu)."
     )
     (note,) = notes_with(plan, "µs per read")

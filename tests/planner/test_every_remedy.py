@@ -1,6 +1,7 @@
 """The verdict's search knows each remedy that a question names: hedges, weaker reads, and other cache sizes."""
 
 import random
+import re
 from types import SimpleNamespace
 
 import pytest
@@ -113,8 +114,8 @@ def test_an_existing_cache_is_resized_where_that_costs_less_than_nodes():
     evaluation = plan.evaluate()
     assert plan.with_values(larger).evaluate().cost - evaluation.cost == pytest.approx(2_400, rel=0.03)
     assert plan.cache_size().change == plan.optimize().change == evaluation.recommended.change == larger
-    assert "the hit ratio of another size is an estimate" in evaluation.recommended.tradeoffs
-    assert "With the lowest likely hit ratio, the recommended option is not enough" in evaluation.verdict
+    assert "the hit ratio of the resized cache is an estimate" in evaluation.recommended.tradeoffs
+    assert re.search(r"With the lowest likely hit ratio \([\d.]+%\), the recommended option is not", evaluation.verdict)
 
 
 def slow_reads(seed):

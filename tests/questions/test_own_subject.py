@@ -47,8 +47,7 @@ def test_a_passing_availability_shows_the_downtime_that_misses_it():
     """Two of three replicas that are each down 1% of the time are down together 0.03% of the time."""
     caveat = example("baskets").replicas_and_zones().reasons[0]
     assert (
-        "With twice the downtime, the availability of the worst-placed key is 99.969% and the plan needs 5 replicas"
-        in caveat
+        "With twice the downtime, the lowest availability of any key is 99.969% and the plan needs 5 replicas" in caveat
     )
 
 
@@ -87,7 +86,7 @@ def test_the_headroom_names_a_past_peak_that_exceeds_it():
 @pytest.mark.parametrize(
     ("name", "figure"),
     [
-        ("availability", "availability of the worst-placed key is 99.99"),
+        ("availability", "lowest availability of any key is 99.99"),
         ("Replication factor", "3 replicas"),
         ("hit_rate", "has a hit ratio of"),
         ("quorum-latency", "reads and writes have a p99 of"),

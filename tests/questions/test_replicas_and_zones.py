@@ -80,7 +80,7 @@ def test_more_downtime_with_more_replicas_is_explained():
         answer = Plan.of(system=system, **tables).replicas_and_zones()
         downtime = answer.to_frame().set_index(["replicas", "zones"])["downtime_minutes"]
         assert (downtime[5, 3] > downtime[3, 3]) == is_worse
-        assert ("With 5 replicas in 3 zones, the worst-placed keys" in answer.reasons[-1]) == is_worse
+        assert ("With 5 replicas in 3 zones, some keys" in answer.reasons[-1]) == is_worse
 
 
 def test_the_most_frequent_cause_comes_first():
@@ -98,7 +98,7 @@ def test_uneven_replicas_are_listed_by_region():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     cluster = {"regions": {"a": 3, "b": 1}, "capacity": 10_000, "round_trips": trips}
     answer = Plan.of(system="postgresql", workload={"rate": 100}, cluster=cluster).replicas_and_zones()
-    assert answer.decision.startswith("Keep 3 + 1 replicas over the regions, with 1 zone each: ")
+    assert answer.decision.startswith("Keep 3 + 1 replicas in regions of 1 zone: ")
 
 
 TWO_REGIONS = {"capacity": 10_000, "round_trips": [{"between": ["a", "b"], "seconds": 0.03}]}

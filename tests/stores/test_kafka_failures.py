@@ -108,7 +108,7 @@ def test_writes_wait_for_the_followers_that_have_returned():
 def test_a_system_says_that_its_brokers_fail_after_the_return():
     keys = {"nodes": 6, "zones": 3, "partitions": 36, "groups": 2, "bandwidth": "100 MB/s"}
     plan = in_a_system(80_000, {"targets": {"utilisation": "70%", "tolerate": "zone"}}, **keys)
-    assert "when the lost brokers are back, but do not lead yet" in text_of(plan.evaluate())
+    assert "when the lost brokers are back, but lead no partitions yet" in text_of(plan.evaluate())
 
 
 @pytest.mark.parametrize(
