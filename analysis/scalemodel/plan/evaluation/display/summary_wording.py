@@ -22,8 +22,8 @@ def outcome_clauses(
     elif situation_count:
         clauses.append(f"{situation_count:,} of {total} {'misses' if situation_count == 1 else 'miss'} a target")
     elif not missed:
-        checked = {1: "the only situation", 2: "both situations"}.get(binding_count, f"all {total}")
-        clauses.append(f"targets are met in {checked}" if has_targets else f"the load is served in {checked}")
+        clauses.append(f"{'targets met' if has_targets else 'load served'} in {total}")
     if uncovered:
-        clauses.append(f"requests fail in {counted(len(uncovered), 'situation')} without targets")
+        follows_count = situation_count or not missed
+        clauses.append(f"requests fail in {counted(len(uncovered), 'other' if follows_count else 'situation')}")
     return clauses

@@ -93,13 +93,14 @@ class ConsistencyChoice(Result):
 
     @property
     def _short_table(self) -> TitledTable:
-        """The table with one word each on the targets and the guarantees, in place of the drawbacks."""
-        frame = self.to_frame().drop(columns="drawback")
-        frame["guarantees"] = [
-            "weaker" if self._analysis.gives_up_guarantee(level) else "kept" for level in self.ranked
-        ]
-        frame["targets"] = ["missed" if level.missed else "met" for level in self.ranked]
-        return TitledTable("", frame)
+        """The table with a short verdict in place of the drawbacks."""
+        verdicts = list(map(self._short_verdict, self.ranked))
+        return TitledTable("", self.to_frame().drop(columns="drawback").assign(targets=verdicts))
+
+    def _short_verdict(self, level: ConsistencyOption) -> str:
+        if level.missed:
+            return "missed"
+        return "met, less safe" if self._analysis.gives_up_guarantee(level) else "met"
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the read and write p99 of each choice."""
