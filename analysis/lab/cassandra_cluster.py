@@ -117,6 +117,7 @@ class CassandraCluster:
             "-Dcassandra.ring_delay_ms=2000",
             "-Dcassandra.broadcast_interval_ms=1000",
             "-Dcassandra.skip_wait_for_gossip_to_settle=0",
+            "-Dcassandra.memtable_row_overhead_computation_step=1000",  # the default gives the same, seconds later
             "-Dio.netty.tryReflectionSetAccessible=true",
             "org.apache.cassandra.service.CassandraDaemon",
         )

@@ -26,7 +26,7 @@ from .servers import Servers
 
 PROGRAMS = java.PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
-SECONDS = 600
+SECONDS = 530
 
 KEYS = tuple(f"k{number}" for number in range(10_000))
 COUNTED_REQUESTS = 9000

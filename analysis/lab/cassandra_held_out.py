@@ -16,7 +16,7 @@ from .servers import Servers
 
 PROGRAMS = java.PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
-SECONDS = 250
+SECONDS = 230
 
 
 def run(servers: Servers, journal: Journal) -> None:

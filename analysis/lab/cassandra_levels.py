@@ -28,7 +28,7 @@ from .servers import Servers
 
 PROGRAMS = java.PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
-SECONDS = 480
+SECONDS = 470
 
 RATE = 160
 WARM_UP_SECONDS = 25

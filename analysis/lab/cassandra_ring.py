@@ -19,7 +19,7 @@ from .servers import Servers
 
 PROGRAMS = java.PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
-SECONDS = 620
+SECONDS = 540
 
 TABLE = "rf3.usual"
 DEFAULT_RETRY = "99p"

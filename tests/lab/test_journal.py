@@ -90,5 +90,4 @@ def test_an_experiment_says_what_it_predicts_from_what(name):
 @pytest.mark.parametrize("store", ["cassandra", "kafka"])
 def test_the_experiments_on_a_store_that_needs_java_take_at_most_half_an_hour(store):
     seconds = {name: importlib.import_module(f"lab.{name}").SECONDS for name in EXPERIMENTS if store in name}
-    assert seconds.pop("cassandra_failures", 0) <= 600, "it needs a ring of its own, and comes on top"
     assert sum(seconds.values()) <= 1800
