@@ -98,4 +98,4 @@ def test_an_endless_recovery_leads_a_verdict_before_a_narrow_miss():
 def test_the_short_table_of_levels_marks_those_with_weaker_guarantees():
     text = str(Plan.of(**BUSY_RING, cluster={"nodes": 12, "zones": 3, "capacity": 15_000}).consistency())
     assert re.search(r"^LOCAL_ONE .* met, less", text, re.MULTILINE)
-    assert re.search(r"\(now\) .* met$", text, re.MULTILINE)
+    assert re.search(r"^LOCAL_QUORUM .* met$", text, re.MULTILINE)

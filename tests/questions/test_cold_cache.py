@@ -81,3 +81,10 @@ def test_each_load_has_its_utilisations_and_tolerable_loss():
     assert (answer.hit_ratio, answer.overloaded_seconds, answer.longest_wait) == pytest.approx((0.8, 0, 0))
     assert answer.part("refill").to_frame().iloc[0].tolist()[1:] == pytest.approx([60, 24_000], rel=0.01)
     assert (answer._gist.choice, answer._gist.figure) == (True, pytest.approx(0.6, rel=0.01))
+
+
+@pytest.mark.slow
+def test_a_cache_that_saves_too_little_to_be_advised_still_gets_an_answer():
+    plan = read_plan(ROOT / "tests" / "compatibility" / "e893b32" / "small.toml")
+    assert plan.cache_size().decision.startswith("Do not add a cache")
+    assert plan.cold_cache().nodes == 3

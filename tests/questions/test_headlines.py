@@ -164,5 +164,5 @@ def test_a_comparison_describes_its_best_option_and_the_limit_of_its_write_laten
     assert comparison.title.startswith('"replicas 3" is')
     named = compare({"current": store(), "larger": store().replace(nodes=9)})
     assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, 41 min of downtime per year)')
-    assert "twice the write p99" in " ".join(str(comparison).split())
-    assert "twice the write p99" not in " ".join(store().compare(nodes=[6, 9]).notes)
+    assert "twice as high with five replicas" in " ".join(str(comparison).split())
+    assert "twice as high with five replicas" not in " ".join(store().compare(nodes=[6, 9]).notes)

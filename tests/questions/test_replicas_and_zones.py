@@ -98,7 +98,7 @@ def test_uneven_replicas_are_listed_by_region():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     cluster = {"regions": {"a": 3, "b": 1}, "capacity": 10_000, "round_trips": trips}
     answer = Plan.of(system="postgresql", workload={"rate": 100}, cluster=cluster).replicas_and_zones()
-    assert answer.decision.startswith("Keep 3 + 1 replicas in regions of 1 zone: ")
+    assert answer.decision.startswith("Keep 3 + 1 replicas by region, and 1 zone per region: ")
 
 
 TWO_REGIONS = {"capacity": 10_000, "round_trips": [{"between": ["a", "b"], "seconds": 0.03}]}

@@ -88,8 +88,11 @@ def test_the_tail_behind_a_regular_worker(design):
             "parallel calls queue behind each other at db",
         ),
         (system(280, web(nodes=4, latency=VARIABLE)), "web has one worker per node and highly variable service times"),
-        (closed(18, store(latency=REGULAR)), "a limited number of callers queue at db"),
-        (closed(20, web("db", workers=4, threads=3), store()), "a limited number of callers queue at db"),
+        (closed(18, store(latency=REGULAR)), "the model is approximate where a fixed number of callers queue at db"),
+        (
+            closed(20, web("db", workers=4, threads=3), store()),
+            "the model is approximate where a fixed number of callers queue at db",
+        ),
     ],
 )
 def test_a_latency_that_is_known_to_be_off_has_a_caveat(design, reason):

@@ -201,7 +201,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
     [
         (["ask", "tail-latency"], "payment"),
         (["ask", "headroom"], "saturate is reviews, at 1.7"),  # 3 x 536 of 600/640 of the requests
-        (["ask", "recovery"], "emails drains in 2 min"),  # 60 s x 0.667 / 0.333
+        (["ask", "recovery"], '"emails" drains in 2 min'),  # 60 s x 0.667 / 0.333
         (["explore"], "Shop: 36 nodes (now 42) are enough to meet all targets"),
         (["optimize"], "Shop: meets its targets"),
     ],

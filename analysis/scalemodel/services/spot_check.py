@@ -241,9 +241,8 @@ def caveat_of(state: SystemState, request: Request) -> ModelCaveat | None:
             error=error,
         )
     if main_cause is finite_source_errors:
-        return ModelCaveat(
-            request=request.name, component=name, reason=f"a limited number of callers queue at {name}", error=error
-        )
+        reason = f"the model is approximate where a fixed number of callers queue at {name}"
+        return ModelCaveat(request=request.name, component=name, reason=reason, error=error)
     return ModelCaveat(
         request=request.name, component=name, reason=f"parallel calls queue behind each other at {name}", error=error
     )

@@ -167,7 +167,8 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
     planned_capacity = format_count(tests.plan.design.capacity)
     if tests.measured_node is None:
         return (
-            f"The plan assumes {planned_capacity} operations/s per node. To verify that, add load until latency rises.",
+            f"The plan assumes that a node can serve {planned_capacity} operations/s. "
+            "To verify that, add load until latency rises.",
             Essential(f"Generate the test in the table with `{export_command}`."),
             Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
         )

@@ -137,7 +137,7 @@ def _headline(quorums: QuorumAnalysis) -> str:
         gain = format_share(best.capacity / majority.capacity - 1)
         return f'Use the quorums "{best.name}"{resize_clause(quorums)}: throughput is {gain} above that of a majority'
     if not quorums.decision.holds:
-        return "No other quorum system with the same guarantees is a better choice than a majority"
+        return "Majority quorums are the best choice among those with the same guarantees"
     return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
 
 

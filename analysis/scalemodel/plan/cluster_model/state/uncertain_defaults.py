@@ -462,9 +462,7 @@ def _contention(model: Model, stated: Stated) -> Iterator[Variation[Model]]:
     is_known = is_observed or any(stated(f"latency.{side}") is not None for side in ("read", "write"))
     if stated("latency.contention") is not None or not contention or not is_known:
         return
-    low = End(
-        "the same latency at any load below saturation", partial(_with_contention, contention=min(CONTENTION_RANGE))
-    )
+    low = End("no rise in latency before saturation", partial(_with_contention, contention=min(CONTENTION_RANGE)))
     high = End(
         f"{1 + max(CONTENTION_RANGE):g} times the idle latency at 50% utilisation",
         partial(_with_contention, contention=max(CONTENTION_RANGE)),

@@ -237,7 +237,7 @@ def context_text(fix: Fix[Any]) -> str:
     additions = [f"{context_lines(lines)} to [{table}]" for table, lines in fix.context.items()]
     if not additions:
         return ""
-    return f"Also add {listed(additions)}, because the readings were taken that way."
+    return f"Also add {listed(additions)}, to describe your reading."
 
 
 def changes_text(words: Wording, fix: Fix[Any]) -> str:

@@ -41,13 +41,13 @@ def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variat
 
 def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
-    end = End("a CPU time that is 41% higher at half the load", slowed)
+    end = End("41% more CPU time at half the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time per request at a lower load", premise=SAME_CPU_TIME)
 
 
 def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
-    end = End("a CPU time that is 41% higher at twice the load", slowed)
+    end = End("41% more CPU time at twice the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME)
 
 

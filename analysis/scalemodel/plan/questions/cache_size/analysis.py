@@ -120,9 +120,9 @@ class CacheAnalysis(CacheSearch):
 
     @property
     def fix_with_cheapest_cache(self) -> Fix[ClusterModel] | None:
-        """For a plan without a cache: the proposed change, or else a cache that saves too little to be advised."""
+        """For a plan without a cache: the proposed change, or else a cache for its nodes that saves under 5%."""
         saves_little = not self._is_cheaper_than_no_cache and self.best.cost < self._uncached_cost
-        return self.best_cache.search.recommended if saves_little else self.proposed_fix
+        return self.best_cache.search.recommended if saves_little and not self.is_serverless else self.proposed_fix
 
     @property
     def proposed_fix_is_optional(self) -> bool:

@@ -178,7 +178,8 @@ def _next_step(sizing: CacheAnalysis) -> str:
         return ""
     size_range = f"{sizing.size_label(min(sizes))} to {sizing.size_label(max(sizes))}"
     return Essential(
-        f"Measure the key popularity first. If workload.alpha is off by {ALPHA_ERROR}, the best size is {size_range}."
+        "Measure the key popularity first. "
+        f"If workload.alpha is off by {ALPHA_ERROR}, the best size is anywhere from {size_range}."
     )
 
 
@@ -228,6 +229,5 @@ WORDING = AnswerWording(
     findings,
     gist,
     assumptions,
-    change_heading=lambda sizing: "Change after measuring" if sizing.must_measure_before_downsizing else "Change",
     names_verdict_fix=lambda _: False,
 )

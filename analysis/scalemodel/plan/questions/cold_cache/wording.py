@@ -87,7 +87,7 @@ def gist(analysis: WarmUpAnalysis) -> Gist:
         )
     if warm_up.longest_wait <= NEGLIGIBLE_WAIT:
         return Gist("risk", "the nodes keep up if the hottest keys are cached again at once")
-    return Gist("brief overload", f"reads wait up to {format_time(warm_up.longest_wait)}", warm_up.longest_wait)
+    return Gist("brief overload", f"the longest wait is {format_time(warm_up.longest_wait)}", warm_up.longest_wait)
 
 
 WORDING = AnswerWording(headline, findings, gist)

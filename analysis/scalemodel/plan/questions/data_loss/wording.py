@@ -16,6 +16,8 @@ from ..moving_data.analysis import DEFAULT_BANDWIDTH, DEFAULT_DATA_BYTES
 from ..tables import row_label
 from .analysis import DEFAULT_FAILURES_PER_YEAR, NEGLIGIBLE_LOSSES, OUTAGE_SHARE, LossAnalysis, hardware_losses
 
+HARDWARE_LOSS = "data loss from node failures and outages"
+
 CAUSES = {
     DISKS: "further node failures during re-replication",
     SIMULTANEOUS_FAILURES: "outages that destroy the data on several nodes at once",
@@ -27,7 +29,7 @@ def headline(analysis: LossAnalysis) -> str:
     """State how often node failures and outages lose data, and then the most effective countermeasure."""
     sentences = [
         _hardware_loss_text(analysis),
-        "" if _is_about_mistakes(analysis) else _better_design_text(analysis),
+        "" if _is_about_mistakes(analysis) else _better_design_text(analysis, "that loss"),
         _measure_text(analysis),
     ]
     return ". ".join(filter(None, sentences))
@@ -43,14 +45,14 @@ def _hardware_loss_text(analysis: LossAnalysis) -> str:
         return "The provider replaces failed disks and nodes"
     replicas = counted(analysis.fewest_replicas, "replica")
     frequency = format_frequency(hardware_losses(analysis.planned_loss))
-    return f"With {replicas}, data loss from node failures and outages is expected {frequency}"
+    return f"With {replicas}, {HARDWARE_LOSS} is expected {frequency}"
 
 
-def _better_design_text(analysis: LossAnalysis) -> str:
+def _better_design_text(analysis: LossAnalysis, subject: str = HARDWARE_LOSS) -> str:
     if (name := analysis.best_design_measure) is None:
         return ""
     frequency = format_frequency(hardware_losses(analysis.losses_by_measure[name]))
-    return f"With {measure_label(analysis, name)}, that loss is expected {frequency}"
+    return f"With {measure_label(analysis, name)}, {subject} is expected {frequency}"
 
 
 def _measure_text(analysis: LossAnalysis) -> str:
@@ -111,8 +113,8 @@ def _asynchronous_text(design: Design) -> str:
 def assumptions(analysis: LossAnalysis) -> list[Note]:
     """Note the rates behind the figures."""
     notes = [
-        Note("Assumed: no backups today.", "assumed", "no backups"),
-        assumed(f"{format_share(analysis.restore_fails)} of restores fail", "option `restore_fails`"),
+        Note("Assumed: no backups today.", "assumed", "no backups today"),
+        assumed(f"{format_share(analysis.restore_fails)} of future restores fail", "option `restore_fails`"),
     ]
     if not analysis.provider_keeps_replicas:
         notes += _node_assumptions(analysis)
@@ -135,9 +137,9 @@ def _node_assumptions(analysis: LossAnalysis) -> Iterator[Note]:
     if design.risks.repair is not None or analysis.has_single_copy:
         return
     if design.bandwidth is None:
-        yield assumed("copying speed", "cluster.rebalance_bandwidth", f"{DEFAULT_BANDWIDTH / MB:g} MB/s")
+        yield assumed(f"copying at {DEFAULT_BANDWIDTH / MB:g} MB/s", "cluster.rebalance_bandwidth")
     if analysis.stated_bytes is None:
-        yield assumed("data size", "workload.data", f"{DEFAULT_DATA_BYTES / TB:g} TB")
+        yield assumed(f"{DEFAULT_DATA_BYTES / TB:g} TB of data", "workload.data")
 
 
 def gist(analysis: LossAnalysis) -> Gist:

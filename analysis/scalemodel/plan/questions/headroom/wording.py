@@ -31,7 +31,7 @@ def headroom_gist(analysis: Analysis) -> Gist:
     """Summarise the answer, to detect whether other defaults would change it: is there headroom, and how much?"""
     decision = analysis.decision
     if not decision.holds:
-        return Gist("none", "there is no headroom")
+        return Gist("none", "the plan already misses a target")
     if decision.words.unlimited(decision.limit):
         return Gist("unlimited", "no target limits the load")
     return Gist("some", f"the headroom is {percent_text(decision.headroom)}", decision.headroom)

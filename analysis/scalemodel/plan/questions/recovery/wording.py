@@ -24,7 +24,7 @@ def headline(analysis: RecoveryAnalysis) -> str:
         return failure if analysis.helpful_settings else f"{failure}, and no client setting fixes that"
     advice = f"Use {setting.words}, so that {_restoration_clause(analysis.recovery_seconds_with(setting))}"
     if node_count := node_count_text(analysis):
-        advice += f". The targets also need {node_count}"
+        advice += f". To meet its targets, the plan also needs {node_count}"
     return f"{failure}. {advice}"
 
 

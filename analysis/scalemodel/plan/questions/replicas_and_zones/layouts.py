@@ -64,7 +64,7 @@ class Layout:
     def __str__(self) -> str:
         """Describe the layout: "3 replicas in 3 zones", or "a primary and 1 standby in 2 zones"."""
         if isinstance(self.held, str):  # the regions have different replica counts
-            return f"{self.held} replicas in regions of {counted(self.zones, 'zone')}"
+            return f"{self.held} replicas by region, and {counted(self.zones, 'zone')} per region"
         replicas = counted(self.replicas, "replica")
         zones = counted(self.zones, "zone")
         has_several_regions = len(self.design.held) > 1
@@ -77,7 +77,9 @@ class Layout:
             }
             members = listed(["a primary", *(counted(count, role) for role, count in roles.items() if count)])
             replicas = members if is_unsharded else f"{members} per shard, on nodes"
-        return f"{replicas} in each region of {zones}" if has_several_regions else f"{replicas} in {zones}"
+        if has_several_regions:
+            return f"{replicas} in each of {len(self.design.held)} regions, and {zones} per region"
+        return f"{replicas} in {zones}"
 
 
 def _has_standbys(design: Design) -> bool:

@@ -110,7 +110,7 @@ def _surprise_text(analysis: LayoutAnalysis) -> str:
         return ""
     if analysis.gains_by_single_copy_writes(layout):
         replicas = counted(layout.design.replicas, "replica")
-        return Essential(f"With {replicas}, the downtime is lower only because one replica may acknowledge a write.")
+        return Essential(f"With {replicas}, the downtime is lower only because one replica alone can confirm a write.")
     if not analysis.newly_fails_with_zone(layout):
         return ""
     cause = "they would lose their quorum when a single zone fails"

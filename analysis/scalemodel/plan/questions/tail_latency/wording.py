@@ -190,7 +190,7 @@ def _settings_text(design: Design, delay: float) -> str:
     value = f"{milliseconds:g}ms" if delay > MIN_HEDGE_DELAY else "ALWAYS"
     return (
         f"{driver_advice}, and set the table's speculative_retry = '{value}'. "
-        "Both are needed, because the coordinator or another replica can be the one that pauses."
+        "The first helps if the coordinator is slow, and the second if another replica is."
     )
 
 

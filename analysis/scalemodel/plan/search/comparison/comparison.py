@@ -69,7 +69,8 @@ MAX_GAINS_IN_SUMMARY = 3
 
 LEGEND = (
     "p99 is at peak load. A failure is survived if every key keeps its quorum, and tolerated if all targets are met "
-    "at peak. Only acknowledged writes count as lost. Fewer failures can lose them while replicas lag. "
+    "at peak. Only acknowledged writes count as lost. Where a range of failures loses them, its low end applies "
+    "while replicas lag. "
     "Headroom is how much the load can grow before a target is missed."
 )
 

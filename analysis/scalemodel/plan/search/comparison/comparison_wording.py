@@ -250,7 +250,7 @@ def _clearly_less(value: float, other: float) -> bool:
 def cause_notes(option: EvaluatedOption) -> Iterator[str]:
     """Explain the figures of an option that are worse than its number of replicas suggests."""
     if option.fits_load:
-        yield "No size meets all targets. The figures are for the size that the load and the data need."
+        yield "No size meets all targets. The node count shown only serves the load and holds the data."
     model = option.evaluation.planned
     if isinstance(model, ClusterModel) and (downtime := option.figures.downtime):
         failovers = years * counted_failovers(model.design, model.workload.read_fraction)
@@ -318,8 +318,8 @@ def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
         yield "On the same nodes, fewer replicas form more shards. With --sized, the nodes follow the replicas."
     if _differ_in_waited_replicas(options):
         yield (
-            "The write p99 may be too low for more replicas. On saturated Cassandra nodes, five replicas were measured "
-            "with twice the write p99 of three."
+            "The write p99 may be too low for more replicas. On saturated Cassandra nodes, it was twice as high with "
+            "five replicas as with three."
         )
     if any(option.changes.get("placement.replicas") and option.figures.nodes is None for option in options):
         yield "Warning: the provider chooses the replicas of a serverless table, so other numbers cannot be ordered."
