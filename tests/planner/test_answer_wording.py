@@ -260,8 +260,8 @@ def test_a_forecast_names_no_guess_about_a_smaller_size():
         cluster={"nodes": 9, "zones": 3, "machine": "i3en.2xlarge", "compression": 2.0},
         targets=ZONE,
     )
-    assert "the smaller size" in " ".join(str(plan.evaluate()).split())
-    assert "the smaller size" not in " ".join(str(plan.forecast()).split())
+    assert "the cheaper option" in " ".join(str(plan.evaluate()).split())
+    assert "the cheaper option" not in " ".join(str(plan.forecast()).split())
 
 
 def test_no_node_is_advised_that_no_machine_comes_near():

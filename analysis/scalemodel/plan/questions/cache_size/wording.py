@@ -208,7 +208,8 @@ def gist(sizing: CacheAnalysis) -> Gist:
     )
     if meets_targets:
         return Gist("keep", clause, hit_ratio)
-    return Gist(("fails", sizing.pays or sizing.without_cache is None), "the plan misses its targets", hit_ratio)
+    choice = "fails", sizing.pays or sizing.without_cache is None
+    return Gist(choice, f"the plan misses its targets, and {clause}", hit_ratio)
 
 
 def assumptions(sizing: CacheAnalysis) -> list[Note]:
