@@ -343,7 +343,7 @@ def test_a_comparison_of_an_index_has_the_words_of_its_store():
     ).compare(replicas=[1, 2, 3])
     assert comparison.title.startswith('"replicas 2"')
     assert "(number_of_replicas: 1)" in comparison.title
-    assert "protection against data loss from 2 node failures" in comparison.reasons[0]
+    assert "durability against 2 node failures" in comparison.reasons[0]
     ax = comparison.plot()
     failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_legend().texts)
     assert ax.get_title(loc="left").startswith("Jobs")

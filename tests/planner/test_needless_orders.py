@@ -112,7 +112,7 @@ def test_a_capped_disk_causes_no_order():
 def test_an_order_for_unmeasured_disk_operations_may_be_needless():
     evaluation = case("postgresql-new").evaluate()
     assert evaluation.to_dict()["estimates"][0] == {"default": "page_cache", "components": [], "decides": "advice"}
-    assert "With a page cache that is 50% larger, no change is needed" in words(evaluation)
+    assert "With a page cache that is 50% larger and skewed keys, no change is needed" in words(evaluation)
     assert "the plan fails" in words(evaluation)
 
 

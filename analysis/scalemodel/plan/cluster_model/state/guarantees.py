@@ -285,17 +285,17 @@ def _safer_writes(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
         loses_both = other.writes_lost_with == "zone" and one.writes_lost_with is None
         level = "zone or region" if loses_both else other.writes_lost_with
         failure = f"a {level} failure"
-        yield Advantage(f"protection against data loss from {failure}", f"{failure} can lose acknowledged writes")
+        yield Advantage(f"durability against {failure}", f"{failure} can lose acknowledged writes")
     elif one.min_durable_levels > other.min_durable_levels:
         failure = f"a {LEVELS[other.min_durable_levels]} failure"
         yield Advantage(
-            f"protection against data loss from {failure} while replicas lag",
+            f"durability against {failure} while replicas lag",
             f"{failure} can lose acknowledged writes while replicas lag",
         )
     elif (one.min_write_copies, one.write_copies) > (other.min_write_copies, other.write_copies):
         copies = other.min_write_copies if one.min_write_copies > other.min_write_copies else other.write_copies
         failures = f"{copies} node failures"
-        yield Advantage(f"protection against data loss from {failures}", f"{failures} can lose acknowledged writes")
+        yield Advantage(f"durability against {failures}", f"{failures} can lose acknowledged writes")
 
 
 def survival_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
