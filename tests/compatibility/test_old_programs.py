@@ -86,7 +86,7 @@ def faults_of(check, call, call_with_advice):
 
 def command_faults(then, line):
     now = answers.run(line)
-    yield from (f"{line}: {each}" for each in answers.missing(then.get("json", ""), now.get("json", "")))
+    yield from (f"{line}: {fault}" for fault in answers.missing(then.get("json", ""), now.get("json", "")))
     if now["status"] != then["status"]:
         yield f"{line} ends with {now['status']}, and did with {then['status']}"
 
