@@ -22,25 +22,7 @@ def name_of(path):
     return f"{path.parts[-3]}-{path.stem}"
 
 
-def used_names(path):
-    """Return the attributes, keyword arguments and imports of a notebook, which are what a release can break."""
-    cells = json.loads(path.read_text(encoding="utf-8"))["cells"]
-    nodes = ast.walk(ast.parse("\n".join("".join(cell["source"]) for cell in cells)))
-    fields = {ast.Attribute: "attr", ast.keyword: "arg", ast.alias: "name"}
-    return {getattr(node, fields[type(node)]) for node in nodes if type(node) in fields}
-
-
-def with_weekly_repetitions(paths):
-    """Yield the notebooks, newest first. One that uses no further name is weekly, unless it is of the last release."""
-    known_names = set()
-    for path in reversed(paths):
-        names = used_names(path)
-        is_repetition = names <= known_names and not path.is_relative_to(RELEASES[-1])
-        yield pytest.param(path, marks=pytest.mark.weekly) if is_repetition else path
-        known_names |= names
-
-
-@pytest.mark.parametrize("path", list(with_weekly_repetitions(NOTEBOOKS)), ids=name_of)
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=name_of)
 def test_a_notebook_answers(path, monkeypatch):
     assert last_output(path, monkeypatch)
 

@@ -13,9 +13,6 @@ from scalemodel.plan.values.shape import Detail, Essential, brief, key_findings,
 
 DEFAULT_CPU = ROOT / "notebooks" / "launch.toml"
 
-DISTINCT_EXAMPLES = {"orders", "launch", "products", "growing", "regions", "configuration", "ledger", "session_store"}
-"""Observed or guessed, with a cache, a history, regions, a leader or events. The other examples resemble these."""
-
 
 def one_line(text):
     return " ".join(str(text).split())
@@ -37,10 +34,7 @@ def with_dearer_cpu(plan):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=len(DISTINCT_EXAMPLES))
-@pytest.mark.parametrize(
-    "path", sorted(EXAMPLE_PLANS, key=lambda path: path.stem not in DISTINCT_EXAMPLES), ids=lambda path: path.stem
-)
+@pytest.mark.parametrize("path", EXAMPLE_PLANS, ids=lambda path: path.stem)
 def test_no_answer_about_an_example_is_long(path):
     assert {name: count for name, count in word_counts(shared_plan(path)).items() if count > MAX_WORDS} == {}
 
