@@ -281,3 +281,27 @@ def test_an_outage_of_the_only_zone_counts_once_in_a_cluster_that_needs_all_shar
         risks={"down": {"node": 1e-9, "zone": "0.01%"}, "failovers_per_year": 0},
     )
     assert 1 - plan.evaluate().availability == pytest.approx(1e-4, rel=1e-3)
+
+
+def test_a_kafka_finding_counts_the_messages_in_both_directions():
+    # Each of three brokers stores all 200,000 messages/s that come in, and sends a third of those that go out.
+    plan = Plan.of(
+        system="kafka",
+        workload={"rate": 400_000, "object_bytes": "1 kB", "read_fraction": 0.5},
+        cluster={"nodes": 3, "capacity": 100_000},
+        targets={"utilisation": "60%"},
+    )
+    assert "limit at 90k messages/s (in + out), below the required 400k" in plan.evaluate().finding
+
+
+@pytest.mark.parametrize(("target", "is_met_by_half"), [("99.994%", True), ("99.996%", False)])
+def test_the_caveat_of_a_system_names_the_downtime_that_was_tried(target, is_met_by_half):
+    # The only zone is down 0.01% of the time. Half of that leaves just under 99.995%, and a fifth would leave 99.998%.
+    plan = Plan.of(
+        requests={"get": {"rate": 100, "service": "api"}},
+        services={"api": {"nodes": 2, "zones": 1, "capacity": 10_000, "latency": "1 ms"}},
+        targets={"availability": target},
+    )
+    text = " ".join(str(plan.evaluate()).split())
+    assert ("With half the downtime, the plan passes" in text) == is_met_by_half
+    assert "a fifth" not in text

@@ -88,3 +88,9 @@ def test_a_cache_that_saves_too_little_to_be_advised_still_gets_an_answer():
     plan = read_plan(ROOT / "tests" / "compatibility" / "e893b32" / "small.toml")
     assert plan.cache_size().decision.startswith("Do not add a cache")
     assert plan.cold_cache().nodes == 3
+
+
+def test_nodes_that_are_full_with_a_warm_cache_need_it_warmed_before_use():
+    # With a warm cache, 9,900 of 300,000 reads/s miss. Losing even 1% of the hits exceeds the capacity of 10,000.
+    answer = a_store(1, objects=967_000).replace(rate=300_000).cold_cache()
+    assert answer.decision.startswith("Warm the cache before it takes traffic: a cold cache overloads the nodes")
