@@ -29,4 +29,4 @@ def test_a_customer_cannot_add_replicas():
     """Most of 3 are up for 99.992% of the time, and Google chooses how many there are in a region."""
     targets = {"availability": "99.999 %", "utilisation": "50 %"}
     answer = ask("spanner", 9_500, 1.0, 1, targets=targets)  # a node does 10,000 reads a second
-    assert answer.advice == "Relax the target for lowest availability of any key. The other targets need 2 nodes."
+    assert answer.advice == "Relax the target for availability. The other targets need 2 nodes."

@@ -485,7 +485,9 @@ class ClusterWording:
         )
         if blocking_checks:
             return "Relax the targets."
-        metrics_text = listed(measure_of(cluster.design, name).words for name in target_names)
+        metrics_text = listed(
+            name if name == "availability" else measure_of(cluster.design, name).words for name in target_names
+        )
         advice = f"Relax the {'targets' if len(target_names) > 1 else 'target'} for {metrics_text}"
         if sized_model.design.nodes > cluster.design.nodes:
             return f"{advice}. The other targets need {size_text(sized_model.design)}."

@@ -18,6 +18,9 @@ MIN_LOAD_DROP = 0.01
 
 SAME_CPU_TIME = "that a request takes as much CPU time as at the observed load"
 
+RISE_PER_DOUBLING = f"{math.sqrt(2) - 1:.0%}"
+"""What the square root in `slowdown` and `busy_slowdown` adds to a request, when the load halves or doubles."""
+
 MAX_CERTAIN_CPU_RISE = 2.0
 """Multiple of the observed CPU up to which the cost of a request counts as measured."""
 
@@ -41,13 +44,13 @@ def family_variation(with_speed: Callable[..., M], *, is_in_use: bool) -> Variat
 
 def lower_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a lower load, given the function that applies `slowdown`."""
-    end = End("41% more CPU time at half the load", slowed)
+    end = End(f"{RISE_PER_DOUBLING} more CPU time at half the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time per request at a lower load", premise=SAME_CPU_TIME)
 
 
 def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     """Return the variation of the CPU cost at a higher load, given the function that applies `busy_slowdown`."""
-    end = End("41% more CPU time at twice the load", slowed)
+    end = End(f"{RISE_PER_DOUBLING} more CPU time at twice the load", slowed)
     return Variation("cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME)
 
 

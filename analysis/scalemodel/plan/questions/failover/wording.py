@@ -53,7 +53,7 @@ def _node_failure_text(failover: FailoverAnalysis) -> str:
     effect = "It affects all keys." if share > 1 - 1e-9 else f"It affects up to {format_share(share)} of the keys."
     if failover.followers_stall_writes:
         stalled_share = format_share(node_failure["stalled_writes_percent"] / 100)
-        effect = f"It stalls {stalled_share} of the writes, because they also wait for a failed follower."
+        effect = f"It stalls {stalled_share} of the writes, because a write waits for all in-sync replicas."
     requests = "requests" if failover.leader_read_fraction else "writes"
     return (
         f"A failover takes {format_time(failover.takeover)} on average, and fails "

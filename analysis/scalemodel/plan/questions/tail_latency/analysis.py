@@ -46,7 +46,7 @@ IDLE_SHARE = 1e-6
 """The share of the peak load that stands for an idle cluster, in which no request queues."""
 
 MIN_GAIN_FOR_ADVICE = 0.03
-"""The share of the p99 that speculative reads must save to be advised where no target needs them."""
+"""The share of the p99 that speculative reads must save to be advised where no target needs them. An assumption."""
 
 MAX_P99_SHARE_OVER_BUDGET = 2 / 3
 """A hedge beyond the load budget is mentioned if its p99 is at most this share of the best p99 within the budget."""
