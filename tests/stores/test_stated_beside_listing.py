@@ -163,7 +163,8 @@ def is_used(key, value, plan, listed_plan):
     if key == "cluster.nodes":
         return design.nodes == value and (design.placing.hosted or len(design.tables.nodes) == value)
     if key == "cluster.zones" and isinstance(value, dict) and design.placing.hosted:  # each node works in all zones
-        return (design.nodes, design.zones) == (sum(value.values()), len(value))
+        nodes_per_region = sum(value.values())
+        return (design.nodes, design.zones) == (nodes_per_region * len(copies), len(value))
     if key == "cluster.zones":
         return design.sizes[0] == tuple(value.values()) if isinstance(value, dict) else design.zones == value
     if key == "cluster.regions":
