@@ -49,7 +49,7 @@ def test_a_failing_verdict_fits_24_lines():
     assert lines[0].startswith("Orders: misses its targets")
     assert [line[0] for line in lines[3:9]] == list("✓✓✓✗✗!")
     assert one_line("\n".join(lines[:-1])).endswith("disk I/O and disk space (set cluster.machine).")
-    assert lines[-1].startswith("FAIL: 2 of 5 situations miss a target; requests fail in 1 other.")
+    assert lines[-1].startswith("FAIL: 2 of 5 situations miss a target; requests fail in 1 other situation.")
 
 
 @pytest.mark.slow

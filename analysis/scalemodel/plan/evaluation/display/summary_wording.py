@@ -25,5 +25,6 @@ def outcome_clauses(
         clauses.append(f"{'targets met' if has_targets else 'load served'} in {total}")
     if uncovered:
         follows_count = situation_count or not missed
-        clauses.append(f"requests fail in {counted(len(uncovered), 'other' if follows_count else 'situation')}")
+        noun = "other situation" if follows_count else "situation"
+        clauses.append(f"requests fail in {counted(len(uncovered), noun)}")
     return clauses
