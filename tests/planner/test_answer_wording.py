@@ -1,5 +1,7 @@
 """The sentences and tables of an answer name the load, the size and the cause that their figures rest on."""
 
+import re
+
 import pytest
 
 from scalemodel.plan import Plan
@@ -305,3 +307,26 @@ def test_the_caveat_of_a_system_names_the_downtime_that_was_tried(target, is_met
     text = " ".join(str(plan.evaluate()).split())
     assert ("With half the downtime, the plan passes" in text) == is_met_by_half
     assert "a fifth" not in text
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "rate", "named", "rest"),
+    [
+        ("cassandra", "cassandra", 15_000, "history", " for history and users."),
+        ("cassandra", "postgresql", 15_000, "history", " for history."),
+        ("postgresql", "cassandra", 15_000, "users", " for users."),
+        ("cassandra", "postgresql", 30_000, "history", " for history, and the defaults for users."),
+    ],
+)
+def test_a_guess_of_several_stores_is_named_with_the_value_of_the_store_that_decides(first, second, rate, named, rest):
+    def caveat(systems):
+        plan = Plan.of(
+            requests={"get": {"rate": rate, "service": "api"}},
+            services={"api": {"nodes": 6, "capacity": 100_000, "latency": "1 ms", "calls": list(systems)}},
+            stores={name: {"system": system, "nodes": 3, "machine": "m6i.2xlarge"} for name, system in systems.items()},
+            targets={"utilisation": "70%"},
+        )
+        return re.search(r"This assumes (.*? per write\))(.*?\.)", " ".join(str(plan.evaluate()).split())).groups()
+
+    value_alone, _ = caveat({named: "cassandra"})
+    assert caveat({"history": first, "users": second}) == (value_alone, rest)

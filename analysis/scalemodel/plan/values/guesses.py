@@ -295,6 +295,8 @@ class Variation(Generic[T]):
         If there are any, the only metrics that the guess affects.
     premise, measure : str
         In place of those of its row.
+    component_premises : mapping of str to str
+        The assumed value of each component, where it can differ between them.
     """
 
     name: GuessName
@@ -312,6 +314,7 @@ class Variation(Generic[T]):
     metrics: frozenset[str] = frozenset()
     premise: str = ""
     measure: str = ""
+    component_premises: Mapping[str, str] = FrozenMapping({})
 
     def __post_init__(self) -> None:
         for name in ("subject", "label", "key"):
@@ -321,6 +324,13 @@ class Variation(Generic[T]):
     def ends(self) -> list[End[T]]:
         """The ends that differ from the default, the favourable one first."""
         return list(dict.fromkeys(end for end in (self.favourable, self.adverse) if end is not None))
+
+    def premise_for(self, component: str = "") -> str:
+        """Return the assumed value as it follows "This assumes", for the plan or for one of its components."""
+        if premise := self.component_premises.get(component, self.premise):
+            return premise
+        template = GUESSES[self.name].premise
+        return template.format(self.value) if self.value or "{}" not in template else f"the default for {self.subject}"
 
     def mapped(self, convert: Callable[[End[T]], End[Any]], **fields: Any) -> "Variation[Any]":
         """Return the variation with other ends, such as those of the whole that a store is part of."""

@@ -68,14 +68,14 @@ def estimate_sentence(estimates: Sequence[Estimate], *, with_keys: bool = True) 
 
 
 def _premise_of(estimate: Estimate) -> str:
-    """Name the assumed value of a guess. Without a single value, as for several components, name only the guess."""
-    variation = estimate.variation
-    template = GUESSES[variation.name].premise
-    has_one_value = variation.value and len(variation.components) < 2
-    if not variation.premise and "{}" in template and not has_one_value:
-        return f"the default for {subject_of(estimate)}"
-    premise = variation.premise or template.format(variation.value)
-    return premise + _of(estimate.components).replace(" of ", " for ", 1)
+    """Name the assumed value of a guess. If the components have different values, name that of the first."""
+    variation, components = estimate.variation, estimate.components
+    if not components:
+        return variation.premise_for()
+    premise = variation.premise_for(components[0])
+    alike = [name for name in components if variation.premise_for(name) == premise]
+    others = [name for name in components if name not in alike]
+    return f"{premise} for {_names(alike)}" + (f", and the defaults for {_names(others)}" if others else "")
 
 
 def _outcomes_text(estimates: Sequence[Estimate], variation: Variation[Any]) -> str:
@@ -102,10 +102,14 @@ def guess_note(variation: Variation[Any]) -> Note:
 
 
 def _of(components: Sequence[str]) -> str:
+    return f" of {_names(components)}" if components else ""
+
+
+def _names(components: Sequence[str]) -> str:
     names = list(components[:MAX_NAMES_LISTED])
     if len(components) > MAX_NAMES_LISTED:
         names.append(counted(len(components) - MAX_NAMES_LISTED, "other component"))
-    return f" of {listed(names)}" if names else ""
+    return listed(names)
 
 
 def _key_of(variation: Variation[Any], components: Sequence[str]) -> str:

@@ -119,7 +119,13 @@ def _together(variations: Mapping[str, Variation[Part]]) -> Variation[SystemMode
     values = dict.fromkeys(variation.value for variation in variations.values() if variation.value)
     keys = {name: variation.key for name, variation in variations.items()}
     warnings = [f"{name}: {variation.warning}" for name, variation in variations.items() if variation.warning]
-    return first.mapped(system_end, components=keys, value="; ".join(values), warning=" ".join(warnings))
+    return first.mapped(
+        system_end,
+        components=keys,
+        value="; ".join(values),
+        warning=" ".join(warnings),
+        component_premises={name: variation.premise_for() for name, variation in variations.items()},
+    )
 
 
 def _varied(changes: Mapping[str, Callable[[Part], Part]], model: SystemModel) -> SystemModel:
