@@ -19,9 +19,9 @@ jobs:
           - part: tests
             command: ./dev test
           - part: slow-plans
-            command: ./dev test -m slow tests/plan tests/planner tests/questions tests/comparing
+            command: ./dev test -m slow tests/plan tests/planner
           - part: slow-others
-            command: ./dev test -m slow --ignore=tests/{plan,planner,questions,comparing}
+            command: ./dev test -m slow --ignore=tests/{plan,planner}
           - part: elsewhere
             command: ./dev elsewhere 1
     runs-on: ubuntu-24.04

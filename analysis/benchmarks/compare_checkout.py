@@ -161,10 +161,9 @@ def output_of(process: "subprocess.Popen[str]") -> str:
 
 def write_plans(folder: Path) -> None:
     """Write the plans of all rows. This process does not import the library, as commands inherit its peak memory."""
-    planner_tests = ROOT / "tests" / "planner"
-    shutil.copytree(ROOT / "tests" / "work" / "plans", folder, dirs_exist_ok=True)
+    shutil.copytree(ROOT / "tests" / "data" / "work", folder, dirs_exist_ok=True)
     shutil.copytree(Path(__file__).with_name("plans") / "verdicts", folder, dirs_exist_ok=True)
-    shutil.copy(planner_tests / "corpus" / "postgresql_connections.toml", folder)
+    shutil.copy(ROOT / "tests" / "data" / "corpus" / "postgresql_connections.toml", folder)
     shutil.copy(Path(__file__).with_name("plans") / "three_regions.toml", folder)
     shutil.copy(ROOT / "notebooks" / "orders.toml", folder)
     inputs.SYSTEMS["rate-500"](folder / "services.toml", 30)
@@ -174,7 +173,8 @@ def write_plans(folder: Path) -> None:
         "import pathlib, sys; sys.path.append(sys.argv[1]); from typical_plans import write_typical_plan;"
         f"print(write_typical_plan({SLOW_RANDOM_PLAN}, pathlib.Path(sys.argv[2])), end='')"
     )
-    shutil.move(output_of(start(ROOT, "-c", code, str(planner_tests), str(folder))), folder / "tokens.toml")
+    generators = ROOT / "tests" / "invariants"
+    shutil.move(output_of(start(ROOT, "-c", code, str(generators), str(folder))), folder / "tokens.toml")
 
 
 def measure_row(name: str, checkout: Path, version: str, folder: Path) -> list[str]:

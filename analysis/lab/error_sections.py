@@ -40,7 +40,7 @@ The rows of the regression leave out the base load, as the p5 of a fit does. Use
 
 For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of what the tool prints,
 and the p50 and p99 to within 5% (`tests/measured/test_real_sweeps.py`). A full pool of 10 connections to PostgreSQL
-carries the predicted rate (`tests/bench/test_real_connections.py`)."""
+carries the predicted rate (`tests/cli/test_real_connections.py`)."""
 
 
 def sections(results: Path) -> list[str]:

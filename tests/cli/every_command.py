@@ -1,6 +1,6 @@
 """Run every command, question, chart and export on a plan, and list the faults.
 
-    python tests/cli/every_command.py tests/planner/corpus/*.toml
+    python tests/cli/every_command.py tests/data/corpus/*.toml
 
 The commands and their forms come from the command line's own definitions, so a new one is covered too.
 """

@@ -9,14 +9,14 @@ from functools import cache
 import click
 import pytest
 from click.testing import CliRunner
-from paths import DATA, ROOT
+from paths import DATA, ROOT, TEST_PLANS
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions.table_layout import compact_text
 
 EXAMPLES = sorted([*DATA.glob("designs/*.toml"), *DATA.glob("systems/*.toml"), *ROOT.glob("notebooks/*.toml")])
-ORDERS_PLAN = (ROOT / "tests" / "support" / "orders.toml").read_text("utf-8")
+ORDERS_PLAN = (TEST_PLANS / "orders.toml").read_text("utf-8")
 
 SMALL_PLAN = """
 workload = { rate = 1_200, peak = 2 }
@@ -157,7 +157,7 @@ def test_check_gives_the_outcome_its_own_line():
 
 @pytest.mark.slow
 def test_the_table_of_recovery_is_one_piece_with_a_short_header():
-    answer = read_plan(ROOT / "tests/support/starter/orders.toml").recovery()
+    answer = read_plan(ROOT / "tests/data/starter/orders.toml").recovery()
     _, table, _ = str(answer).split("\n\n")
     assert "see `scalemodel evaluate`" in " ".join(answer.reasons)  # the plan misses its utilisation target
     options = answer.full_text().split("\n\n")[1]

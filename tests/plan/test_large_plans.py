@@ -3,10 +3,10 @@
 import tracemalloc
 import weakref
 from itertools import pairwise
-from pathlib import Path
 from unittest.mock import patch
 
 import pytest
+from paths import ROOT
 
 from scalemodel._base.array_cache import SHARED_MEMORY
 from scalemodel.cluster import load
@@ -21,7 +21,7 @@ from scalemodel.services.grid import discretize
 from scalemodel.services.response_times import ResponseTimes
 from scalemodel.services.traffic import skipped_after_timeouts
 
-SHOP = Path(__file__).parents[2] / "data" / "systems" / "shop.toml"
+SHOP = ROOT / "data" / "systems" / "shop.toml"
 
 
 def cluster(nodes, alpha=0.8):

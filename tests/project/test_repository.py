@@ -16,7 +16,7 @@ import write_report
 import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
-from paths import ROOT
+from paths import ROOT, TEST_PLANS
 
 from scalemodel.cli.first_plan import EXAMPLES
 from scalemodel.plan import read_plan
@@ -236,7 +236,7 @@ def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
     """With only the installed package: notebooks for a plan, one edit of the plan, and a new answer."""
     zipfile.ZipFile(wheel).extractall(tmp_path / "site")
     run = {"cwd": tmp_path, "env": os.environ | {"PYTHONPATH": str(tmp_path / "site")}, "text": True}
-    plan = (ROOT / "tests" / "support" / "orders.toml").read_text(encoding="utf-8")
+    plan = (TEST_PLANS / "orders.toml").read_text(encoding="utf-8")
     start = "from scalemodel.cli import main; main()"
     asked = Path("asked", "07_quorum_systems.ipynb")
     store = f"from pathlib import Path; from scalemodel.plan.report.notebooks import store; store(Path({str(asked)!r}))"

@@ -5,3 +5,4 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 DATA = ROOT / "data"
 GOLDEN = ROOT / "tests" / "golden"
+TEST_PLANS = ROOT / "tests" / "data"

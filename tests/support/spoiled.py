@@ -3,7 +3,7 @@
 Every public function and model has an example that runs, so this walks all of them, new ones too. A right answer is
 fine, and so is an InputError or an InputTypeError of one sentence; `Case.complaint` lists all
 else. ``python tests/support/spoiled.py [MODULE...]`` tries all cases, which takes an hour;
-`test_spoiled.py` tries some.
+`test_bad_arguments.py` tries some.
 """
 
 import ast

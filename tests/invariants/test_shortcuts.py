@@ -1,0 +1,150 @@
+"""Each shortcut of a search gives the result of the long way, with less work."""
+
+import math
+import pickle
+
+import pytest
+from paths import TEST_PLANS
+
+from scalemodel._planner import repair
+from scalemodel._planner.fix import FixSearch
+from scalemodel.plan import Model, Plan, evaluate, read_plan
+from scalemodel.plan.cluster_model.model import ClusterModel
+from scalemodel.plan.cluster_model.moves.sizes import candidate_sizes
+from scalemodel.plan.cluster_model.moves.volumes import with_included_speeds
+from scalemodel.plan.questions.cache_size.search import CacheSearch
+from scalemodel.plan.questions.subject_search import rechecking, shared_evaluation
+from scalemodel.plan.search.designs import optimum
+from scalemodel.services.saturation import recovers_at, recovery
+from scalemodel.workload import Zipf
+
+DISTANT_PLAN = TEST_PLANS / "work" / "distant_quorum.toml"
+
+
+def on_volumes(rate=9_000, **workload):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": rate, "peak": 2, "read_fraction": 0.8, "objects": 10**9, "object_bytes": 1_000} | workload,
+        cluster={"nodes": 6, "zones": 3, "machine": "r6g.2xlarge", "disk": "2 TB", "iops": 9_000},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+
+
+def calls_of(monkeypatch, owner, name):
+    """Return a list that receives the arguments of each call of a function."""
+    calls = []
+    function = getattr(owner, name)
+
+    def recorded(*arguments, **keywords):
+        calls.append(arguments)
+        return function(*arguments, **keywords)
+
+    monkeypatch.setattr(owner, name, recorded)
+    return calls
+
+
+@pytest.mark.parametrize("attempts", [1, 3])
+def test_one_load_is_judged_as_the_limits_of_recovery_judge_it(attempts):
+    web = {"nodes": 3, "capacity": 1000, "latency": "10 ms", "timeout": "2 s", "attempts": attempts}
+    system = Plan.of(requests={"page": {"rate": 500, "service": "web"}}, services={"web": web}).system
+    limit = recovery(system).recovers
+    assert [recovers_at(system, factor * limit) for factor in (0.5, 0.97, 1.03, 4)] == [True, True, False, False]
+
+
+def test_the_included_speeds_bound_the_cost_and_stated_speeds_are_paid():
+    stated = on_volumes(object_bytes=400)
+    unstated = stated.with_values({"cluster.iops": None, "workload.rate": 30_000})
+    low, high = (Model(with_included_speeds(plan.design), unstated.workload).cost for plan in (unstated, stated))
+    assert low < Model(unstated.design, unstated.workload).cost
+    assert high - low == pytest.approx(6 * (9_000 - 3_000) * 0.005 * 12)
+
+
+@pytest.mark.slow
+def test_a_bound_on_the_cost_does_not_reach_a_later_answer():
+    """The two designs are equal as cache keys. Rates that differ slightly keep the two orders from sharing results."""
+    first, second = (
+        on_volumes(rate, object_bytes=400).with_values({"cluster.iops": None}) for rate in (30_001, 30_002)
+    )
+    expected = first.evaluate().bill.total
+    bound = evaluate(with_included_speeds(second.design), second.workload, second.targets)
+    assert bound.bill.total < 0.99 * expected
+    assert bound.headroom == second.evaluate().headroom
+    assert [second.evaluate().cost, second.evaluate().bill.total] == pytest.approx([expected] * 2, rel=1e-3)
+
+
+def test_a_caller_may_change_the_groups_of_a_distribution():
+    Zipf(10**6, 0.9).groups().probabilities[:] = 0
+    groups = Zipf(10**6, 0.9).groups()
+    assert groups.counts @ groups.probabilities == pytest.approx(1)
+
+
+@pytest.mark.parametrize("rate", [6_000, 20_000, 60_000])
+def test_a_bracketed_quantile_is_that_of_the_whole_grid(rate):
+    plan = read_plan(DISTANT_PLAN)
+    writes = Model(plan.design, plan.workload).under(rate).writes
+    shares = [0.01, 0.5, 0.99, 0.9999]
+    assert [writes.quantile(share) for share in shares] == pytest.approx(writes.quantile(shares), rel=1e-9)
+
+
+@pytest.mark.parametrize(("target", "has_sizes"), [("25 ms", False), ("200 ms", True)])
+def test_no_size_is_tried_for_a_target_below_the_round_trip(target, has_sizes):
+    plan = read_plan(DISTANT_PLAN).with_values({"targets.write_p99": target})
+    assert bool(candidate_sizes(plan.evaluate().planned)) == has_sizes
+
+
+@pytest.mark.slow
+def test_the_search_ends_if_no_remedy_shortens_the_round_trip(monkeypatch):
+    def outcome():
+        attempt = read_plan(DISTANT_PLAN).with_values({"clients": None}).evaluate().search.attempt
+        return attempt.model.design, [(check.target, check.situation) for check in attempt.blocked]
+
+    resizes = calls_of(monkeypatch, repair, "resize")
+    quick_outcome = outcome()
+    quick_resizes = len(resizes)
+    monkeypatch.setattr(ClusterModel, "_shortens", lambda *_: True)
+    assert outcome() == quick_outcome
+    assert 3 * quick_resizes < len(resizes) - quick_resizes
+
+
+@pytest.mark.slow
+def test_the_closest_design_is_that_of_all_trials(monkeypatch):
+    plan = read_plan(DISTANT_PLAN).with_values({"clients": None, "explore.cache": [0, 1_000, 10**6, 10**8]})
+    closest = plan.optimize().design
+    monkeypatch.setattr(optimum, "_only_idle_writes_are_slow", lambda _: False)
+    assert plan.optimize().design == closest
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("alpha", [0, 0.6])
+def test_the_best_cache_is_found_without_sizing_most_rivals(monkeypatch, alpha):
+    sizings = calls_of(monkeypatch, CacheSearch, "sized")
+    answer = on_volumes(alpha=alpha).cache_size()
+    best = answer.best
+    assert len(sizings) < len(answer._analysis._rivals.indices) / 2
+    assert best == min(answer.curve, key=lambda option: option.cost)
+    assert math.isfinite(best.cost)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("question", ["cache-size", "cold-cache", "replicas-and-zones"])
+def test_a_question_does_not_search_again_under_a_guess(monkeypatch, question):
+    answer = on_volumes().ask(question)
+    assert answer.decision
+    assert str(answer.evaluation)
+    searches = calls_of(monkeypatch, FixSearch, "__init__")
+    sizings = calls_of(monkeypatch, CacheSearch, "sized")
+    guesses = [estimate.variation.name for estimate in answer._deciding_guesses]
+    assert all(choice.names == frozenset() for _, _, choice, *_ in searches)
+    assert len(sizings) <= 2 * sum(len(ends) for _, ends in answer._guesses_to_try())
+    assert "popularity" in guesses or question != "cache-size"
+    assert pickle.loads(pickle.dumps(answer)).reasons == answer.reasons
+
+
+def test_a_recheck_leaves_the_shared_evaluation_as_it_is():
+    original = shared_evaluation(on_volumes())
+    varied_plan = on_volumes(rate=12_000)
+    with rechecking(original._decision):
+        recheck = shared_evaluation(varied_plan)
+        assert shared_evaluation(varied_plan) is recheck
+    assert recheck._unvaried is original._decision
+    assert shared_evaluation(varied_plan)._unvaried is None

@@ -1,0 +1,263 @@
+"""A notebook holds for the reader's cluster: its first cell is changed, and it still runs, answers and marks the plan.
+
+Each notebook takes two plans in the slow tier. The weekly tier has all plans, and moves each slider to both ends.
+"""
+
+import ast
+import inspect
+import re
+
+import matplotlib as mpl
+import matplotlib.pyplot as plt
+import nbformat
+import numpy as np
+import pytest
+from notebook_marks import MARKS
+from paths import ROOT, TEST_PLANS
+
+from scalemodel import charts
+from scalemodel.display import Answer
+from scalemodel.plan import read_plan
+from scalemodel.plan.questions import QUESTIONS, Result
+from scalemodel.plan.values.taught import Taught
+
+NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
+PLANNERS = [path for path in NOTEBOOKS if path.name[0] not in "89"]
+"""Those that take a plan; the others are about the models themselves, and about data sets."""
+
+UNKNOWN = re.compile(r"\b(nan|inf|None)\b")
+PLANS = sorted((TEST_PLANS / "questions").glob("*.toml"))
+OTHER_STORES = sorted((TEST_PLANS / "notebooks").glob("*.toml"))
+SYSTEMS = sorted((ROOT / "data" / "systems").glob("*.toml"))
+EXAMPLES_RUN = set()
+"""Notebooks that have run to their end with their example, which is the same for every plan."""
+
+FIXED_CELLS = {}
+"""The names and the marks of each cell on fixed numbers that has passed. It need not run again for another plan."""
+
+MANY_SEARCHES = {"00", "08", "15", "17"}
+"""Notebooks that size the cluster many times over, which is slow for 300 nodes. None of them draws single nodes."""
+each_notebook = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.name)
+
+
+def notebook_cases():
+    """Yield each notebook with its plans, and whether its sliders move."""
+    for number, path in enumerate(PLANNERS):
+        first, *others = SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES
+        for plan in (first, others[number % len(others)]):
+            yield pytest.param(path, plan, False, id=f"{path.stem}-{plan.stem}", marks=pytest.mark.slow)
+        for plan in (first, *others):
+            yield pytest.param(path, plan, True, id=f"{path.stem}-{plan.stem}-sliders", marks=pytest.mark.weekly)
+
+
+def code(path):
+    return [cell for cell in nbformat.read(path, 4).cells if cell.cell_type == "code"]
+
+
+def scaled_down(plan, folder):
+    text = plan.read_text(encoding="utf-8")
+    for large, small in {"nodes = 300": "nodes = 45", "rate = 400_000": "rate = 60_000"}.items():
+        assert large in text
+        text = text.replace(large, small)
+    (folder / plan.name).write_text(text, encoding="utf-8")
+    return folder / plan.name
+
+
+def run(source, names):
+    """Run a cell and return what it shows."""
+    *lines, last = ast.parse(source).body
+    if not isinstance(last, ast.Expr):
+        exec(compile(source, "<cell>", "exec"), names)
+        return None
+    exec(compile(ast.Module(lines, []), "<cell>", "exec"), names)
+    shown = eval(compile(ast.Expression(last.value), "<cell>", "eval"), names)
+    getattr(shown, "_repr_html_", shown.__repr__)()
+    return shown
+
+
+def cells_on_fixed_numbers(cells):
+    """Yield the sources that use neither the plan nor a name that was assigned in a cell that uses it."""
+    plan_names = {"plan"}
+    for cell in cells:
+        nodes = list(ast.walk(ast.parse(cell.source)))
+        variables = [node for node in nodes if isinstance(node, ast.Name)]
+        if plan_names.isdisjoint(node.id for node in variables):
+            yield cell.source
+        else:
+            plan_names |= {node.id for node in variables if isinstance(node.ctx, ast.Store)}
+            plan_names |= {node.name for node in nodes if isinstance(node, ast.FunctionDef)}
+
+
+def run_fixed_cell(key, source, names, marks):
+    """Run and check a cell on fixed numbers, or repeat its effects."""
+    if key in FIXED_CELLS:
+        new_names, new_marks = FIXED_CELLS[key]
+        names.update(new_names)
+        names.update({name: getattr(charts, name) for name in {"mark", "sliders"} & new_names.keys()})  # this test's
+        marks.extend(new_marks)
+        return
+    old_names = dict(names)
+    mark_count = len(marks)
+    shown = run(source, names)
+    assert not (isinstance(shown, Answer) and UNKNOWN.search(shown.text)), shown
+    for number in plt.get_fignums():
+        drawn_in_full(plt.figure(number))
+    plt.close("all")
+    new_names = {name: value for name, value in names.items() if name not in old_names or value is not old_names[name]}
+    FIXED_CELLS[key] = new_names, marks[mark_count:]
+
+
+@pytest.fixture
+def marks(monkeypatch, moves_sliders):
+    """Record the axes and the position of each mark that is drawn while the sliders are at their start."""
+    recorded, draw_mark = [], charts.mark
+
+    def mark(ax, x=None, y=None, label="your plan"):
+        draw_mark(ax, x, y, label)
+        recorded.append((ax, x, y))
+
+    def sliders(draw, **choices):
+        assert all(isinstance(choice, charts.Slider) for choice in choices.values()), "a slider has no label"
+        shown = draw()
+        mark_count = len(recorded)
+        for name, slider in choices.items() if moves_sliders else ():
+            options = slider.options(inspect.signature(draw).parameters[name].default)
+            for _, value in (options[0], options[-1]):
+                assert not UNKNOWN.search(repr(draw(**{name: value}) or ""))
+        del recorded[mark_count:]
+        return shown
+
+    monkeypatch.setattr(charts, "mark", mark)
+    monkeypatch.setattr(charts, "sliders", sliders)
+    return recorded
+
+
+@pytest.mark.parametrize(("path", "plan", "moves_sliders"), list(notebook_cases()))
+def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp_path):
+    if plan.stem == "three_regions" and path.name[:2] in MANY_SEARCHES:
+        plan = scaled_down(plan, tmp_path)
+    monkeypatch.chdir(path.parent)
+    names = {}
+    first, *cells = code(path)
+    run(first.source, names)
+    assert "plan" in names
+    names["plan"] = str(plan)
+    with mpl.rc_context({"backend": "agg", "figure.max_open_warning": 0}):
+        opening = run(cells[0].source, names)
+        answer = names["answer"] if isinstance(names.get("answer"), Result) else opening
+        said = answer.text if isinstance(answer, Answer) else "\n".join([answer.decision, *answer.reasons])
+        assert not UNKNOWN.search(said), said
+        question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
+        if question and plan in (PLANS[0], SYSTEMS[0]):  # one plan shows that the cell passes on its parameters
+            options = {option: names[option] for option in question.options}
+            assert answer.to_dict() == read_plan(plan).ask(question.name, **options).to_dict()
+        lesson = None
+        subject = names.get("cluster") or read_plan(plan), answer
+        fixed_sources = set(cells_on_fixed_numbers(cells))
+        for cell in cells[1:]:
+            if cell.source in fixed_sources:
+                run_fixed_cell((path, cell.id, moves_sliders), cell.source, names, marks)
+                continue
+            shown = run(cell.source, names)
+            if "Lesson.of(" in cell.source:
+                if names["lesson"] is lesson:
+                    continue
+                lesson = names["lesson"]
+                subject = lesson.plan, lesson.answer
+                assert shown is lesson or not lesson.is_example
+                assert lesson.is_example or lesson.answer is answer
+                assert lesson.answer.applies
+                assert ("describes an example instead" in repr(lesson)) == lesson.is_example
+                if lesson.is_example and (path, moves_sliders) in EXAMPLES_RUN:
+                    return
+                continue
+            if isinstance(shown, Answer):
+                assert not UNKNOWN.search(shown.text), shown.text
+            assert not UNKNOWN.search(" ".join(getattr(shown, "reasons", ()))), shown
+            figures = list(map(plt.figure, plt.get_fignums()))
+            if lesson is None:
+                uses_answer = shown is not answer and re.search(r"\b(answer|cluster)\b(?!=)", cell.source)
+                assert getattr(answer, "applies", True) or not uses_answer, (
+                    "a cell follows `does not apply` without a lesson"
+                )
+            elif lesson.is_example and shown is not answer:
+                speaks_of_the_example(shown, figures)
+            for figure in figures:
+                drawn_in_full(figure)
+            plt.close("all")
+    marked_as_expected(marks, list(MARKS[path.name[:2]](*subject)) if path.name[:2] in MARKS else [])
+    assert not untaught_names(cells, names)
+    if lesson and lesson.is_example:
+        EXAMPLES_RUN.add((path, moves_sliders))
+
+
+def untaught_names(cells, names):
+    """Return the attributes of plans and their results that the cells use, and that completion does not show."""
+    nodes = [node for cell in cells for node in ast.walk(ast.parse(cell.source))]
+    attributes = [node for node in nodes if isinstance(node, ast.Attribute) and isinstance(node.value, ast.Name)]
+    uses = {(node.value.id, node.attr) for node in attributes}
+    return [
+        f"{name}.{attribute}"
+        for name, attribute in uses
+        if isinstance(names.get(name), Taught) and attribute not in dir(names[name])
+    ]
+
+
+def speaks_of_the_example(shown, figures):
+    """Each computed sentence says that it describes an example, and no table or chart calls the example yours."""
+    texts = [text.get_text() for figure in figures for text in figure.findobj(mpl.text.Text)]
+    if isinstance(shown, Answer):
+        assert re.search("example|benchmarked", shown.text, re.IGNORECASE), shown.text
+    texts.append(repr(shown).replace("not your plan", ""))
+    assert not [text for text in texts if re.search(r"\byour\b", text, re.IGNORECASE)]
+
+
+def marked_as_expected(marks, expected):
+    """The marks are the figures of the answer, they are within the axes, and the curves pass through them."""
+    positions = np.array([(x, y) for _, x, y in marks], float)
+    assert positions == pytest.approx(np.array([(mark.x, mark.y) for mark in expected], float), nan_ok=True)
+    for (ax, x, y), mark in zip(marks, expected, strict=True):
+        for value, limits in [(x, ax.get_xlim()), (y, ax.get_ylim())]:
+            assert value is None or min(limits) <= value <= max(limits), f"a mark is outside {ax.get_title()!r}"
+        if mark.is_on_curve:
+            assert distance_to_curves(ax, x, y) < 0.03, f"a mark is on no curve of {ax.get_title()!r}"
+
+
+def distance_to_curves(ax, x, y):
+    """Return the distance from a point to the nearest curve, as a share of the size of the axes."""
+    to_axes = ax.transScale + ax.transLimits
+    point, distances = to_axes.transform((x, y)), []
+    for line in ax.get_lines():
+        if line.get_transform() is ax.transData:  # not a horizontal or vertical line
+            corners = to_axes.transform(line.get_xydata()[np.isfinite(line.get_xydata()).all(axis=1)])
+            points = [*corners, *np.linspace(corners[:-1], corners[1:], 50).reshape(-1, 2)]
+            distances += np.linalg.norm(np.reshape(points, (-1, 2)) - point, axis=1).tolist()
+    return min(distances)
+
+
+def drawn_in_full(figure):
+    """A picture has something in each of its axes, and no text is cut off."""
+    assert all(ax.has_data() for ax in figure.axes), "the axes are empty"
+    if layout := figure.get_layout_engine():
+        layout.execute(figure)  # much faster than drawing, which nbval does
+    drawn, paper = figure.get_tightbbox(), figure.get_size_inches()
+    assert min(drawn.x0, drawn.y0, paper[0] - drawn.x1, paper[1] - drawn.y1) > -0.02, f"{drawn} is cut off by {paper}"
+
+
+@each_notebook
+def test_begins_with_the_readers_numbers(path):
+    first = code(path)[0]
+    assert "parameters" in first.metadata.get("tags", [])
+    for line in ast.parse(first.source).body:
+        assert isinstance(line, ast.Assign), ast.unparse(line)
+        ast.literal_eval(line.value)
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("path", PLANNERS, ids=lambda path: path.name)
+def test_imports_only_public_names(path):
+    """Readers copy these cells, and module paths below a subject may change."""
+    for node in (node for cell in code(path) for node in ast.walk(ast.parse(cell.source))):
+        if isinstance(node, ast.ImportFrom) and node.module.startswith("scalemodel"):
+            assert node.module.count(".") <= 1, ast.unparse(node)
+            assert not re.search(r"[. ]_", ast.unparse(node)), ast.unparse(node)

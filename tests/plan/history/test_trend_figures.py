@@ -1,0 +1,156 @@
+"""The trend of histories whose months have chosen levels, against hand calculations and the documented formula."""
+
+import math
+from dataclasses import replace
+from itertools import product
+
+import numpy as np
+import pytest
+from made_series import DAY, JANUARY_2024, day_number, monthly_history
+from scipy.special import ndtr
+
+from scalemodel.plan.history.trend import GRID, Trend, backtest
+
+
+def with_changes(changes):
+    """Return a history whose log level changes by these amounts from one month to the next."""
+    return monthly_history(500 * np.exp(np.cumsum([0, *changes])))
+
+
+def with_spikes(history, factors):
+    peaks = history.peaks.copy()
+    for day, factor in factors.items():
+        peaks[history.days == day_number(day)] *= factor
+    return replace(history, peaks=peaks)
+
+
+def without_months(history, rows):
+    kept = ~np.isin(history.months - JANUARY_2024, rows)
+    return replace(history, days=history.days[kept], peaks=history.peaks[kept], means=history.means[kept])
+
+
+def shifts_of(history):
+    return {month - JANUARY_2024: change for month, change in Trend(history).shifts.items()}
+
+
+def test_only_the_last_three_years_count():
+    history = with_spikes(monthly_history(range(100, 140)), {"2027-04-09": 2})
+    assert Trend(history).past_peaks == pytest.approx([*range(104, 139), 2 * 139])
+
+
+@pytest.mark.parametrize(
+    ("scatter", "jump", "is_shift"), [(0, 0.14, False), (0, 0.16, True), (0.05, 0.29, False), (0.05, 0.31, True)]
+)
+def test_a_shift_is_above_the_minimum_and_four_robust_deviations(scatter, jump, is_shift):
+    # 4 * 1.4826 * 0.05 is 0.297.
+    changes = 0.03 + np.array([scatter, -scatter, 0, jump, -scatter, scatter, -scatter])
+    assert shifts_of(with_changes(changes)) == pytest.approx({4: jump} if is_shift else {})
+
+
+def test_growth_across_missing_months_is_not_a_shift():
+    history = with_changes([0.2] * 6 + [0.2 - 0.5] + [0.2] * 3)
+    assert shifts_of(without_months(history, [1, 3, 4, 6, 8])) == pytest.approx({7: -0.5})
+
+
+@pytest.mark.parametrize(("next_year", "shifts"), [(0.22, {}), (0.18, {2: 0.4})])
+def test_a_jump_is_a_season_if_half_of_it_recurs(next_year, shifts):
+    assert shifts_of(with_changes([0, 0.4, *[0] * 11, next_year, 0])) == pytest.approx(shifts)
+
+
+def test_a_yearly_sale_is_what_stood_out_in_every_year():
+    usual_days = {f"{year}-{month:02}-05": 1.1 for year in (2024, 2025) for month in range(2, 13)}
+    sales = {"2024-11-20": 2.2, "2025-11-20": 2.42, "2024-03-10": 3, "2025-06-10": 4}
+    trend = Trend(with_spikes(monthly_history([800] * 24), usual_days | sales))
+    assert np.exp(trend.yearly_excess) == pytest.approx([1] * 10 + [2, 1])
+    assert trend.spikes == [
+        (day_number("2025-06-10"), pytest.approx(4 * 1.6)),
+        (day_number("2024-03-10"), pytest.approx(3 * 1.6)),
+    ]
+    paths = trend.paths(JANUARY_2024 + 24, 12)
+    excess = np.round(paths.peak / paths.mean / 1.6, 6)
+    assert np.unique(excess[excess[:, 0] < 4, 0]) == pytest.approx([1, 1.1, 1.21, 3])
+    assert np.unique(excess[excess[:, 10] < 8, 10]) == pytest.approx([2, 2.2, 2.42, 6])
+    assert np.mean(excess / np.exp(trend.yearly_excess) > 4) == pytest.approx(1 / 24, rel=0.1)
+
+
+def test_a_draw_of_the_highest_month_sets_a_record():
+    days = {f"2024-0{month}-05": math.exp(excess) for month, excess in enumerate([0.1, 0.5, 0.2, 0.2], 1)}
+    paths = Trend(with_spikes(monthly_history([800] * 4), days)).paths(JANUARY_2024 + 4, 12)
+    excess = np.log(paths.peak / paths.mean / 1.6)
+    record_steps = excess[excess > 0.5] - 0.5
+    assert record_steps.size / excess.size == pytest.approx(1 / 4, rel=0.05)
+    assert (record_steps.mean(), record_steps.std()) == pytest.approx((1.5 * 0.2, 1.5 * 0.2), rel=0.05)
+
+
+@pytest.mark.parametrize(("scatter", "excess", "spikes"), [(0, 0.25, 0), (0, 0.27, 1), (0.1, 0.58, 0), (0.1, 0.61, 1)])
+def test_a_spike_is_30_percent_and_four_robust_deviations_above_the_usual_peak(scatter, excess, spikes):
+    # ln 1.3 is 0.262, and 4 * 1.4826 * 0.1 is 0.593.
+    factors = np.exp(0.2 + np.array([scatter, -scatter, 0, excess, -scatter]))
+    days = {f"2024-0{month}-05": factor for month, factor in enumerate(factors, 1)}
+    assert len(Trend(with_spikes(monthly_history([800] * 5), days)).spikes) == spikes
+
+
+@pytest.mark.parametrize(("shift", "spikes"), [(0.45, 1), (0.55, 0)])
+def test_the_first_day_of_a_new_level_is_not_a_spike(shift, spikes):
+    history = with_spikes(with_changes([0, 0, shift, 0, 0]), {"2024-03-31": math.e})
+    assert len(Trend(history).spikes) == spikes
+
+
+def documented_covariances(rows, shifts):
+    """Return the covariance of docs/methods/forecast.md at each grid point, entry by entry."""
+    noise, walk, season, growth, persistence = GRID.T
+    covariances = np.empty((len(GRID), len(rows), len(rows)))
+    for (i, first), (j, second) in product(enumerate(rows), repeat=2):
+        shared_steps = sum(walk**2 + shifts.get(step, 0) ** 2 for step in range(min(first, second) + 1))
+        fading = sum(persistence ** abs(a - b) for a in range(first + 1) for b in range(second + 1))
+        yearly = math.exp(-8 * math.sin(math.pi * (first - second) / 12) ** 2)
+        covariances[:, i, j] = 4 + shared_steps + growth**2 * fading + season**2 * yearly + (i == j) * noise**2
+    return covariances
+
+
+def test_the_paths_are_a_widened_mixture_of_conditional_gaussians():
+    changes = [0.05, 0.08, 0.55, 0.02, 0.04]
+    levels = math.log(500) + np.cumsum([0, *changes])
+    deviations = levels - levels.mean()
+    covariances = documented_covariances([*range(6), 6, 18], {3: 0.5})
+    past, cross, future = covariances[:, :6, :6], covariances[:, 6:, :6], covariances[:, 6:, 6:]
+    precisions = np.linalg.inv(past)
+    likelihoods = np.exp(-(precisions @ deviations @ deviations) / 2) / np.sqrt(np.linalg.det(past))
+    centres = levels.mean() + cross @ precisions @ deviations
+    variances = np.diagonal(future - cross @ precisions @ cross.transpose(0, 2, 1), axis1=1, axis2=2)
+    mean = np.average(centres, axis=0, weights=likelihoods)
+
+    trend = Trend(with_changes(changes))
+    assert trend.growth == pytest.approx(math.exp(mean[1] - mean[0]) - 1)
+    logs = np.log(trend.paths(JANUARY_2024 + 6, 13).peak[:, [0, 12]])
+    assert logs.mean(axis=0) == pytest.approx(mean, abs=0.003)
+    for share in (0.05, 0.25, 0.95):
+        quantiles = mean + (np.quantile(logs, share, axis=0) - mean) / 1.5
+        shares_below = ndtr((quantiles - centres) / np.sqrt(variances))
+        assert np.average(shares_below, axis=0, weights=likelihoods) == pytest.approx(share, abs=0.02)
+    assert trend.next_peak == pytest.approx(math.exp(mean[0]), rel=0.01)
+
+
+def test_the_measured_growth_compares_the_same_months_of_two_years():
+    first_year = [100, 104, 108, 112, 116, 120, 124, 128, 132, 128, 124, 120]
+    assert Trend(monthly_history([*first_year, 120])).measured_growth == pytest.approx(1.2 ** (365.25 / 366) - 1)
+
+
+def test_the_backtest_counts_the_peaks_inside_and_above_the_band():
+    # Six flat months predict 800. The next three miss that by 0, 2/3 and 3 times their own value.
+    result = backtest(monthly_history([800] * 7 + [2400, 200]))
+    assert result._asdict() == pytest.approx(
+        {"origins": 1, "peaks": 3, "months": 3, "error": 2 / 3, "inside": 1 / 3, "above": 1 / 3}
+    )
+    assert backtest(monthly_history([800] * 8)) is None
+
+
+def test_a_long_history_is_tested_from_every_second_month_after_its_first_year():
+    result = backtest(monthly_history([800] * 24))
+    assert (result.origins, result.peaks, result.months) == (5, 12 + 10 + 8 + 6 + 4, 12)
+    assert (result.inside, result.above) == (1, 0)
+
+
+def test_an_earlier_history_has_the_mean_of_its_own_last_four_weeks():
+    history = monthly_history([160, 320, 480, 640]).before(JANUARY_2024 + 3)
+    assert (history.recent, history.span) == (300, (31 + 29 + 31) * DAY)

@@ -1,0 +1,96 @@
+"""An empty cache: against loads worked by hand, and the plan's own evaluation."""
+
+import pytest
+from paths import ROOT, TEST_PLANS
+
+from scalemodel.plan import Plan, read_plan
+
+PLANS = TEST_PLANS / "questions"
+
+
+def a_store(nodes, **cache):
+    return Plan.of(
+        system="cassandra",
+        workload={"rate": 30_000, "objects": 1_000_000, "object_bytes": 1000},
+        cluster={"nodes": nodes, "capacity": 10_000},
+        placement={"replicas": 1, "replication_factor": 1},
+        cache={"objects": 500_000, "policy": "lfu"} | cache,
+    )
+
+
+def test_losing_a_cache_with_half_of_the_hits_doubles_the_load():
+    # all keys are alike: half of them are in the cache, so 15,000 of 30,000 reads/s reach four nodes
+    found = a_store(4).cold_cache().numbers
+    assert found["busiest_utilisation"] == pytest.approx(15 / 40, rel=0.01)
+    assert found["busiest_utilisation_without_cache"] == pytest.approx(30 / 40, rel=0.01)
+    assert found["survives"]
+
+
+def test_the_tolerable_cache_loss_matches_the_spare_capacity():
+    # two nodes do 20,000 reads/s: 5,000 of the 15,000 that the cache answers, which is a third
+    answer = a_store(2).cold_cache()
+    assert answer.numbers["most_lost"] == pytest.approx(1 / 3, rel=0.02)
+    assert not answer.survives
+    assert answer.decision.startswith("Restart the cache in batches of well under 3")
+    assert a_store(2).cold_cache(lost=0.3).survives
+
+
+def test_cold_utilisation_agrees_with_the_evaluation():
+    plan = a_store(2)
+    evaluated = next(state for situation, state in plan.evaluate().states.items() if situation.cold)
+    assert plan.cold_cache().numbers["busiest_utilisation_without_cache"] == evaluated.utilisation.median
+
+
+def test_overload_with_a_warm_cache_is_reported_first():
+    answer = a_store(1).cold_cache()
+    assert answer.numbers["busiest_utilisation"] == pytest.approx(1.5, rel=0.01)
+    assert answer.change["cluster.nodes"] == 2
+
+
+@pytest.mark.slow
+def test_a_plan_without_a_cache_uses_the_recommended_cache():
+    plan = read_plan(PLANS / "cassandra.toml")
+    answer, sized = plan.cold_cache(), plan.cache_size()
+    assert answer.design.cache.size == sized.numbers["cache_objects"]
+    assert answer.numbers["nodes"] == sized.numbers["nodes"]
+    assert answer.advised
+
+
+@pytest.mark.slow
+def test_does_not_apply_if_no_cache_is_recommended():
+    assert not read_plan(PLANS / "dynamodb.toml").cold_cache().applies
+
+
+@pytest.mark.slow
+def test_an_overload_is_a_risk_even_if_the_model_refills_the_hottest_keys_at_once():
+    plan = read_plan(PLANS / "cassandra.toml").with_values(
+        {"cluster.nodes": 24, "cache.objects": 7_320_000, "cache.writes": "cache-aside"}
+    )
+    answer = plan.cold_cache()
+    assert answer.numbers["busiest_utilisation_without_cache"] > 1
+    assert answer.numbers["longest_wait"] < 0.001
+    assert answer.decision.startswith("There is a risk of overload with a cold cache on Black Friday")
+
+
+def test_each_load_has_its_utilisations_and_tolerable_loss():
+    # At peak, 12,000 of 60,000 reads/s miss. Four nodes have room for 28,000 of the 48,000 hits.
+    answer = a_store(4, objects=800_000).replace(peak=2).cold_cache(lost=0.25)
+    mean, peak = answer.to_frame().drop(columns="load").to_numpy()
+    assert mean == pytest.approx([30_000, 15, 75, 100], rel=0.01)
+    assert peak == pytest.approx([60_000, 30, 150, 100 * 28 / 48], rel=0.01)
+    assert (answer.hit_ratio, answer.overloaded_seconds, answer.longest_wait) == pytest.approx((0.8, 0, 0))
+    assert answer.part("refill").to_frame().iloc[0].tolist()[1:] == pytest.approx([60, 24_000], rel=0.01)
+    assert (answer._gist.choice, answer._gist.figure) == (True, pytest.approx(0.6, rel=0.01))
+
+
+@pytest.mark.slow
+def test_a_cache_that_saves_too_little_to_be_advised_still_gets_an_answer():
+    plan = read_plan(ROOT / "tests" / "compatibility" / "e893b32" / "small.toml")
+    assert plan.cache_size().decision.startswith("Do not add a cache")
+    assert plan.cold_cache().nodes == 3
+
+
+def test_nodes_that_are_full_with_a_warm_cache_need_it_warmed_before_use():
+    # With a warm cache, 9,900 of 300,000 reads/s miss. Losing even 1% of the hits exceeds the capacity of 10,000.
+    answer = a_store(1, objects=967_000).replace(rate=300_000).cold_cache()
+    assert answer.decision.startswith("Warm the cache before it takes traffic: a cold cache overloads the nodes")

@@ -1,0 +1,97 @@
+"""What a load test says about a cluster: the simulated node is found again, and the plan with it gives the verdict."""
+
+import pytest
+from click.testing import CliRunner
+from paths import ROOT
+
+from scalemodel.cli import main
+from scalemodel.plan import Plan, read_plan
+from scalemodel.plan.exports.load_test import LoadTest
+
+LOG = ROOT / "data" / "step_test.csv.gz"
+CAPACITY = 20 / 0.001374
+"""Of the simulated node: 20 workers, whose answers take 1.37 ms in the mean (0.8 ms the median, 9 ms the p99)."""
+
+
+def cluster(growth=0.0, **more):
+    return Plan.of(
+        workload={"rate": 50_000, "objects": 10**9, "growth": growth},
+        cluster={"nodes": 12, "zones": 3, "capacity": 10_000} | more,
+        placement={"replicas": 3},
+        consistency={"reads": "ONE", "writes": "ONE"},
+        targets={"utilisation": 0.5},
+    )
+
+
+@pytest.mark.slow
+def test_the_fit_recovers_the_capacity_of_a_simulated_node():
+    numbers = cluster().load_tests(str(LOG)).numbers
+    assert numbers["capacity"] == pytest.approx(CAPACITY, rel=0.05)
+    assert numbers["capacity_low"] < numbers["capacity"] < numbers["capacity_high"]
+    assert cluster().load_tests(str(LOG), tested=2).numbers["capacity"] == pytest.approx(CAPACITY / 2, rel=0.05)
+
+
+def test_the_node_count_matches_a_hand_calculation():
+    """100,000 reads/s in a year at half of the capacity of each node, in zones of equal size."""
+    answer = cluster(growth=1.0).load_tests(str(LOG))
+    needed = 100_000 / 0.5 / answer.numbers["capacity"]
+    assert answer.numbers["nodes"] == -(-needed // 3) * 3
+    assert answer.change["cluster.nodes"] == answer.numbers["nodes"]
+    assert answer.plan.replace(**answer.change).evaluate().holds
+
+
+@pytest.mark.slow
+def test_the_verdict_is_that_of_the_plan_with_the_measured_node():
+    plan = read_plan(ROOT / "tests/data/starter/orders.toml")
+    answer = plan.load_tests(str(LOG))
+    changed = plan.with_values({"cluster.capacity": answer.numbers["capacity"], **latencies(answer)})
+    assert changed.evaluate().finding == answer.reasons[1]
+    assert changed.evaluate().change.change == {"cluster.nodes": answer.numbers["nodes"]}
+
+
+def latencies(answer):
+    return {f"latency.{side}": times for side, times in answer.found.tables["latency"].items()}
+
+
+def test_the_next_test_reproduces_the_load_of_the_busiest_node():
+    """50,000 reads/s on 12 nodes."""
+    answer = cluster().load_tests(tested=3)
+    assert answer.numbers["next_test_per_s"] == pytest.approx(3 * 50_000 / 12, rel=0.02)
+    share = float(answer.reasons[1].rpartition(" ")[2].rstrip("`."))
+    assert max(moment.rate for moment in LoadTest(cluster(), share).moments) == pytest.approx(12_500, rel=0.02)
+
+
+@pytest.mark.parametrize(
+    ("content", "needs_fit"),
+    [
+        ("time,wait\n1,0.5\n2,0.7\n", True),
+        ("1,0.5\n2,0.7\n", True),
+        ("time,latency\n1,5\n2,7\n", True),
+        ("latency_ms\n" + 200 * "5\n", True),
+        ("1700000000 10 5000 2600000 400 600\n", False),
+    ],
+    ids=["no latency", "no header", "no unit", "no time", "an option of pgbench"],
+)
+def test_an_error_points_to_fit_only_if_an_option_of_fit_resolves_it(tmp_path, content, needs_fit):
+    log = tmp_path / "run.log"
+    log.write_text(content, encoding="utf-8")
+    with pytest.raises(ValueError, match=r"[ (]-[-o]") as error:
+        cluster().load_tests(str(log))
+    assert ("run `scalemodel fit` instead" in str(error.value)) == needs_fit
+
+
+@pytest.mark.slow
+def test_the_command_reads_a_log():
+    path = ROOT / "tests/data/starter/orders.toml"
+    run = CliRunner().invoke(main, ["ask", "load-tests", str(path), "-o", f"log={LOG}", "-o", "tested=1"])
+    assert run.output == f"{read_plan(path).load_tests(str(LOG))}\n"
+    missing = CliRunner().invoke(main, ["ask", "load-tests", str(path), "-o", "log=nothing.csv"])
+    assert missing.exit_code == 2
+    assert "nothing.csv" in missing.output
+
+
+@pytest.mark.slow
+def test_what_a_log_measures_is_no_longer_assumed():
+    plan = Plan.of(system="cassandra", workload={"rate": 9_000}, cluster={"nodes": 3, "vcpu": 4})
+    assert "CPU time per request" in " ".join(plan.load_tests().caveats)
+    assert "CPU time per request" not in " ".join(plan.load_tests(str(LOG)).caveats)

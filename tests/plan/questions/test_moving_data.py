@@ -1,0 +1,224 @@
+"""What moves: against copies worked by hand, and a scheme that spreads a lost node's keys evenly."""
+
+import pytest
+from paths import TEST_PLANS
+
+from scalemodel.placement import Rendezvous
+from scalemodel.plan import Plan, read_plan
+
+PLANS = TEST_PLANS / "questions"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def ownership_is_counted_once():
+    """Several tests use the same placements, whose shares are counted over a million keys."""
+    count, counted = Rendezvous.ownership, {}
+
+    def ownership(placement, replicas=1, spread=None):
+        key = repr(placement.state()), replicas, spread
+        if key not in counted:
+            counted[key] = count(placement, replicas, spread)
+        return counted[key].copy()
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Rendezvous, "ownership", ownership)
+        yield
+
+
+def a_store(**changes):
+    tables = {
+        "workload": {"rate": 20_000, "objects": 10**9, "object_bytes": 1000},
+        "cluster": {"nodes": 12, "zones": 3, "capacity": 10_000, "disk": 4e11, "rebalance_bandwidth": 100e6},
+        "placement": {"scheme": "rendezvous", "replicas": 3},
+    }
+    return Plan.of(**tables | changes)
+
+
+def test_a_shard_is_copied_as_a_whole():
+    # 5 million keys of 800 + 65 B in three shards, 25 MB/s: a third is copied again; a fourth shard gets a quarter
+    answer = read_plan(PLANS / "redis.toml").moving_data()
+    numbers = answer.numbers
+    assert answer.growth.seconds == pytest.approx([4.325e9 / 25e6 / parts for parts in (12, 12, 12, 4)])
+    assert answer.to_frame().iloc[1].tolist()[1:] == pytest.approx([2 * 4.325e9 / 4 / 2**30, 43.25 / 60, 4])
+    assert numbers["failure_seconds"] == pytest.approx(4.325e9 / 3 / 25e6)
+    assert numbers["growth_seconds"] == pytest.approx(4.325e9 / 4 / 25e6)
+
+
+@pytest.mark.parametrize(("nodes", "tokens"), [(24, 16), (12, 16), (18, 4), (9, 256)])
+def test_with_random_tokens_the_fullest_disk_is_that_of_the_verdict(nodes, tokens):
+    plan = a_store(
+        system="cassandra",
+        cluster={"nodes": nodes, "zones": 3, "capacity": 10_000, "disk": 1e12},
+        placement={"num_tokens": tokens, "allocation": "random"},
+    )
+    assert plan.moving_data().disk_now == pytest.approx(plan.evaluate().model.disk_use, rel=0.03)
+
+
+@pytest.mark.slow
+def test_the_data_of_a_failed_node_is_spread_over_its_zone():
+    answer = a_store().moving_data()
+    # 1 TB in each zone, on four nodes: 250 GB on disks of 400 GB, then 333 GB
+    assert answer.numbers["fullest_disk"] == pytest.approx(0.625, rel=0.01)
+    assert answer.numbers["fullest_disk_after_a_failure"] == pytest.approx(1 / 3 / 0.4, rel=0.01)
+    assert answer.numbers["failure_seconds"] == pytest.approx(1e12 / 4 / 3 / 100e6, rel=0.02)
+    assert answer.change == {}
+
+
+@pytest.mark.slow
+def test_bootstrap_time_is_limited_by_the_new_node():
+    # the fifth node of a zone gets a fifth of its terabyte, at half of the plan's bandwidth
+    answer = a_store().moving_data(bandwidth=50e6)
+    assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 50e6, rel=0.02)
+
+
+@pytest.mark.slow
+def test_nodes_are_added_if_disks_cannot_absorb_a_failure():
+    cluster = {"nodes": 12, "zones": 3, "capacity": 10_000, "disk": 3e11}
+    placement = {"scheme": "rendezvous", "replicas": 3, "rebuilds": True}
+    answer = a_store(cluster=cluster, placement=placement).moving_data()
+    assert answer.numbers["fullest_disk"] < 1 < answer.numbers["fullest_disk_after_a_failure"]
+    larger = answer.plan.replace(**answer.change)
+    assert larger.evaluate().holds
+    assert larger.moving_data().numbers["fullest_disk_after_a_failure"] <= 1
+
+
+@pytest.mark.slow
+def test_durations_are_per_terabyte_if_the_data_size_is_unknown():
+    answer = a_store(workload={"rate": 20_000, "objects": 10**9}).moving_data()
+    assert answer.numbers["data_bytes"] is None
+    assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 100e6, rel=0.02)
+    assert "assume 1 TB of data" in answer.reasons[-1]
+
+
+@pytest.mark.parametrize(
+    ("plan", "why"), [("etcd", "every node holds all data"), ("dynamodb", "the provider rebalances")]
+)
+def test_stores_without_rebalancing_get_a_reason(plan, why):
+    answer = read_plan(PLANS / f"{plan}.toml").moving_data()
+    assert not answer.applies
+    assert why in answer.decision.lower()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("nodes", "zones", "replicas"), [(3, 1, 3), (3, 3, 3), (5, 3, 3), (2, 1, 2), (1, 1, 1)])
+def test_a_node_is_replaced_if_no_other_can_hold_its_replicas(nodes, zones, replicas):
+    """It has all data, 1 TB, which takes 1e12 / 100e6 s; in zones of 2, 2 and 1 node, so has the one that is alone."""
+    cluster = {"nodes": nodes, "zones": zones, "capacity": 10_000, "rebalance_bandwidth": 100e6}
+    for scheme in ("rendezvous", "table"):
+        answer = a_store(cluster=cluster, placement={"scheme": scheme, "replicas": replicas}).moving_data()
+        assert answer.numbers["failure_seconds"] == pytest.approx(1e4)
+        assert answer.disks is None
+
+
+def test_table_placement_uses_the_replica_count_of_the_plan():
+    """Of two nodes with one copy of 1 TB, the other one gets half of it."""
+    cluster = {"nodes": 2, "capacity": 10_000, "rebalance_bandwidth": 100e6}
+    answer = a_store(cluster=cluster, placement={"scheme": "table", "replicas": 1}).moving_data()
+    assert answer.numbers["failure_seconds"] == pytest.approx(5e3, rel=0.01)
+
+
+@pytest.mark.slow
+def test_table_placement_copies_only_the_lost_data():
+    """A terabyte in each zone: a quarter is lost with one of 4 nodes, and a fifth node takes a fifth."""
+    copied = a_store(placement={"scheme": "table", "replicas": 3}).moving_data().to_frame()["copied_gib"]
+    assert (copied * 2**30).tolist() == pytest.approx([1e12 / 4, 1e12 / 5], rel=0.01)
+
+
+@pytest.fixture
+def even_ring(tmp_path):
+    """Return five nodes with equal ranges and two copies of 1 TB, so that each node has two ranges of 200 GB."""
+    lines = [f"10.0.0.{node + 1} rack1 Up Normal 1 GiB 40% {(node - 2) * (2**64 // 5)}\n" for node in range(5)]
+    (tmp_path / "ring.txt").write_text("Datacenter: dc1\n" + "".join(lines), "utf-8")
+    return a_store(
+        system="cassandra",
+        workload={"rate": 1000, "data": "1 TB", "object_bytes": 1000},
+        cluster={"from": str(tmp_path / "ring.txt"), "capacity": 10_000, "disk": "800 GB"},
+        placement={"replicas": 2},
+        targets={"disk": 0.9},
+    )
+
+
+def test_two_successors_each_take_a_range_of_a_failed_node(even_ring):
+    answer = even_ring.moving_data(bandwidth=50e6)
+    assert (answer.data_bytes, answer.failure.moved, answer.failure_seconds) == pytest.approx((1e12, 4e11, 4000))
+    assert (answer.fullest_disk, answer.fullest_disk_after_a_failure) == pytest.approx((0.5, 0.75))
+    assert answer.disks_may_fill == pytest.approx(0.9 / 1.5)
+    assert answer.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([50, 75])
+    assert answer._gist.choice is False
+    without_disks = even_ring.with_values({"cluster.disk": None, "targets.disk": None}).moving_data()
+    assert without_disks.part("disks").to_frame().iloc[0].tolist()[1:] == pytest.approx([100, 150])
+
+
+def test_a_new_node_takes_its_share_of_all_copies_in_the_fullest_region():
+    trips = [{"between": ["a", "b"], "seconds": 0.03}]
+    cluster = {"regions": {"a": 9, "b": 4}, "round_trips": trips, "capacity": 10_000}
+    answer = a_store(cluster=cluster, placement={"scheme": "table", "replicas": {"a": 3, "b": 2}}).moving_data(50e6)
+    assert (answer.growth.moved, answer.growth.longest) == pytest.approx((2e12 / 5, 8000), rel=0.01)
+
+
+def test_a_store_that_rebuilds_gets_the_nodes_that_have_room_for_it():
+    """Two copies of 1 TB fit into 60% of seven disks of 500 GB, and one more node may fail."""
+    cluster = {"nodes": 5, "capacity": 10_000, "disk": "500 GB"}
+    answer = a_store(cluster=cluster, placement={"replicas": 2, "rebuilds": True}, targets={"disk": 0.6}).moving_data()
+    assert (answer.disk_now, answer.disk_after) == pytest.approx((0.8, 1), rel=0.01)
+    assert answer.change == {"cluster.nodes": 8}
+
+
+@pytest.mark.parametrize(
+    ("zones", "needs_replacement"),
+    [({"a": 3}, True), ({"a": 4}, False), ({"a": 2, "b": 2, "c": 1}, True), ({"a": 2, "b": 2, "c": 2}, False)],
+)
+def test_three_replicas_need_three_remaining_nodes_or_zones(zones, needs_replacement):
+    assert (
+        a_store(cluster={"zones": zones, "capacity": 10_000}).moving_data()._analysis.needs_replacement
+        == needs_replacement
+    )
+
+
+@pytest.mark.parametrize(
+    ("placement", "receivers"), [({}, 27), ({"partitions": 30}, 2), ({"replicas": 3}, 9), ({"rebuilds": False}, 1)]
+)
+def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, receivers):
+    """Each shard has one receiver; by default a node has 27. With a replica in each zone, they stay in their zone."""
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 100, "data": "20 TB", "object_bytes": "1 kB"},
+        cluster={"nodes": 30, "zones": 3, "machine": "i4i.4xlarge"},
+        placement=placement,
+    )
+    answer = plan.moving_data()
+    assert answer.failure_seconds == pytest.approx(answer.failure.moved / receivers / 25e6)
+
+
+def a_ring(system="cassandra", data="86.4 MiB", **cluster):
+    cluster = {"nodes": 6, "zones": 3, "capacity": 1e5, "rebalance_bandwidth": "0.25 MiB/s"} | cluster
+    return Plan.of(system=system, workload={"rate": 100, "data": data}, cluster=cluster).moving_data()
+
+
+def test_only_the_rack_of_a_joining_cassandra_node_sends():
+    """On a real cluster, two nodes sent 28.8 MiB in 60 s."""
+    growth = a_ring().growth
+    assert growth.moved == pytest.approx(28.8 * 2**20, rel=0.05)
+    assert growth.longest == pytest.approx(60, rel=0.1)
+    assert (growth.seconds > 0).sum() == 3
+
+
+def test_all_nodes_of_a_single_rack_send_to_a_joining_node():
+    answer = a_ring(data="30 TB", nodes=10, zones=1, rebalance_bandwidth="25 MB/s")
+    assert 9 * 3600 < answer.growth.longest < 12 * 3600
+
+
+@pytest.mark.parametrize(("nodes", "senders"), [(3, 2), (6, 4), (12, 8)])
+def test_the_other_racks_send_the_ranges_of_a_failed_cassandra_node(nodes, senders):
+    failure = a_ring(nodes=nodes).failure
+    assert failure.longest == pytest.approx(failure.moved / (senders * 0.25 * 2**20))
+
+
+def test_the_network_limits_what_a_cassandra_node_receives():
+    growth = a_ring(data="3 TB", nodes=30, rebalance_bandwidth="25 MB/s", network="125 MB/s").growth
+    assert growth.longest == pytest.approx(growth.moved / 100e6)
+
+
+def test_scylladb_also_throttles_the_receiver():
+    growth = a_ring("scylladb").growth
+    assert growth.longest == pytest.approx(growth.moved / (0.25 * 2**20))

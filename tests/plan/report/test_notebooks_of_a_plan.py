@@ -1,0 +1,136 @@
+"""Copies of the notebooks for a plan of one's own."""
+
+import json
+
+import pytest
+from click.testing import CliRunner
+from paths import ROOT, TEST_PLANS
+
+from scalemodel.cli import main
+from scalemodel.plan.report import notebooks
+
+ORDERS = ROOT / "notebooks" / "orders.toml"
+
+
+def copied(folder, *more):
+    (folder / "plans").mkdir(exist_ok=True)
+    plan = folder / "plans" / "my orders.toml"
+    plan.write_bytes(ORDERS.read_bytes())
+    return CliRunner().invoke(main, ["notebook", str(plan), "--to", str(folder / "asked"), *more])
+
+
+def test_copied_notebooks_name_the_plan_and_have_no_outputs(tmp_path):
+    run = copied(tmp_path)
+    assert run.exit_code == 0, run.output
+    written = sorted((tmp_path / "asked").glob("*.ipynb"))
+    assert [path.name for path in written] == [path.name for path in notebooks.originals()]
+    for path in written:
+        cells = [cell for cell in json.loads(path.read_text("utf-8"))["cells"] if cell["cell_type"] == "code"]
+        assert cells[0]["source"][0].startswith('plan = "../plans/my orders.toml"')
+        assert cells[0]["metadata"]["tags"] == ["parameters"]
+        assert not any(cell["outputs"] or cell["execution_count"] for cell in cells)
+        assert "../data/" not in "".join(cells[0]["source"]), "the load test of another cluster"
+
+
+@pytest.mark.parametrize("user_id", [0, 1000])
+def test_a_refusal_of_jupyterlab_says_that_the_notebooks_exist_and_how_to_open_them(tmp_path, monkeypatch, user_id):
+    monkeypatch.setattr(notebooks, "open_lab", lambda first, plan: 1)
+    monkeypatch.setattr(notebooks.os, "geteuid", lambda: user_id, raising=False)
+    plan = tmp_path / ORDERS.name
+    plan.write_bytes(ORDERS.read_bytes())
+    run = CliRunner().invoke(main, ["notebook", str(plan), "consistency"])
+    assert run.exit_code == 1
+    assert "the notebooks are written" in run.stderr
+    assert "orders_notebooks" in run.stderr.splitlines()[-1]
+    assert ("--allow-root" in run.stderr) == (user_id == 0)
+
+
+def test_the_notebooks_that_apply_are_listed_and_opened_first(tmp_path, monkeypatch):
+    opened = []
+    monkeypatch.setattr(notebooks, "open_lab", lambda first, plan: opened.append(first.name) or 0)
+    plan = tmp_path / "postgresql.toml"
+    plan.write_bytes((TEST_PLANS / "notebooks" / plan.name).read_bytes())
+    run = CliRunner().invoke(main, ["notebook", str(plan), "1", "3", "10", "11"])
+    assert run.output.splitlines()[-6:] == [
+        "For your plan:",
+        "  10_how_many_nines.ipynb",
+        "  11_failover.ipynb",
+        "Not for this plan, so they use an example:",
+        "  01_load_balance.ipynb",
+        "  03_hot_keys_and_partitions.ipynb",
+    ]
+    assert opened == ["10_how_many_nines.ipynb"]
+
+
+def test_edited_notebooks_are_not_overwritten(tmp_path):
+    copied(tmp_path)
+    first = min((tmp_path / "asked").glob("*.ipynb"))
+    first.write_text(first.read_text("utf-8").replace("plan = ", "plan =  "), "utf-8")
+    changed = first.read_bytes()
+    assert copied(tmp_path).exit_code == 0
+    assert first.read_bytes() == changed
+
+
+def test_an_invalid_plan_is_refused_before_anything_is_written(tmp_path):
+    (tmp_path / "orders.toml").write_text("[workload]\nrate = -1\n", encoding="utf-8")
+    run = CliRunner().invoke(main, ["notebook", str(tmp_path / "orders.toml")])
+    assert (run.exit_code, "workload.rate" in run.output) == (2, True)
+    assert not (tmp_path / "orders_notebooks").exists()
+
+
+def test_missing_jupyterlab_gives_an_install_hint(tmp_path, monkeypatch):
+    monkeypatch.setattr(notebooks, "find_spec", lambda name: None)
+    (tmp_path / "orders.toml").write_bytes(ORDERS.read_bytes())
+    run = CliRunner().invoke(main, ["notebook", str(tmp_path / "orders.toml")])
+    assert run.exit_code == 2
+    assert "jupyterlab is not installed: install scalemodel[notebooks]" in run.output
+
+
+def test_a_whole_system_has_a_notebook_of_its_own(tmp_path):
+    shop = ROOT / "data" / "systems" / "shop.toml"
+    run = CliRunner().invoke(main, ["notebook", str(shop), "--to", str(tmp_path)])
+    assert run.exit_code == 0, run.output
+    assert [path.name for path in tmp_path.iterdir()] == ["16_whole_system.ipynb"]
+
+
+def names_in(folder):
+    return sorted(path.name[:2] for path in (folder / "asked").iterdir())
+
+
+def test_only_named_notebooks_are_written_and_deleted_ones_stay_away(tmp_path):
+    assert copied(tmp_path, "forecast", "4,08_cache_sizing.ipynb", "your-cluster").exit_code == 0
+    assert names_in(tmp_path) == ["00", "04", "08", "17"]
+    (tmp_path / "asked" / "08_cache_sizing.ipynb").unlink()
+    copied(tmp_path)
+    assert names_in(tmp_path) == ["00", "04", "17"]
+    copied(tmp_path, "all")
+    assert len(names_in(tmp_path)) == len(notebooks.originals())
+
+
+def test_a_misspelt_notebook_is_refused_before_anything_is_written(tmp_path):
+    run = copied(tmp_path, "4", "forcast")
+    assert (run.exit_code, "'forecast'" in run.output) == (2, True)
+    assert not (tmp_path / "asked").exists()
+
+
+def test_refresh_runs_the_notebooks_of_the_plan_that_exist(tmp_path, monkeypatch):
+    runs = []
+    monkeypatch.setattr(notebooks, "refresh", lambda paths: runs.append([path.name for path in paths]) or 0)
+    copied(tmp_path, "4", "17")
+    folder = tmp_path / "asked"
+    (folder / "17_when_do_we_run_out.ipynb").rename(folder / "budget.ipynb")
+    (folder / "unrelated.ipynb").write_text('{"cells": []}', encoding="utf-8")
+    assert [copied(tmp_path, "--refresh", *names).exit_code for names in ([], ["4"])] == [0, 0]
+    assert runs == [["04_tail_latency.ipynb", "budget.ipynb"], ["04_tail_latency.ipynb"]]
+
+
+def test_overrides_become_a_parameter_of_each_notebook(tmp_path):
+    copied(tmp_path, "--set", "nodes=12")
+    assert copied(tmp_path, "--set", "nodes=48", "--set", "as_of=2026-01-15").exit_code == 0
+    for path in (tmp_path / "asked").iterdir():
+        cells = [cell for cell in json.loads(path.read_text("utf-8"))["cells"] if cell["cell_type"] == "code"]
+        parameters, *others = ("".join(cell["source"]) for cell in cells)
+        variables = {}
+        exec(parameters, variables)
+        assert variables["overrides"] == {"nodes": 48, "as_of": "2026-01-15"}
+        assert parameters.count("overrides") == "".join(others).count("read_plan(plan, overrides)") == 1

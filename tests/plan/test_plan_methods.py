@@ -1,0 +1,111 @@
+"""What a plan does in Python: changes, searches and sweeps, by its methods and by the older functions."""
+
+import subprocess
+import sys
+
+import pytest
+from paths import ROOT
+from shared_plans import shared_plan
+
+import scalemodel as sm
+from scalemodel.plan import evaluate, explore, optimize, pareto
+
+ORDERS = ROOT / "tests/data/starter/orders.toml"
+
+
+@pytest.fixture(scope="module")
+def plan():
+    return shared_plan(ORDERS)
+
+
+@pytest.mark.slow
+def test_plan_is_exported_lazily_from_the_top_level():
+    assert sm.Plan is sm.plan.Plan
+    loaded = "'scalemodel.plan' in sys.modules"
+    code = f"import sys, scalemodel; assert not {loaded}; scalemodel.read_plan; assert {loaded}"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
+@pytest.mark.parametrize(
+    ("name", "key", "value"),
+    [
+        ("rate", "workload.rate", 80_000),
+        ("rps", "workload.rate", 80_000),
+        ("nodes", "cluster.nodes", 48),
+        ("targets.read_p99", "targets.read_p99", "30 ms"),
+        ("title", "title", "Another"),
+    ],
+)
+def test_keys_accept_short_names(plan, name, key, value):
+    assert plan.replace(**{name: value}).value(key) == value
+    assert plan.value(key) != value
+
+
+@pytest.mark.parametrize(
+    ("name", "said"),
+    [
+        ("objects", r"objects is ambiguous: write workload.objects or cache.objects"),
+        ("reads", "consistency.reads or quorum.reads"),
+        ("nods", "unknown plan key 'nods'; did you mean 'nodes'?"),
+    ],
+)
+def test_an_unknown_or_ambiguous_key_is_refused(plan, name, said):
+    with pytest.raises(ValueError, match=said.replace("?", r"\?")):
+        plan.replace(**{name: 1})
+
+
+@pytest.mark.slow
+def test_older_functions_take_a_plan(plan):
+    assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
+    assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
+    assert optimize(plan).title == plan.optimize().title
+    space = plan.optimize().space
+    of_space = optimize(space, plan.workload, plan.targets)
+    designs = of_space.designs + len(plan.evaluate().options)  # a plan's search includes the options of its verdict
+    assert optimize(plan).title == of_space.title.replace(f"of {of_space.designs} designs", f"of {designs} designs")
+    aims = ("cost", "read_p99")
+    assert pareto(plan, objectives=aims).table.equals(pareto(space, plan.workload, plan.targets, aims).table)
+    with pytest.raises(TypeError, match="the workload is missing"):
+        evaluate(plan.design)
+    with pytest.raises(TypeError, match="pass a plan alone, or a Design with a workload"):
+        explore(plan, plan.workload)
+
+
+def test_only_the_named_choices_are_varied(plan):
+    found = plan.explore(nodes=[24, 36, 60], replicas=[3])
+    assert found.table[["replicas", "nodes"]].to_numpy().tolist() == [[3, 60]]  # 48 are enough, and not allowed
+
+
+@pytest.mark.slow
+def test_uncertain_inputs_are_optimised_over_scenarios(plan):
+    uncertain = plan.replace(rate={"p5": 30_000, "p50": 40_000, "p95": 60_000})
+    assert "of 512 scenarios" in uncertain.optimize().title
+
+
+def test_the_advised_change_can_be_applied(plan):
+    assert not plan.evaluate().holds
+    assert plan.replace(**plan.evaluate().change.change).evaluate().holds
+
+
+def test_a_sweep_is_one_evaluation_for_each_value(plan):
+    found = plan.sweep("rate", [20_000, 40_000, 80_000])
+    assert found.title == "All targets are met for workload.rate up to 20,000"
+    table = found.to_frame()
+    assert table["holds"].tolist() == [True, False, False]
+    for rate, busiest in zip(table["workload.rate"], table["utilisation"], strict=True):
+        cells = plan.replace(rate=rate).evaluate().cells
+        assert busiest == max(cell.got for cell in cells if cell.promise == "utilisation" and cell.promised)
+    limit = found.plot().lines
+    assert [list(line.get_xdata()) for line in limit[:1]] == [[20_000, 40_000, 80_000]]
+
+
+def test_any_key_can_be_swept(plan):
+    found = plan.sweep("system", ["cassandra", "redis"])
+    assert found.to_frame()["system"].tolist() == ["cassandra", "redis"]
+    assert [label.get_text() for label in found.plot().get_xticklabels()] == ["cassandra", "redis"]
+    levels = plan.sweep("consistency", [{"reads": "ONE", "writes": "ONE"}, {"reads": "QUORUM", "writes": "QUORUM"}])
+    assert len(levels.to_frame()) == 2
+    with pytest.raises(ValueError, match="must have at least one value"):
+        plan.sweep("nodes", [])
+    with pytest.raises(TypeError, match=r"^the values of 'nodes' must be a list \(got 12\)$"):
+        plan.sweep("nodes", 12)
