@@ -14,6 +14,7 @@ from hypothesis import HealthCheck, given, settings, strategies
 from hypothesis.internal.conjecture import providers
 
 pytest_plugins = ["pytester", "refusals", "tiers", "time_report"]
+collect_ignore = ["tests/style"]  # ./dev lint runs these
 
 ROOT = Path(__file__).parent
 

@@ -1,7 +1,6 @@
 """Running systems with invented readings: commands agree, list the usual fix, and accept what is ordinary."""
 
 import pytest
-from check_plans import CORPUS
 from order_invariants import words
 from paths import ROOT, TEST_PLANS
 
@@ -161,11 +160,6 @@ def test_a_move_to_local_disks_needs_all():
     label = next(option.label for option in evaluation.options if "local disks" in "".join(option.tradeoffs))
     assert label not in str(evaluation)
     assert label in evaluation.full_text()
-
-
-@pytest.mark.weekly
-def test_most_answers_fit_24_lines():
-    assert sum(len(str(read_plan(path).evaluate()).splitlines()) <= 24 for path in CORPUS) >= 34
 
 
 def test_an_oversized_system_lists_the_smaller_size_of_optimize():

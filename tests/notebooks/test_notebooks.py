@@ -9,6 +9,7 @@ from itertools import takewhile
 
 import nbformat
 import pytest
+from answer_length import MAX_WORDS_OF_DECISION
 from paths import ROOT
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
@@ -91,7 +92,7 @@ def test_opens_with_a_computed_decision_of_at_most_50_words(path):
     opening = takewhile(lambda cell: not cell.source.startswith("## "), nbformat.read(path, 4).cells)
     (decision,) = (output.data for cell in opening for output in cell.get("outputs", []) if "data" in output)
     assert "text/markdown" in decision
-    assert 5 <= len(decision["text/plain"].split()) <= 50
+    assert 5 <= len(decision["text/plain"].split()) <= MAX_WORDS_OF_DECISION
 
 
 @pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)

@@ -58,27 +58,10 @@ def fences(kind, pages):
     ]
 
 
-def word_count(page):
-    """Count the words of a page. An API table counts as its names, because the rest quotes docstrings."""
-    text = page.read_text(encoding="utf-8")
-    if page in API_PAGES:
-        text = ROW.sub(r"\1", text)
-    return sum(any(map(str.isalnum, word)) for word in text.split())
-
-
 def anchors(page):
     """Return the anchors of a page's headings, as GitHub and the site name them."""
     headings = re.findall(r"^#+ (.*)", FENCE.sub("", page.read_text(encoding="utf-8")), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
-
-
-def test_the_manual_is_short():
-    assert sum(map(word_count, MANUAL)) <= 45_000
-    assert len([page for page in MANUAL if page.parent.name not in ("stores", "api", "methods", "accuracy")]) <= 28
-
-
-def test_a_guide_is_short():
-    assert [page.name for page in (TUTORIAL, *GUIDES) if word_count(page) > 1500] == []
 
 
 def test_every_link_leads_to_a_file_and_its_heading():

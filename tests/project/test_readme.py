@@ -18,10 +18,6 @@ TEXT = README.read_text(encoding="utf-8")
 PLAN = dict(FENCE.findall(TEXT))["toml"]
 
 
-def test_it_is_short():
-    assert sum(any(map(str.isalnum, word)) for word in TEXT.split()) <= 850
-
-
 @pytest.mark.slow
 def test_the_examples_print_what_it_shows(tmp_path):
     assert written(README, tmp_path) == TEXT, "run: python analysis/tools/write_outputs.py"

@@ -4,6 +4,7 @@ import json
 import math
 
 import pytest
+from answer_length import fits_one_screen
 from click.testing import CliRunner
 from paths import ROOT
 from shared_plans import shared_plan
@@ -262,9 +263,9 @@ def run(*arguments):
 @pytest.mark.slow
 @pytest.mark.parametrize("options", [(), ("--months", 24)])
 def test_the_command_fits_one_screen(options):
-    lines = run("forecast", GROWING, *options).output.splitlines()
-    assert len(lines) <= 40
-    assert max(map(len, lines)) <= 80
+    text = run("forecast", GROWING, *options).output
+    lines = text.splitlines()
+    assert fits_one_screen(text)
     assert lines[0].startswith("Order 3 nodes by 2026-12-30")
 
 

@@ -6,9 +6,10 @@ from functools import cache
 from inspect import signature
 
 import pytest
+from answer_length import assert_short
 from click.testing import CliRunner
 from paths import ROOT, TEST_PLANS
-from shared_plans import shared_plan
+from shared_plans import evaluation_of, shared_plan
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -49,10 +50,8 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
     assert answer.applies or not told["table"]
     said = [answer.decision, *answer.reasons]
     assert len(answer.reasons) <= 4 + bool(answer._named_guesses)
-    assert max(map(len, str(answer).splitlines())) <= 80
-    assert len(str(answer).splitlines()) <= 40
+    assert_short(answer, evaluation_of(path))
     assert not answer.change or shared_plan(path).replace(**answer.change).evaluate().holds
-    assert len(answer.decision.split()) <= 50
     assert not answer.decision.endswith(".")
     assert all(re.fullmatch(r"[A-Z\d].*\.", reason) for reason in answer.reasons), answer.reasons
     assert not re.search(r"\b(nan|inf|None|True|False)\b|  ", " ".join(said)), said

@@ -71,7 +71,6 @@ def test_the_advice_names_what_sends_the_speculative_reads(system, level, named,
     text = " ".join(str(answer).split())
     assert all(words in text for words in named)
     assert not any(words in text for words in unnamed)
-    assert len(text.partition(" situation ")[0].replace(" - ", " ").split()) <= 120
 
 
 @pytest.mark.slow

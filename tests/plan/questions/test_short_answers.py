@@ -6,7 +6,6 @@ import random
 import pytest
 from paths import ROOT
 from shared_plans import shared_plan
-from short_answers import EXAMPLE_PLANS, MAX_WORDS, word_counts
 
 from scalemodel.plan import Plan
 from scalemodel.plan.values.shape import Detail, Essential, brief, key_findings, paragraph
@@ -31,12 +30,6 @@ def cassandra(rate, nodes=6, **tables):
 def with_dearer_cpu(plan):
     cpu = next(default.value for default in plan.assumed if default.key == "cluster.cpu")
     return plan.replace(**{"cluster.cpu": {name: 3 * seconds for name, seconds in cpu.items()}})
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("path", EXAMPLE_PLANS, ids=lambda path: path.stem)
-def test_no_answer_about_an_example_is_long(path):
-    assert {name: count for name, count in word_counts(shared_plan(path)).items() if count > MAX_WORDS} == {}
 
 
 def test_an_essential_finding_keeps_its_details_through_pickle():

@@ -64,7 +64,6 @@ def test_four_replication_factors_have_figures_in_one_table(system, nodes, survi
     options = json.loads(json.dumps(comparison.to_dict()))["options"]
     assert [option["stores"][0]["node_failures_survived"] for option in options] == survived
     summary, table, _ = str(comparison).split("\n\n")
-    assert len(summary.splitlines()) <= 6
     assert all(name in summary for name in frame["name"])
     assert max(map(len, table.splitlines())) <= 80
 

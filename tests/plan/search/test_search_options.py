@@ -4,6 +4,7 @@ import json
 import re
 
 import pytest
+from answer_length import fits_one_screen
 
 from scalemodel.plan import Plan, SystemPlan, compare, optimize
 from scalemodel.plan.search.designs.machine_search import optimize_machines
@@ -68,10 +69,9 @@ def test_every_search_marks_the_option_that_evaluate_recommends(results, command
 
 @pytest.mark.slow
 def test_the_text_of_optimize_fits_one_screen(results):
-    lines = str(results[1]["optimize"]).splitlines()
-    assert len(lines) <= 40
-    assert max(map(len, lines)) <= 80
-    assert lines.count("Notes:") == 1
+    text = str(results[1]["optimize"])
+    assert fits_one_screen(text)
+    assert text.splitlines().count("Notes:") == 1
 
 
 @pytest.mark.slow
@@ -153,12 +153,13 @@ def test_the_searches_of_a_system_include_the_options_of_its_stores():
     plan = SystemPlan.of(tables)
     recommended = plan.evaluate().recommended
     assert "stores.db.machine" in recommended.change
-    for result in (plan.optimize(), plan.explore(progress=False), plan.pareto()):
+    optimum = plan.optimize()
+    for result in (optimum, plan.explore(progress=False), plan.pareto()):
         assert result.recommended == recommended
         assert result.to_dict()["found"]
         assert result.to_dict()["options"][0] == recommended.to_dict()
         assert plan.replace(**result.change).evaluate().holds
-    assert len(str(plan.optimize()).splitlines()) <= 40
+    assert fits_one_screen(optimum)
 
 
 def test_the_closest_design_has_whole_shards_whatever_sizes_are_allowed():

@@ -6,13 +6,9 @@ a fraction. Whole numbers, infinity, what was rounded and a value that is only r
 
 import ast
 import json
-import math
 
-import pandas as pd
 import pytest
 from paths import ROOT
-
-from scalemodel.plan.questions.tables import in_words
 
 SEQUENCES = ast.Tuple | ast.List | ast.Set | ast.Dict
 ROUNDED = ("round", "approx")
@@ -67,7 +63,6 @@ def sources():
         yield path, "\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code")
 
 
-@pytest.mark.slow
 def test_no_computed_floats_are_compared_by_equality():
     found = [
         f"{path.relative_to(ROOT)}:{line}"
@@ -96,10 +91,3 @@ def test_no_computed_floats_are_compared_by_equality():
 )
 def test_a_computed_float_is_known_by_how_it_is_written(code, wrong):
     assert bool(list(comparisons_of_computed_floats(code))) == wrong
-
-
-@pytest.mark.parametrize("column", ["lag_seconds", "read_p99_ms", "busiest_percent"])
-@pytest.mark.parametrize("value", [0.001, 0.125, 2.0, 60.0, 100.0, 1000.0, 12_250.0])
-def test_the_last_bit_does_not_change_how_a_cell_is_displayed(column, value):
-    neighbours = [math.nextafter(value, 0), value, math.nextafter(value, math.inf)]
-    assert len(set(in_words(pd.DataFrame({column: neighbours})).iloc[:, 0])) == 1

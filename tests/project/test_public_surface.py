@@ -1,0 +1,108 @@
+"""The library follows the README and CONTRIBUTING.md: its subjects, its public names and its imports."""
+
+import doctest
+import inspect
+import re
+import subprocess
+import sys
+from importlib import import_module
+
+import pytest
+from paths import ROOT
+
+import scalemodel as sm
+
+LIBRARY = ROOT / "analysis" / "scalemodel"
+PACKAGES = sorted(path.parent.name for path in LIBRARY.glob("[a-z]*/__init__.py"))
+SUBJECTS = [name for name in PACKAGES if name != "cli"]
+
+NAMES = {
+    "hashing": "hash_keys",
+    "topology": "Topology RoundTrips",
+    "failures": "Failures Maintenance",
+    "workload": "Workload Zipf Uniform Trace",
+    "latency": "Latency Exponential LogNormal fit from_percentiles kth_of fastest slowest fan_out hedged",
+    "placement": "HashRing Rendezvous JumpHash Maglev CassandraRing balance movement",
+    "quorum": "Node choose majority QuorumSystem",
+    "replication": "Replication Cassandra DynamoDB",
+    "consensus": "Raft MultiPaxos FlexiblePaxos EPaxos Spanner TwoPhaseCommit election_downtime",
+    "cache": "Trace simulate sweep miss_ratio_curve compare_curves che",
+    "availability": "unavailability k_of_n_unavailability Replicas ReedSolomon LRC durability copyset_loss",
+    "capacity": "origin_load nodes_for dispatch",
+    "resilience": "Policy simulate_outage compare_policies metastability_map Resilience4j replay hedged_under_load",
+    "measured": "read Measurement coordinated_omission",
+    "plan": "read_plan evaluate explore optimize pareto Design "
+    "simulate_scenarios optimize_robust sensitivity interactive max_utilisation Targets",
+}
+METHODS = {
+    "placement.HashRing": "lookup replicas add remove ownership nodes",
+    "latency.Latency": "cdf sf pdf quantile isf mean var sample plot",
+    "replication.Replication": "read_latency write_latency staleness t_visibility",
+    "replication.Cassandra": "read_latency write_latency staleness t_visibility",
+    "replication.DynamoDB": "read_latency write_latency staleness t_visibility",
+    "quorum.QuorumSystem": "load capacity latency network_load resilience strategy unavailability",
+}
+
+
+@pytest.mark.parametrize("name", SUBJECTS)
+def test_a_subject_has_a_short_docstring_and_a_row_in_the_docs(name):
+    assert name in sm.__all__
+    subject = getattr(sm, name)
+    assert all(hasattr(subject, public) for public in subject.__all__)
+    lines = subject.__doc__.strip().splitlines()
+    assert lines[0].rstrip().endswith(("?", ".")), "the first line is a sentence"
+    assert len(lines) < 25, "ten lines and an example"
+    page = (ROOT / "docs" / "api.md").read_text(encoding="utf-8")
+    assert re.search(rf"^\| .+ \| [^|]*`{name}`[^|]* \|", page, re.M), "the contents of the API name it"
+
+
+@pytest.mark.parametrize("name", SUBJECTS)
+def test_a_subjects_example_runs_when_it_is_pasted(name):
+    example = doctest.DocTestParser().get_doctest(getattr(sm, name).__doc__, {}, name, None, 0)
+    assert example.examples
+    assert doctest.DocTestRunner().run(example).failed == 0
+
+
+def test_slow_packages_are_imported_on_first_use():
+    code = "import sys, scalemodel.plan, scalemodel.resilience; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    heavy = {"matplotlib", "pandas", "pyarrow", "scipy.linalg", "scipy.special", "scipy.stats", "seaborn", "tqdm"}
+    assert not heavy.intersection(loaded)
+
+
+@pytest.mark.parametrize("subject", NAMES)
+def test_names_that_users_rely_on(subject):
+    for name in NAMES[subject].split():
+        assert hasattr(getattr(sm, subject), name), name
+
+
+@pytest.mark.parametrize("path", METHODS)
+def test_methods_that_users_rely_on(path):
+    subject, name = path.split(".")
+    for method in METHODS[path].split():
+        assert hasattr(getattr(getattr(sm, subject), name), method), method
+
+
+@pytest.mark.parametrize("name", PACKAGES)
+def test_no_function_hides_a_module_of_the_same_name(name):
+    """``from scalemodel.placement import balance`` must not depend on which of two things was imported first."""
+    for path in (LIBRARY / name).glob("[a-z]*.py"):
+        module = import_module(f"scalemodel.{name}.{path.stem}")
+        assert getattr(import_module(f"scalemodel.{name}"), path.stem) is module
+
+
+@pytest.mark.parametrize("name", SUBJECTS)
+def test_public_classes_print_without_a_memory_address(name):
+    """A notebook that shows an address fails when it runs again."""
+    subject = getattr(sm, name)
+    for public in map(vars(subject).get, subject.__all__):
+        if isinstance(public, type) and not inspect.isabstract(public) and not getattr(public, "_is_protocol", False):
+            assert public.__repr__ is not object.__repr__, public
+
+
+def test_annotations_of_dataclasses_import_nothing():
+    """Python 3.15 resolves an annotation such as "pd.DataFrame" when it builds a dataclass."""
+    from scalemodel._base.lazy import pd
+
+    assert eval("getattr(pd, 'DataFrame', None)", {"__name__": "dataclasses", "pd": pd}) is None
+    assert pd.DataFrame.__name__ == "DataFrame"
