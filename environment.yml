@@ -37,5 +37,6 @@ dependencies:
       - pydata-sphinx-theme>=0.16
       - sphinx-design>=0.6
       - pybreaker>=1.4
+      - inline-snapshot>=0.38
       - import-linter>=2.12
       - -e .

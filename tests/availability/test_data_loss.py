@@ -10,6 +10,7 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
 from reference import availability as reference
 from reference import copysets as slow_copysets
 from scipy.linalg import expm
@@ -282,7 +283,7 @@ def test_too_few_failures_lose_nothing(failed):
     assert found.probability == found.share_lost == 0
     assert math.isnan(found.share_lost_if_any)
     assert found.to_frame()["share_lost_if_any"].isna().all()
-    assert found.plot().get_ylabel() == "probability of data loss"
+    assert found.plot().get_ylabel() == snapshot("probability of data loss")
 
 
 def test_many_distinct_sets_against_the_hypergeometric_law():

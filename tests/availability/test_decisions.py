@@ -4,6 +4,8 @@ from itertools import combinations
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.availability import (
     Burst,
@@ -73,7 +75,7 @@ def test_causes_of_data_loss_are_ranked():
     restored = cluster_loss(Replicas(3), 36, 576, **known, burst=Burst(0.1, 0.05), mistakes=0.05, restore_fails=0.1)
     assert restored.total == pytest.approx(0.1 * found.total)
     assert cluster_loss(Replicas(3), 5, 10**6, **known).sets == 10  # all there are
-    assert "mainly from mistakes and attacks" in found.title
+    assert says(found.title, snapshot("mainly from mistakes and attacks"))
     assert "mistakes and attacks" in found.plot().get_title(loc="left") + found.plot().get_title()
     with pytest.raises(ValueError, match=r"needs at least 3 nodes .got 2"):
         cluster_loss(Replicas(3), 2, 10, **known)

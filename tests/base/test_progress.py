@@ -11,7 +11,9 @@ from types import SimpleNamespace
 import click
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
 from IPython.core.events import EventManager, available_events
+from wording import says
 
 import scalemodel as sm
 from scalemodel._base import jit as _jit
@@ -181,7 +183,7 @@ def test_a_lazy_result_shows_its_stage(attach, monkeypatch):
     evaluation, terminal = sm.Plan.of(**CLUSTER).evaluate(), attach()
     monkeypatch.setattr(decision, "find_fixes", drawing(decision.find_fixes))
     assert evaluation.fix is not None
-    assert "Searching for a fix" in terminal.getvalue()
+    assert says(terminal.getvalue(), snapshot("Searching for a fix"))
 
 
 @pytest.mark.parametrize("progress", [True, False])

@@ -6,6 +6,8 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cache import (
     Trace,
@@ -282,7 +284,7 @@ def test_model_error_separates_request_order_from_popularity():
     assert abs(drawn.locality) < 0.005
     looped = model_error(loop_trace(100, 20_000), [50])
     assert looped.locality == pytest.approx(-0.5, abs=0.02)  # LRU hits nothing in a loop, half in random order
-    assert "request order raises the miss ratio" in looped.title
+    assert says(looped.title, snapshot("request order raises the miss ratio"))
     bursts = Trace(np.repeat(np.arange(2000), 5))
     assert model_error(bursts, [10]).locality > 0.7
     assert len(model_error(bursts).to_frame()) > 5

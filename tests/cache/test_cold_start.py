@@ -2,6 +2,8 @@
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cache import irm_trace, simulate, warm_up
 from scalemodel.workload import Zipf
@@ -55,7 +57,7 @@ def test_an_overloaded_origin_against_a_queue_second_by_second():
         longest, over = max(longest, queue / capacity), over + step * (queue > 0)
     assert cold.longest_wait == pytest.approx(longest, rel=1e-3)
     assert cold.overloaded_for == pytest.approx(over, rel=1e-3)
-    assert "the origin is overloaded for" in cold.title
+    assert says(cold.title, snapshot("the origin is overloaded for"))
     assert cold.plot().get_title(loc="center") + cold.plot().get_title(loc="left")
 
 

@@ -1,6 +1,8 @@
 """Policies side by side, and how large each must be."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cache import compare_curves, irm_trace, miss_ratio_curve, simulate
 from scalemodel.workload import Zipf
@@ -14,7 +16,7 @@ def test_each_policy_is_replayed_at_the_same_sizes():
     size = int(table.index[20])
     for policy in ("lru", "s3fifo", "belady"):
         assert table[policy][size] == simulate(TRACE, policy, size).miss_ratio
-    assert "belady has the lowest miss ratio" in found.title
+    assert says(found.title, snapshot("belady has the lowest miss ratio"))
     assert "size (objects)" in str(found)
     assert max(map(len, str(found).splitlines())) <= 80
     assert len(found.plot().get_legend().get_texts()) == 4  # and first requests

@@ -5,7 +5,9 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from reference import batching as reference
+from wording import says, starts_with
 
 from scalemodel.capacity.batch_delay import BatchDelay
 from scalemodel.capacity.batching import Batching, best_linger
@@ -108,7 +110,7 @@ def test_best_linger_is_the_longest_that_meets_the_target(promise):
     assert choice.kept
     assert choice.best.time_within(0.99) == pytest.approx(promise, rel=5e-3)
     assert replace(batches, linger=1.01 * choice.best.linger).time_within(0.99) > promise
-    assert "is met at a utilisation of" in choice.title
+    assert says(choice.title, snapshot("is met at a utilisation of"))
     assert choice.plot().get_xlabel() == "linger (ms)"
 
 
@@ -120,7 +122,7 @@ def test_best_linger_with_an_unreachable_target_or_overload():
     fastest = choice.best.time_within(0.99)
     assert all(fastest <= other.time_within(0.99) * 1.001 for other in choice.tried)
     assert choice.title.startswith("No linger meets p99 5 ms")
-    assert best_linger(replace(batches, rate=1e5), 0.02).title.startswith("Overloaded with any linger")
+    assert starts_with(best_linger(replace(batches, rate=1e5), 0.02).title, snapshot("Overloaded with any linger"))
 
 
 @pytest.mark.slow

@@ -4,6 +4,8 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with
 
 from scalemodel.capacity.machines import cheapest_machines
 from scalemodel.capacity.scalability import USL, fit_usl
@@ -49,7 +51,7 @@ def test_extrapolated_offers_are_marked():
     fit = fit_usl([1, 2, 4, 8], [100, 195, 370, 660])
     choice = cheapest_machines(5000, {"small": (1000, 1.0)}, fit)
     assert choice.best.extrapolated
-    assert choice.title.endswith("extrapolated beyond the measured sizes")
+    assert ends_with(choice.title, snapshot("extrapolated beyond the measured sizes"))
 
 
 def test_bad_input_is_rejected():

@@ -4,7 +4,9 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from reference.queues import placed_in_zones
+from wording import says
 
 from scalemodel.capacity import (
     Cluster,
@@ -120,7 +122,7 @@ def test_a_cache_saves_nodes_and_makes_hot_keys_feasible():
     assert compared.title == f"Nodes needed: infeasible (0 cached), {some} (10 cached), 3 (10000 cached)"
     assert [compared.first_within(nodes) for nodes in (1, some - 1, some)] == [None, "10000 cached", "10 cached"]
     assert compared.to_frame()["cost"].iloc[1:].tolist() == [2000 * some, 6000]
-    assert "infeasible at any node count" in [text.get_text() for text in compared.plot().texts]
+    assert says([text.get_text() for text in compared.plot().texts], snapshot("infeasible at any node count"))
 
 
 def test_the_hottest_are_cached_first():
@@ -160,7 +162,7 @@ def test_a_hot_key_can_make_the_latency_target_infeasible():
     workload, answer = Workload(100_000, 1.0, Zipf(10_000, 1.2)), Exponential(1e-3)
     needed = nodes_for(workload, 1, capacity=31_000, answer=answer, p99=1.0001 * answer.quantile(0.99))
     assert needed.nodes is None
-    assert "the hottest key needs" in needed.title
+    assert says(needed.title, snapshot("the hottest key needs"))
 
 
 @pytest.mark.parametrize(

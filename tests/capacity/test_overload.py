@@ -5,6 +5,7 @@ import math
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
 from outside_data import dataset
 from reference.overload import one_by_one, stand_in_line
 
@@ -45,7 +46,7 @@ def test_limits_turn_away_what_is_above_capacity(limits):
 
 def test_no_queue_below_capacity_and_no_end_above():
     calm = overloaded(Workload(900), 1000)
-    assert calm.title == "The load stays within capacity"
+    assert calm.title == snapshot("The load stays within capacity")
     assert (calm.longest_wait, calm.recovery, calm.slow_share, calm.growth) == (0, 0, 0, 0)
     assert overloaded(1000, 1000).overloaded == 0
     flood = overloaded(1100, 1000, stop=1 * hours)

@@ -8,6 +8,7 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from reference import scalability as reference
 from scipy.stats import t as student
 
@@ -57,7 +58,7 @@ def test_exact_measurements_give_the_law_back():
         assert fit.intervals[name] == pytest.approx([getattr(law, name)] * 2, rel=1e-6)
     straight = fit_usl([1, 2, 4, 8], [10, 20, 40, 80])
     assert (straight.alpha, straight.beta) == (0, 0)
-    assert straight.title == "Throughput scales linearly with the number of nodes"
+    assert straight.title == snapshot("Throughput scales linearly with the number of nodes")
 
 
 def test_fit_is_a_local_minimum_of_the_squared_error():

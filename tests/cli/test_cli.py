@@ -10,8 +10,10 @@ import numpy as np
 import pandas as pd
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from outside_data import dataset
 from paths import ROOT
+from wording import says, starts_with
 
 from scalemodel.cli import main
 
@@ -56,7 +58,7 @@ def test_init_writes_a_plan_and_never_over_one(tmp_path):
     assert kept.partition("\n")[::2] == ('title = "My orders"', example.partition('"Orders"\n')[2])
     assert "File exists" in refusal("init", path)
     assert path.read_text("utf-8") == kept
-    assert run("evaluate", path).output.startswith("My orders: misses its targets")
+    assert starts_with(run("evaluate", path).output, snapshot("My orders: misses its targets"))
 
 
 @pytest.mark.slow
@@ -208,8 +210,9 @@ def test_a_table_that_is_cut_off_and_an_archive_without_arrays(tmp_path):
     np.savez(tmp_path / "nothing.npz")
     for command in (["balance", "--nodes", 3, "--keys"], ["mrc"]):
         assert f"{path} is damaged or truncated after" in refusal(*command, path)
-        assert "nothing.npz has no recognised key column (columns found: none)" in refusal(
-            *command, tmp_path / "nothing.npz"
+        assert says(
+            refusal(*command, tmp_path / "nothing.npz"),
+            snapshot("nothing.npz has no recognised key column (columns found: none)"),
         )
 
 
@@ -217,13 +220,13 @@ def test_only_the_keys_of_a_table_matter_for_balance(tmp_path):
     np.savez(tmp_path / "k.npz", id=np.arange(1000) % 300, size=np.full(1000, -1), time=-np.arange(1000))
     np.savez(tmp_path / "bare.npz", id=np.arange(1000) % 300)
     assert balance_of(tmp_path / "k.npz") == balance_of(tmp_path / "bare.npz")
-    assert "request 0 has a size of -1 bytes" in refusal("mrc", tmp_path / "k.npz")
+    assert says(refusal("mrc", tmp_path / "k.npz"), snapshot("request {} has a size of -{} bytes"), "0", 1)
 
 
 def test_pickles_are_refused(tmp_path):
     path = tmp_path / "objects.npz"
     np.savez(path, id=np.array(["a", None], dtype=object))
-    assert "a pickled object, which is not loaded" in refusal("balance", "--nodes", 3, "--keys", path)
+    assert says(refusal("balance", "--nodes", 3, "--keys", path), snapshot("a pickled object, which is not loaded"))
 
 
 @pytest.mark.parametrize(
@@ -247,7 +250,13 @@ def test_bad_options(keys, options, says):
 
 
 def test_invalid_miss_ratio_is_rejected_before_the_trace_is_read():
-    assert "--miss must be between 0 and 1 (got 1.3)" in refusal("mrc", "there is no such trace", "--miss", "130 %")
+    assert says(
+        refusal("mrc", "there is no such trace", "--miss", "130 %"),
+        snapshot("--miss must be between {} and {} (got {})"),
+        "0",
+        1,
+        "1.3",
+    )
 
 
 @pytest.mark.slow
@@ -290,7 +299,7 @@ def test_evaluate_prints_the_summary_and_its_json():
 def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     broken = run("check", EXAMPLE)
     assert broken.exit_code == 1
-    assert "Missed target: busiest node ≤ 70% utilised. Result: 72% (peak)" in broken.output
+    assert says(broken.output, snapshot("Missed target: busiest node ≤ {} utilised. Result: {} (peak)"), "70%", "72%")
     kept = tmp_path / "kept.toml"
     kept.write_text(EXAMPLE.read_text(encoding="utf-8").replace("nodes = 24", "nodes = 48"), encoding="utf-8")
     assert run("check", kept).exit_code == 0
@@ -308,10 +317,12 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     assert marked.exit_code == 2
     files = re.findall(r"^::error file=(.*?),", marked.output, re.MULTILINE)
     assert [ROOT.joinpath(file) for file in files] == [wrong, EXAMPLE]
-    assert "target is not a known key; did you mean 'targets'?" in marked.output
+    assert says(marked.output, snapshot("target is not a known key; did you mean 'targets'?"))
     doubtful = tmp_path / "doubtful.toml"
     doubtful.write_text("workload.rate = 40.000\ncluster = { nodes = 3, capacity = 900 }\n", encoding="utf-8")
-    assert "  `rate = 40.000` is 40, because a dot is a decimal point" in run("check", doubtful).output
+    assert says(
+        run("check", doubtful).output, snapshot("  `rate = {}` is {}, because a dot is a decimal point"), "40.000", 40
+    )
     assert run("check", doubtful, "--output-format", "github").output.startswith("::warning file=")
     told = json.loads(run("check", EXAMPLE, kept, "--output-format", "json").output)
     assert [(each["plan"], each["holds"], bool(each["missed"])) for each in told] == [
@@ -328,19 +339,19 @@ def test_designs_are_explored_from_the_command_line(tmp_path):
         r"Sized for the next 12 months\. .*: 66 nodes, 3 replicas, consistency LOCAL_QUORUM, i4i\.xlarge", told
     )
     assert re.search(r"^now +\S.* 24 ", designs, re.M)
-    assert "the busiest node exceeds 70% utilisation" in told
+    assert says(told, snapshot("the busiest node exceeds {} utilisation"), "70%")
     best = json.loads(run("optimize", "--json", EXAMPLE).stdout)
     assert best["holds"]
     assert "66 nodes of i4i.xlarge, 3 replicas, LOCAL_QUORUM" in best["title"]
     assert best["now"]["nodes"] == 24
-    assert "the busiest node exceeds 70% utilisation" in best["now"]["broken"]
+    assert says(best["now"]["broken"], snapshot("the busiest node exceeds {} utilisation"), "70%")
     front = json.loads(run("pareto", "--json", "--objectives", "cost,stale_reads", EXAMPLE).stdout)
     assert len(front["designs"]) > 1
     assert front["now"]["nodes"] == 24
     assert "(got 'coast')" in refusal("pareto", "--objectives", "coast,nodes", EXAMPLE)
     page = tmp_path / "plan.html"
     assert run("report", EXAMPLE, "-o", page).exit_code == 0
-    assert "Session store: misses its targets" in page.read_text(encoding="utf-8")
+    assert says(page.read_text(encoding="utf-8"), snapshot("Session store: misses its targets"))
 
 
 @pytest.mark.slow
@@ -368,8 +379,13 @@ def test_options_of_a_scheme(keys):
     asked = balance_of(keys, "--scheme", "ring", "-o", "hash=murmur2")
     assert asked["balance"] != balance_of(keys)["balance"]
     assert balance_of(keys, "-o", "hash=xxh64") == balance_of(keys)
-    assert "has no value: write NAME=VALUE" in refusal("balance", "--nodes", 3, "--keys", keys, "-o", "hash")
-    assert "no option 'hush'; did you mean 'hash'?" in refusal("balance", "--nodes", 3, "--keys", keys, "-o", "hush=1")
+    assert says(
+        refusal("balance", "--nodes", 3, "--keys", keys, "-o", "hash"), snapshot("has no value: write NAME=VALUE")
+    )
+    assert says(
+        refusal("balance", "--nodes", 3, "--keys", keys, "-o", "hush=1"),
+        snapshot("no option 'hush'; did you mean 'hash'?"),
+    )
 
 
 @pytest.mark.parametrize(
@@ -404,7 +420,7 @@ def test_an_uncertain_plan_is_checked_across_scenarios(tmp_path):
     assert "FAIL" in answer.stdout
     assert "of 512 scenarios" in " ".join(answer.stdout.split())
     designs = run("explore", plan).stdout
-    assert "Medians used for uncertain inputs: workload.rate = 400" in designs
+    assert says(designs, snapshot("Medians used for uncertain inputs: workload.rate = {}"), 400)
     assert "Assumed: node price" in designs
     plan.write_text(text.replace("1200", "420"), encoding="utf-8")
     assert run("check", plan).exit_code == 0

@@ -3,6 +3,8 @@
 import re
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, compare
@@ -20,7 +22,7 @@ def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_cou
         targets={"utilisation": "70%", "tolerate": "zone"},
     ).evaluate()
     assert {check.target.metric.name for check in evaluation.missed} == {"utilisation", "disk"}
-    assert evaluation.finding.startswith("Fails: usage of the fullest disk is 32")
+    assert starts_with(evaluation.finding, snapshot("Fails: usage of the fullest disk is {}"), 32)
     assert evaluation.finding.count("32") == 1
     assert "in + out" in one_line(evaluation)
 
@@ -36,8 +38,8 @@ def test_the_hottest_key_of_a_cache_has_the_latency_of_a_hit():
         .evaluate()
         .full_text()
     )
-    assert "write p99 of the hottest key" in text
-    assert "read p99 of the hottest key 900 µs" in " ".join(text.split())
+    assert says(text, snapshot("write p99 of the hottest key"))
+    assert says(" ".join(text.split()), snapshot("read p99 of the hottest key {} µs"), 900)
 
 
 PAGES = {
@@ -50,7 +52,7 @@ OBSERVED = {"rate": 3_000, "nodes": 2, "machine": "m6i.2xlarge", "hits": "80%"}
 
 def test_a_longer_ttl_is_not_called_more_memory():
     plan = Plan.of(**PAGES, cache={"ttl": "5 min"}, observed=OBSERVED | {"cache": {"ttl": "2 s"}})
-    assert "no gain above 4 times the observed reads per TTL" in one_line(plan.evaluate())
+    assert says(one_line(plan.evaluate()), snapshot("no gain above {} times the observed reads per TTL"), 4)
 
 
 def test_a_first_ttl_may_be_recorded_as_not_set_in_the_observation():
@@ -68,7 +70,7 @@ def test_a_copy_in_a_second_region_is_a_gain():
     )
     spread = ledger.with_values({"cluster.regions": {"eu-west-1": 2, "eu-central-1": 1}, "cluster.zones": 2})
     reasons = " ".join(compare({"one region": ledger, "two regions": spread}).reasons)
-    assert "a region failure loses only the latest writes" in reasons
+    assert says(reasons, snapshot("a region failure loses only the latest writes"))
 
 
 BUSY_RING = {"system": "cassandra", "workload": {"rate": 30_000, "peak": 2}}
@@ -81,7 +83,7 @@ def test_an_overload_leads_a_verdict_before_a_missed_availability():
         targets={"utilisation": "70%", "availability": "99.999%"},
     ).evaluate()
     assert {"utilisation", "availability"} <= {check.target.metric.name for check in evaluation.missed}
-    assert "the busiest node reaches its 70% limit" in evaluation.finding
+    assert says(evaluation.finding, snapshot("the busiest node reaches its {} limit"), "70%")
 
 
 def test_an_endless_recovery_leads_a_verdict_before_a_narrow_miss():

@@ -10,8 +10,10 @@ import click
 import pytest
 from answer_length import assert_short, fits_one_screen
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import DATA, ROOT, TEST_PLANS
 from shared_plans import evaluation_of
+from wording import ends_with, says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -46,10 +48,12 @@ def orders_evaluation():
 
 def test_a_failing_verdict_has_a_title_marked_rows_and_a_count():
     lines = run("evaluate", plan=ORDERS_PLAN).splitlines()
-    assert lines[0].startswith("Orders: misses its targets")
+    assert starts_with(lines[0], snapshot("Orders: misses its targets"))
     assert [line[0] for line in lines[3:9]] == list("✓✓✓✗✗!")
-    assert one_line("\n".join(lines[:-1])).endswith("disk I/O and disk space (set cluster.machine).")
-    assert lines[-1].startswith("FAIL: 2 of 5 situations miss a target; requests fail in 1 other situation.")
+    assert ends_with(one_line("\n".join(lines[:-1])), snapshot("disk I/O and disk space (set cluster.machine)."))
+    assert starts_with(
+        lines[-1], snapshot("FAIL: {} of {} situations miss a target; requests fail in {} other situation."), 2, 5, 1
+    )
 
 
 @pytest.mark.slow
@@ -70,7 +74,7 @@ def test_an_example_fits_40_lines_and_all_has_the_rest(path):
 def test_the_largest_miss_comes_first():
     plan = Plan.of(**tomllib.loads(ORDERS_PLAN)).with_values({"events": {"Black Friday": 3.2}})
     text = one_line(str(plan.evaluate()))
-    assert "Fails on Black Friday" in text
+    assert says(text, snapshot("Fails on Black Friday"))
     assert "Fails with one zone down" not in text
 
 
@@ -79,19 +83,19 @@ def test_the_largest_miss_of_an_overload_is_the_utilisation():
     evaluation = small_plan(targets=targets, events={"Sale": 4}).evaluate()
     utilisation = max(check.value for check in evaluation.missed if check.target.metric.name == "utilisation")
     assert utilisation > 1
-    assert evaluation.finding.startswith("Fails on Sale: the busiest node reaches its 70% limit")
+    assert starts_with(evaluation.finding, snapshot("Fails on Sale: the busiest node reaches its {} limit"), "70%")
 
 
 def test_a_single_miss_is_named_once():
     evaluation = small_plan().evaluate()
     assert len(evaluation.missed) == 1
     assert str(evaluation).count("Fails") == 1
-    assert "FAIL: 1 of 2 situations misses a target" in str(evaluation)
+    assert says(str(evaluation), snapshot("FAIL: {} of {} situations misses a target"), 1, 2)
 
 
 def test_an_assumed_price_stands_beside_the_cost():
     assert "$37,500/year (assumed $1,560/node)" in str(orders_evaluation())
-    assert "Costs assume $1,560/year per node." in run("check", plan=ORDERS_PLAN)
+    assert says(run("check", plan=ORDERS_PLAN), snapshot("Costs assume {}/year per node."), "$1,560")
     assert "assume" not in run("check")
 
 
@@ -131,7 +135,7 @@ def test_uncertain_inputs_qualify_the_last_line():
     plan = SMALL_PLAN.replace("rate = 1_200", "rate = { p5 = 200, p50 = 500, p95 = 1_500 }")
     text = run("evaluate", plan=plan)
     assert "scenarios" in text
-    assert text.splitlines()[-1].startswith("PASS: with the median inputs")
+    assert starts_with(text.splitlines()[-1], snapshot("PASS: with the median inputs"))
 
 
 @pytest.mark.parametrize("command", ["evaluate", "check"])

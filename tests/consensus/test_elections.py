@@ -9,6 +9,7 @@ import pandas as pd
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
 from paths import DATA
 from reference import elections as reference
 
@@ -337,7 +338,7 @@ def test_results_can_be_displayed():
     assert "PreVote, CheckQuorum" in down.title
     assert down.election.to_frame().members[0] == 3
     axes = down.plot(label="three")
-    assert axes.get_xlabel() == "time without a leader (ms)"
+    assert axes.get_xlabel() == snapshot("time without a leader (ms)")
     assert down.plot(axes) is axes
     assert "lease 10 s" in LeaseElection().title
 

@@ -5,6 +5,7 @@ import math
 import matplotlib as mpl
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from reference import elections as reference
 from scipy import stats
 
@@ -128,7 +129,7 @@ def test_leader_failures_that_fit_the_error_budget():
     assert tighter.used == pytest.approx(2 * budget.used)
     assert "4.00 nines" in str(budget)
     assert budget.to_frame().losses_that_fit[0] == budget.losses_that_fit
-    assert budget.plot().get_xlabel() == "leader failures per year"
+    assert budget.plot().get_xlabel() == snapshot("leader failures per year")
     assert failover_budget(10.0, 1e-4, 0.0).chance_to_miss == 0
 
 
@@ -154,7 +155,7 @@ def test_tuning_picks_an_intermediate_timeout():
     assert 0.15 <= best.low[0] <= 1.5
     assert best.high[0] == pytest.approx(2 * best.low[0])
     assert rows.needless_per_year.iloc[0] > 20 * rows.needless_per_year.iloc[2]
-    assert tuned.plot().get_ylabel() == "time without a leader (seconds per year)"
+    assert tuned.plot().get_ylabel() == snapshot("time without a leader (seconds per year)")
     assert "Least downtime" in str(tuned)
     careful = RaftElection(5, network=LogNormal(1 * ms, 0.5), disk=1 * ms, pre_vote=True, check_quorum=True)
     calm = tune_election(careful, 50, [0.02], [0.05], loss=1e-4, trials=2000).to_frame()
@@ -213,7 +214,7 @@ def test_a_failover_step_by_step():
     run = election_downtime(group, 50_000)
     assert timeline.at(0.5)[1] == pytest.approx(run.quantile(0.5))
     assert timeline.to_frame().shape == (3, 3)
-    assert timeline.plot().get_xlabel() == "time since the leader failed (s)"
+    assert timeline.plot().get_xlabel() == snapshot("time since the leader failed (s)")
 
 
 def test_downtime_of_timers_that_were_tried():

@@ -4,8 +4,10 @@ import datetime
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
 from shared_plans import one_of_each_kind
+from wording import says
 
 from scalemodel._planner.checks import checks
 from scalemodel.plan import Model, Plan, read_plan
@@ -129,7 +131,9 @@ def test_only_the_downtime_that_is_not_stated_remains_a_guess():
 def test_an_answer_states_the_downtimes_that_it_assumes():
     plan = cluster(**{"cluster.regions": ["us-east-1", "us-west-2"]})
     reasons = " ".join(plan.replicas_and_zones().reasons)
-    assert "0.5% for a node and 0.01% for a zone. Regions are assumed never to fail" in reasons
+    assert says(
+        reasons, snapshot("{} for a node and {} for a zone. Regions are assumed never to fail"), "0.5%", "0.01%"
+    )
     reasons = " ".join(plan.replace(down={"region": "0.02%"}).replicas_and_zones().reasons)
     assert "0.02% for a region" in reasons
     assert "never" not in reasons

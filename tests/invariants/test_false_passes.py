@@ -6,7 +6,9 @@ import numpy as np
 import pandas as pd
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from safety_invariants import shown_speeds
+from wording import says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Model, Plan, SystemPlan
@@ -224,7 +226,7 @@ def test_a_peak_far_below_the_observed_rate_warns(change, warns):
 def test_a_component_with_a_low_peak_is_named():
     web = {"nodes": 3, "latency": "1 ms", "observed": {"rate": 3_000, "nodes": 3, "cpu": "50%"}}
     plan = SystemPlan.of({"requests": {"get": {"rate": 1_000, "service": "web"}}, "services": {"web": web}})
-    assert "load of web is 1k requests/s, but 3k were observed" in plan.evaluate().verdict
+    assert says(plan.evaluate().verdict, snapshot("load of web is {} requests/s, but {} were observed"), "1k", "3k")
     assert not plan.replace(peak=3).evaluate().file_warnings
 
 
@@ -233,7 +235,7 @@ def test_the_verdict_says_that_daily_means_hide_the_peak():
     traffic = pd.Series(1_000 * (1 + 0.5 * np.sin(hours.hour / 24 * 2 * np.pi)), hours, name="rps")
     plan = Plan.of(workload={"history": traffic}, cluster={"nodes": 3, "capacity": 5_000})
     assert not plan.evaluate().file_warnings
-    assert "hide the daily peak" in plan.replace(history=traffic.resample("D").mean()).evaluate().verdict
+    assert says(plan.replace(history=traffic.resample("D").mean()).evaluate().verdict, snapshot("hide the daily peak"))
 
 
 # ---- ingest
@@ -322,7 +324,7 @@ def test_absorbing_a_node_respects_the_disk_target(target, start):
 def test_the_mean_disk_usage_allows_for_the_fill_limit():
     answer = Plan.of(system="kafka", workload={"rate": 1000}, cluster={"nodes": 6, "zones": 3, "vcpu": 4}).moving_data()
     assert answer.disks_may_fill == pytest.approx(0.8 / 2)
-    assert answer.decision.startswith("Mean disk usage must stay below 40%")
+    assert starts_with(answer.decision, snapshot("Mean disk usage must stay below {}"), "40%")
 
 
 @pytest.mark.parametrize("lead_months", [0, 3])

@@ -4,6 +4,8 @@ import random
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Model, Plan
 
@@ -33,7 +35,7 @@ def hot_key_plan(system, replicas, zones, *, at_peak=None, in_event=None, rate=1
 
 def test_an_event_that_tolerates_a_zone_also_tolerates_a_node():
     evaluation = hot_key_plan("redis", 2, 4, in_event="zone", rate=16_000).evaluate()
-    assert "sale, a node lost" in {check.situation.name for check in evaluation.missed}
+    assert says({check.situation.name for check in evaluation.missed}, snapshot("sale, a node lost"))
 
 
 @pytest.mark.slow(after=1)
@@ -56,7 +58,7 @@ def redis(nodes, zones, system="redis", tolerate="zone"):
 
 def test_redis_cluster_says_that_a_former_primary_must_be_failed_back():
     """With three primaries, a real cluster stopped when a second zone failed after the first had returned."""
-    assert "run CLUSTER FAILOVER on each former primary" in text_of(redis(6, 3))
+    assert says(text_of(redis(6, 3)), snapshot("run CLUSTER FAILOVER on each former primary"))
 
 
 @pytest.mark.parametrize("plan", [redis(6, 3, tolerate="node"), redis(6, 3, "elasticache"), redis(12, 6)])

@@ -1,7 +1,9 @@
 """A search over [explore] gives a change the class and the trade-off that `evaluate` gives it."""
 
 import pytest
+from inline_snapshot import snapshot
 from move_classes import class_of
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -112,7 +114,7 @@ def test_more_replicas_of_an_index_are_a_resize_in_a_question():
 
 def test_more_partitions_of_a_log_are_not_a_repartitioning():
     option = searched_option(SYSTEM, "queues.events.partitions", 24)
-    assert "keys move to other partitions, which breaks their order once" in option.tradeoffs
+    assert says(option.tradeoffs, snapshot("keys move to other partitions, which breaks their order once"))
     assert "the data must be repartitioned" not in option.tradeoffs
 
 

@@ -1,8 +1,10 @@
 """Running systems with invented readings: commands agree, list the usual fix, and accept what is ordinary."""
 
 import pytest
+from inline_snapshot import snapshot
 from order_invariants import words
 from paths import ROOT, TEST_PLANS
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 
@@ -42,7 +44,7 @@ def test_nodes_for_an_event_are_not_reserved():
 
 def test_a_forecast_shows_each_component_and_warning():
     assert "9 nodes for db" in words(case("system-hidden-step").forecast())
-    assert "the vendor advises at most 55%" in words(case("cassandra-filling").forecast())
+    assert says(words(case("cassandra-filling").forecast()), snapshot("the vendor advises at most {}"), "55%")
 
 
 def test_evaluate_lists_the_smaller_size_of_optimize():
@@ -103,14 +105,16 @@ def test_a_capped_disk_causes_no_order():
     plan = case("scylladb-capped-disk")
     evaluation = plan.evaluate()
     assert evaluation.months == plan.with_values({"observed.iops": 20_000}).evaluate().months
-    assert "limit: CPU of the busiest node" in words(evaluation)
-    assert "With a nearly saturated disk, the plan fails" in words(evaluation)
+    assert says(words(evaluation), snapshot("limit: CPU of the busiest node"))
+    assert says(words(evaluation), snapshot("With a nearly saturated disk, the plan fails"))
 
 
 def test_an_order_for_unmeasured_disk_operations_may_be_needless():
     evaluation = case("postgresql-new").evaluate()
     assert evaluation.to_dict()["estimates"][0] == {"default": "page_cache", "components": [], "decides": "advice"}
-    assert "With a page cache that is 50% larger and skewed keys, no change is needed" in words(evaluation)
+    assert says(
+        words(evaluation), snapshot("With a page cache that is {} larger and skewed keys, no change is needed"), "50%"
+    )
     assert "the plan fails" in words(evaluation)
 
 
@@ -136,7 +140,7 @@ def test_ordinary_readings_draw_no_warning(name):
 
 def test_the_recovery_of_a_system_depends_on_its_retries():
     plan = case("system-hidden-step")
-    assert "With 3 attempts, the system does not recover. Look up the" in words(plan.ask("recovery"))
+    assert says(words(plan.ask("recovery")), snapshot("With {} attempts, the system does not recover. Look up the"), 3)
     assert "web.attempts" not in words(plan.with_values({"services.web.attempts": 1}).ask("recovery"))
 
 

@@ -8,7 +8,9 @@ import sys
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import ends_with
 
 from scalemodel.capacity.cluster_latency import UnderLoad
 from scalemodel.cluster import Keys, load, profile, responses
@@ -153,7 +155,7 @@ def test_hedges_that_fill_the_nodes_never_drain():
     policy = Policy(timeout=1.0, hedge=0.01)
     seconds, title = recovery_time(1000, 550, 0.003, policy, stall=10, clients=None, within=600)
     assert math.isinf(seconds)
-    assert title.endswith("the load is 1.1k calls/s and the capacity is 1k")
+    assert ends_with(title, snapshot("the load is {} calls/s and the capacity is {}"), "1.1k", "1k")
 
 
 @pytest.mark.slow

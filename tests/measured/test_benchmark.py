@@ -2,6 +2,8 @@
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured import Benchmark, bench
@@ -165,7 +167,7 @@ def test_saturation_stops_when_the_throughput_stops_rising(server):
 
 def test_a_saturated_client_is_not_taken_for_a_saturated_server(server):
     server.client_utilisation = 1.0
-    assert "CPU limit of the client" in bench("redis://model", saturate=True, announce=len).notes[-1]
+    assert says(bench("redis://model", saturate=True, announce=len).notes[-1], snapshot("CPU limit of the client"))
 
 
 @pytest.mark.parametrize("option", [{"seconds": 1}, {"object_bytes": 1e9}, {"connections": 10**6}], ids=str)

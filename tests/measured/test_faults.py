@@ -6,6 +6,8 @@ import re
 import numpy as np
 import pytest
 import reports
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.measured import coordinated_omission, read
 from scalemodel.plan import fit_plan
@@ -125,7 +127,7 @@ def test_the_short_history_of_locust_has_latencies_since_the_start(tmp_path):
     (tmp_path / "run_stats_history.csv").write_text(text, encoding="utf-8")
     found = fit_plan(read(tmp_path / "run_stats_history.csv"))
     assert found.laws["read"].quantile(0.5) == pytest.approx(0.010, rel=0.1)
-    assert "use --csv-full-history to get them" in " ".join(found.load.notes)
+    assert says(" ".join(found.load.notes), snapshot("use --csv-full-history to get them"))
 
 
 WRK = """\

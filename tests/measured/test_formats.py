@@ -14,7 +14,9 @@ import numpy as np
 import pandas as pd
 import pytest
 import samples
+from inline_snapshot import snapshot
 from paths import GOLDEN
+from wording import says
 
 from scalemodel.measured import read
 from scalemodel.measured.formats import READERS
@@ -268,7 +270,7 @@ def test_rows_are_weighted_by_their_request_count(tmp_path):
     )
     measured = read(path)
     assert (measured.requests, measured.duration) == (180_000, 600)
-    assert "its mean latency is ignored" in measured.notes[0]
+    assert says(measured.notes[0], snapshot("its mean latency is ignored"))
     path.write_text("latency_ms,count\n10,99\n50,1\n", encoding="utf-8")
     assert read(path).percentile(0.5) == pytest.approx((0.01, 0.01))
     assert read(path).requests == 100

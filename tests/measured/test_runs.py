@@ -9,7 +9,9 @@ import pytest
 import reports
 import samples
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import GOLDEN
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured import MeasuredLoad, Measurement, read, together
@@ -218,7 +220,7 @@ def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):
         assert "--concurrent" in split.notes[-1]
         split = read_files(pieces, concurrent=True)
     if name == "pgbench" and seed % 2:  # a thread has whole clients; a client with gaps was sampled
-        assert "the log is sampled" in split.notes[0]
+        assert says(split.notes[0], snapshot("the log is sampled"))
         return
     expected, actual = MeasuredLoad(read(whole)), MeasuredLoad(split)
     assert (split.requests, split.failures) == (expected.everything.requests, expected.everything.failures)

@@ -5,7 +5,9 @@ import re
 import numpy as np
 import pytest
 import reports
+from inline_snapshot import snapshot
 from paths import GOLDEN
+from wording import says
 
 from scalemodel.measured import read
 from scalemodel.plan import fit_plan
@@ -103,5 +105,5 @@ def test_commands_that_redis_saw_have_a_load_and_no_latencies():
     assert found.load.everything.requests == 300
     assert found.load.read_fraction.value == 0.5
     assert "latency" not in found.tables
-    assert "reports no latencies, so commands are only counted" in found.to_toml()
+    assert says(found.to_toml(), snapshot("reports no latencies, so commands are only counted"))
     assert found.plan.evaluate().verdict

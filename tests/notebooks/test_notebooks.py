@@ -140,7 +140,7 @@ def test_only_9x_notebooks_need_data_sets(path):
 def test_a_notebook_without_its_data_is_reported_as_skipped_by_a_worker(tmp_path):
     path = ROOT / "notebooks" / "90_real_traces.ipynb"
     empty_folders = dict.fromkeys(("SCALEMODEL_DATA", "XDG_CACHE_HOME", "HOME"), str(tmp_path))
-    command = [sys.executable, "-m", "pytest", "-q", "-n", "1", "--nbval", path]
+    command = [sys.executable, "-m", "pytest", "-q", "-rs", "-n", "1", "--nbval", path]
     run = subprocess.run(command, cwd=ROOT, env=os.environ | empty_folders, capture_output=True, text=True)
     assert run.returncode == 0, run.stdout
     assert f"{len(code(path))} skipped" in run.stdout

@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
 
 from scalemodel.placement import (
     HashRing,
@@ -232,7 +233,7 @@ def test_titles_tables_and_plots():
     frame = result.to_frame()
     assert frame["load_to_fair"].is_monotonic_decreasing
     assert frame["node"].iloc[0] == result.busiest
-    assert result.plot().get_ylabel() == "requests: load / fair share"
+    assert result.plot().get_ylabel() == snapshot("requests: load / fair share")
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.placement import (
     HashRing,
@@ -114,7 +115,7 @@ def test_caching_more_never_hurts_and_the_plot_says_what_it_shows():
     cached = relief.to_frame().query("remedy == 'cache in front'")
     assert cached["peak_to_mean"].is_monotonic_decreasing
     ax = relief.plot()
-    assert ax.get_xlabel() == "number of hot keys mitigated"
+    assert ax.get_xlabel() == snapshot("number of hot keys mitigated")
     labels = [text.get_text() for text in ax.get_legend().get_texts()]
     assert labels == ["no mitigation", "front-end cache", "2 replicas", "3 replicas", "key split 4 ways"]
 

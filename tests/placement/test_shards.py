@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.placement import JumpHash, balance, build, shard_loads
 from scalemodel.topology import Topology
@@ -20,7 +21,7 @@ def test_the_hottest_shard_is_counted_key_by_key(scheme):
     frame = shards.to_frame()
     assert frame["requests_share"].is_monotonic_decreasing
     assert "hottest" in shards.title
-    assert shards.plot().get_ylabel() == "share of all requests (%)"
+    assert shards.plot().get_ylabel() == snapshot("share of all requests (%)")
 
 
 def test_schemes_without_shards_have_none():

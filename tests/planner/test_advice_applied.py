@@ -1,7 +1,9 @@
 """Answers and advice that a planner acts on: each change is applied, and figures are worked by hand."""
 
 import pytest
+from inline_snapshot import snapshot
 from verdicts import failure
+from wording import says, starts_with
 
 from scalemodel.plan import Plan, read_plan
 
@@ -22,7 +24,7 @@ def test_reads_may_go_to_the_replicas_of_a_full_primary():
     found = plan.evaluate()
     assert found.change.change == {"placement.reads_from": "any"}
     assert found.to_dict()["advice"]["tradeoffs"] == ["reads may be stale"]
-    assert "Adding nodes does not help: the primary handles every read and write" in found.finding
+    assert says(found.finding, snapshot("Adding nodes does not help: the primary handles every read and write"))
     assert plan.with_values(found.change.change).evaluate().holds
 
 
@@ -120,8 +122,8 @@ def test_each_region_grows_by_what_it_needs():
     found = plan.evaluate()
     assert found.change.change == {"cluster.regions": {"eu": 8, "us": 3}}
     assert plan.with_values(found.change.change).evaluate().holds
-    assert "11 nodes (8 in eu, 3 in us)" in plan.optimize(cache=[0]).title
-    assert "11 nodes (8 in eu, 3 in us)" in plan.explore(cache=[0], replicas=[6]).title
+    assert says(plan.optimize(cache=[0]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
+    assert says(plan.explore(cache=[0], replicas=[6]).title, snapshot("{} nodes ({} in eu, {} in us)"), 11, 8, 3)
     assert plan.pareto(cache=[0]).table["regions"].iloc[0] == "8 in eu, 3 in us"
 
 
@@ -170,7 +172,7 @@ def test_a_primary_that_cannot_share_its_writes_needs_larger_nodes():
         targets={"utilisation": "60 %"},
         events={"sale": 1.6},
     )
-    assert "Use nodes with 2.18 times the capacity, " in plan.evaluate().advice
+    assert says(plan.evaluate().advice, snapshot("Use nodes with {} times the capacity, "), "2.18")
     assert plan.with_values({"cluster.capacity": 2.18 * 6_000}).evaluate().holds
     assert not plan.with_values({"cluster.capacity": 2.17 * 6_000}).evaluate().holds
 
@@ -259,7 +261,7 @@ def test_a_third_region_is_advised_if_two_cannot_keep_a_majority():
         placement={"replicas": {"a": 3, "b": 2}},
         targets={"tolerate": "region"},
     )
-    assert plan.evaluate().advice == "Add a third region to cluster.regions, or relax the targets."
+    assert plan.evaluate().advice == snapshot("Add a third region to cluster.regions, or relax the targets.")
 
 
 def test_a_larger_disk_is_advised_if_every_server_holds_all_data():
@@ -270,8 +272,11 @@ def test_a_larger_disk_is_advised_if_every_server_holds_all_data():
         cluster={"nodes": 3, "capacity": 3_000, "disk": "400 GB"},
         targets={"utilisation": "70 %", "disk": "80 %"},
     )
-    assert plan.evaluate().advice.startswith(
-        "Use nodes with 1.43 times the capacity and 1.57 times the disk space, split"
+    assert starts_with(
+        plan.evaluate().advice,
+        snapshot("Use nodes with {} times the capacity and {} times the disk space, split"),
+        "1.43",
+        "1.57",
     )
     assert plan.with_values({"cluster.capacity": 4_290, "cluster.disk": "628 GB"}).evaluate().holds
 
@@ -290,7 +295,7 @@ def test_uneven_slots_are_moved_before_nodes_are_bought(tmp_path):
         cluster={"from": str(tmp_path / "nodes.txt"), "capacity": 60_000},
         targets={"utilisation": "80 %"},
     )
-    assert plan.evaluate().advice.startswith("Fix: give every primary the same number of slots")
+    assert starts_with(plan.evaluate().advice, snapshot("Fix: give every primary the same number of slots"))
 
 
 def test_one_extra_node_is_offered_as_an_alternative_if_it_is_enough():

@@ -1,6 +1,7 @@
 """A change has the same trade-offs, whether `evaluate` or a search finds it."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
 
 from scalemodel._planner import fix as fixes
@@ -80,7 +81,7 @@ def test_a_new_cache_says_that_requests_fail_while_it_is_cold():
     )
     option = find_options(plan, MoveChoice(frozenset({CACHE.name}))).recommended
     assert "cache.objects" in option.change
-    assert option.tradeoffs[-1] == "requests fail with a cold cache"
+    assert option.tradeoffs[-1] == snapshot("requests fail with a cold cache")
 
 
 def test_the_failures_of_a_change_are_computed_on_first_use(monkeypatch):

@@ -5,7 +5,9 @@ import re
 from types import SimpleNamespace
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import says
 
 from scalemodel._planner.moves import rank_of
 from scalemodel._planner.rule import MIN_SHARE_SAVED, TIE_COST_RATIO
@@ -76,7 +78,9 @@ def test_speculative_reads_take_any_percentile_and_offer_the_one_that_spends_the
 @pytest.mark.slow
 def test_the_correlation_of_a_stated_hedge_is_named_and_obeys_the_option():
     plan = Plan.of(**LOOKUPS)
-    assert "a correlation of 30% between the latencies of replicas" in " ".join(str(plan.evaluate()).split())
+    assert says(
+        " ".join(str(plan.evaluate()).split()), snapshot("a correlation of {} between the latencies of replicas"), "30%"
+    )
     answers = [plan.tail_latency(correlation=correlation) for correlation in (0.0, 0.3, 0.9)]
     independent, default, close = (answer.to_frame()["read_p99.9_ms"][0] for answer in answers)
     assert (independent, default) == pytest.approx((23, 41), abs=1)
@@ -114,7 +118,7 @@ def test_an_existing_cache_is_resized_where_that_costs_less_than_nodes():
     evaluation = plan.evaluate()
     assert plan.with_values(larger).evaluate().cost - evaluation.cost == pytest.approx(2_400, rel=0.03)
     assert plan.cache_size().change == plan.optimize().change == evaluation.recommended.change == larger
-    assert "the hit ratio of the resized cache is an estimate" in evaluation.recommended.tradeoffs
+    assert says(evaluation.recommended.tradeoffs, snapshot("the hit ratio of the resized cache is an estimate"))
     assert re.search(r"With the lowest likely hit ratio \([\d.]+%\), the recommended option is not", evaluation.verdict)
 
 

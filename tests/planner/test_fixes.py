@@ -3,7 +3,9 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
 from verdicts import failure, overloaded
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 
@@ -211,4 +213,4 @@ def test_the_forecast_of_a_service_that_loses_its_only_node():
         requests={"get": {"rate": 100, "service": "web"}},
         services={"web": {"nodes": 1, "capacity": 1_000, "latency": "2 ms"}},
     )
-    assert "web has no node left with one node down" in str(plan.ask("forecast"))
+    assert says(str(plan.ask("forecast")), snapshot("web has no node left with one node down"))

@@ -1,6 +1,8 @@
 """Advice that an operator can follow: its limits are stated, and it rests on more than an assumption."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -31,15 +33,15 @@ def test_a_dead_end_within_the_horizon_names_its_cause():
     workload = {"rate": 9_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}
     evaluation = Plan.of(system="dynamodb", workload=workload | {"growth": "30%"}).evaluate()
     assert evaluation.holds
-    assert "the hottest key needs 117% of a partition's limit" in evaluation.advice
-    assert "Split the hottest key into 2 parts" in evaluation.advice
+    assert says(evaluation.advice, snapshot("the hottest key needs {} of a partition's limit"), "117%")
+    assert says(evaluation.advice, snapshot("Split the hottest key into {} parts"), 2)
 
 
 def test_a_hot_key_is_split_for_a_year_of_growth():
     """The hottest item gets 1,800 writes/s today and 2,340 in a year. A partition takes 1,000."""
     workload = {"rate": 18_000, "read_fraction": 0, "objects": 10**6, "object_bytes": 500, "hottest": "10%"}
     evaluation = Plan.of(system="dynamodb", workload=workload | {"growth": "30%"}).evaluate()
-    assert "into 3 parts for a year of growth, of which today's load needs 2" in evaluation.advice
+    assert says(evaluation.advice, snapshot("into {} parts for a year of growth, of which today's load needs {}"), 3, 2)
 
 
 def single_node(system, targets=None):
@@ -63,7 +65,7 @@ def test_the_first_standby_of_rds_is_in_a_second_zone():
 
 def test_a_forecast_orders_the_standby_with_its_zone():
     plan = single_node("rds").replace(**{"workload.growth": "30%"})
-    assert "a standby in a second zone" in str(plan.ask("forecast"))
+    assert says(str(plan.ask("forecast")), snapshot("a standby in a second zone"))
 
 
 @pytest.mark.slow(after=6)
@@ -114,7 +116,7 @@ def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zon
 
 def test_the_sla_for_several_zones_is_not_promised_to_a_single_instance():
     notes = " ".join(single_node("rds").evaluate().to_know)
-    assert "SLA of 99.95% applies only to nodes in several zones" in notes
+    assert says(notes, snapshot("SLA of {} applies only to nodes in several zones"), "99.95%")
     assert "promises" not in notes
     table = Plan.of(system="dynamodb", workload={"rate": 500}, targets={"availability": "99.9%"})
     assert "SLA promises 99.99%" in " ".join(table.evaluate().to_know)
@@ -140,7 +142,9 @@ def test_a_plan_that_fails_only_at_a_dated_event_says_when_the_change_is_needed(
         cluster={"nodes": 3, "capacity": 20_000},
         events={"sale": {"times": 8, "in": "11 months"}},
     )
-    assert "Today's load meets all targets, and a change is needed in 11 months." in plan.evaluate().finding
+    assert says(
+        plan.evaluate().finding, snapshot("Today's load meets all targets, and a change is needed in {} months."), 11
+    )
 
 
 def test_smaller_pools_state_how_many_processes_fit():
@@ -287,4 +291,4 @@ def test_observed_connections_in_a_system_get_one_pooler():
             "db": {"system": "postgresql", "nodes": 2, "capacity": 20_000, "max_connections": 500, "observed": observed}
         },
     )
-    assert plan.evaluate().recommended.label == "a pooler for db"
+    assert plan.evaluate().recommended.label == snapshot("a pooler for db")

@@ -3,6 +3,8 @@
 import json
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel._planner.checks import without_cost
 from scalemodel._planner.interface import Knob
@@ -100,7 +102,13 @@ def test_a_volume_that_fills_within_the_year_is_enlarged():
     assert answer.holds
     assert answer.recommended.change == {"cluster.disk": 1_500_000_000_000}
     assert answer.recommended.cost == pytest.approx(9_360, rel=0.01)
-    assert answer.advice.startswith("Needed within a year: volumes with 1.5 TB. Cost: $9,360/year (now $8,490)")
+    assert starts_with(
+        answer.advice,
+        snapshot("Needed within a year: volumes with {} TB. Cost: {}/year (now {})"),
+        "1.5",
+        "$9,360",
+        "$8,490",
+    )
 
 
 @pytest.mark.slow
@@ -219,7 +227,7 @@ def test_local_disks_replace_a_volume_only_with_their_trade_off():
     plan = planned("postgresql", cluster, (20_000, 2, 0.3), (4_000_000_000, "300 B", 0.5))
     option = checked_options(plan)[0]
     assert (option.disruption, option.change["cluster.iops"], option.change["cluster.disk"]) == ("redesign", None, None)
-    assert "a stopped machine loses the data" in option.tradeoffs[0]
+    assert says(option.tradeoffs[0], snapshot("a stopped machine loses the data"))
 
 
 @pytest.mark.slow
@@ -249,7 +257,7 @@ def test_a_plan_that_lasts_a_short_horizon_is_kept_and_lists_what_its_first_year
     tables = {"workload": {"rate": 14_000, "read_fraction": 1, "growth": "50%"}, "explore": {"horizon": 0}}
     answer = Plan.of(**tables, cluster={"nodes": 3, "capacity": 10_000}).evaluate()
     assert [option.change for option in answer.options] == [{}, {"cluster.nodes": 5}]
-    assert answer.advice.startswith("Needed within a year: 5 nodes")
+    assert starts_with(answer.advice, snapshot("Needed within a year: {} nodes"), 5)
 
 
 def test_where_no_fix_lasts_the_horizon_the_longest_lasting_one_is_recommended():
@@ -261,7 +269,7 @@ def test_where_no_fix_lasts_the_horizon_the_longest_lasting_one_is_recommended()
     ).evaluate()
     assert answer.recommended.nodes == 5
     assert answer.recommended.months == pytest.approx(6.75, abs=0.5)
-    assert "No change within the cost target lasts for a year of growth" in answer.advice
+    assert says(answer.advice, snapshot("No change within the cost target lasts for a year of growth"))
 
 
 @pytest.mark.slow

@@ -1,6 +1,8 @@
 """A default quota that can be raised fails no plan. To raise it is the recommendation."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 from scalemodel.units import GiB, MiB
@@ -37,13 +39,13 @@ def test_the_quota_lasts_the_horizon_with_a_margin(rate, growth, quota, when):
 def test_a_quota_that_lasts_needs_no_change():
     evaluation = table(20_000, "30%").evaluate()
     assert evaluation.recommended.change == {}
-    assert "A default quota is exceeded in 32 months" in evaluation.finding
+    assert says(evaluation.finding, snapshot("A default quota is exceeded in {} months"), 32)
 
 
 @pytest.mark.slow
 def test_the_forecast_does_not_say_that_nothing_is_needed():
     answer = table(36_000, "50%").ask("forecast")
-    assert answer.decision.startswith("Change to a quota of 68,000 write units within 3 months")
+    assert starts_with(answer.decision, snapshot("Change to a quota of {} write units within {} months"), "68,000", 3)
     assert answer.steps[["months", "change", "reason"]].values.tolist() == [[3, answer.recommended.change, "quota"]]
     assert answer.recommended.change == {"placement.max_write_units": 68_000}
 

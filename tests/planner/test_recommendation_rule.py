@@ -1,6 +1,8 @@
 """A plan has one recommendation, one horizon and one price, and the sentences about it follow from its checks."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 
@@ -92,7 +94,7 @@ def test_price_alone_adds_no_other_architecture_to_a_redesign():
         observed={"rate": 60_000, "nodes": 3, "machine": "r6i.xlarge", "cpu": "60%", "disk": "9 GB"},
         targets=ZONE,
     )
-    assert plan.evaluate().recommended.label == "reads from all replicas"
+    assert plan.evaluate().recommended.label == snapshot("reads from all replicas")
     assert plan.optimize().change["cluster.machine"] == "r6g.xlarge"
 
 
@@ -155,7 +157,7 @@ def test_a_change_in_the_last_days_of_the_horizon_has_a_step(as_of):
 def test_a_search_prices_every_design_for_the_load_that_it_names():
     optimum = MSK.optimize()
     text = one_line(optimum)
-    assert "Costs are for the load in 12 months, and the options' headroom is today's." in text
+    assert says(text, snapshot("Costs are for the load in {} months, and the options' headroom is today's."), 12)
     assert text.count("$150,000") == 3
     assert "$130,000" not in text
     assert optimum.recommended.cost == MSK.evaluate().recommended.cost
@@ -248,18 +250,18 @@ def test_nodes_that_meet_only_a_smaller_miss_do_not_help():
     plan = Plan.of(
         system="cassandra", workload=workload, cluster=cluster, targets={"utilisation": "70%"}, events={"Sale": 5}
     )
-    assert "Adding nodes does not help: on Sale, the hottest key" in plan.evaluate().finding
+    assert says(plan.evaluate().finding, snapshot("Adding nodes does not help: on Sale, the hottest key"))
 
 
 def test_a_busy_primary_points_to_its_replicas():
-    assert "the primary handles every read and write (see placement.reads_from)" in RDS.evaluate().finding
+    assert says(RDS.evaluate().finding, snapshot("the primary handles every read and write (see placement.reads_from)"))
 
 
 def test_the_headroom_names_the_data_in_the_measure_of_the_plan():
     evaluation = SENTINEL.evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.12 - 1)
-    assert "but the data can grow by only 38%" in evaluation.finding
-    assert "At 29.5 GB on the fullest node" in evaluation.finding
+    assert says(evaluation.finding, snapshot("but the data can grow by only {}"), "38%")
+    assert says(evaluation.finding, snapshot("At {} GB on the fullest node"), "29.5")
     assert "the data can grow" not in POSTGRESQL.evaluate().finding
 
 
@@ -289,7 +291,7 @@ def test_an_imbalance_of_few_equal_keys_is_chance():
         cluster={"nodes": 32, "capacity": 10_000},
         placement={"scheme": "maglev", "replicas": 1},
     ).load_balance()
-    assert answer.decision.startswith("The imbalance comes from chance")
+    assert starts_with(answer.decision, snapshot("The imbalance comes from chance"))
     assert answer.busiest_utilisation_if_keys_were_alike == answer.busiest_utilisation
 
 
@@ -315,7 +317,7 @@ def test_a_narrow_latency_is_as_stated(p99):
 
 
 def test_writes_on_the_primary_alone_are_not_called_safe():
-    assert "acknowledged by the primary alone" in POSTGRESQL.consistency().decision
+    assert says(POSTGRESQL.consistency().decision, snapshot("acknowledged by the primary alone"))
 
 
 def test_crowded_primaries_with_even_slots_need_a_failover(tmp_path):

@@ -4,7 +4,9 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import says
 
 from scalemodel.cluster import Keys, Loaded, Shards, load, profile, together
 from scalemodel.latency import Exponential
@@ -60,7 +62,9 @@ def test_the_advice_names_the_resource_that_stops_the_best_machine():
     plan = read_plan(PLANS / "unfixable_primary.toml")
     best = plan.replace(machine="c8gn.16xlarge")
     assert Model(best.design, best.workload).under(best.workload.load.peak()).bottleneck == "CPU"
-    assert "Machines with more network out do not have enough CPU. Split the data" in plan.evaluate().advice
+    assert says(
+        plan.evaluate().advice, snapshot("Machines with more network out do not have enough CPU. Split the data")
+    )
 
 
 @pytest.mark.slow

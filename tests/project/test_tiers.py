@@ -1,10 +1,11 @@
-"""The two marks select the tiers, and the report names slow tests without failing them."""
+"""The two marks select the tiers, each tier has a budget of work, and a run ends in a few lines."""
 
-from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
+import skip_summary
 import tiers
-import time_report
+import work_budget
 
 SUITE = """
 import pytest
@@ -23,26 +24,19 @@ UNMARKED = {"test_plain", "test_seeds[0]"}
 SLOW = {"test_slow", "test_seeds[1]"}
 WEEKLY = {"test_seeds[2]", "test_seeds[3]"}
 
-TIMED_SUITE = """
+WORKING_SUITE = """
+import subprocess
 import pytest
-from numba.core.event import trigger_event
-from time_report import time as clock
 
-def test_short(): clock.spend(0.9)
+subprocess.run("true")  # the collection does not count
 
-def test_long(): clock.spend(1.5)
+@pytest.fixture
+def server(): subprocess.run("true")
+
+def test_plain(server): subprocess.run("true")
 
 @pytest.mark.slow
-def test_marked(): clock.spend(5)
-
-def test_compiles():
-    with trigger_event("numba:compiler_lock"):
-        with trigger_event("numba:compiler_lock"):
-            clock.spend(3)
-        clock.spend(3)
-
-@pytest.mark.parametrize("number", range(10))
-def test_other(number): pass
+def test_slow(): subprocess.run("true")
 """
 
 
@@ -69,12 +63,35 @@ def test_the_arguments_select_the_tiers(pytester, arguments, expected):
     assert {report.head_line for report in passed} == expected
 
 
-def test_the_report_names_ten_tests_and_the_unmarked_ones_that_take_too_long(pytester, monkeypatch):
-    spent = []
-    monkeypatch.setattr(time_report, "time", SimpleNamespace(process_time=lambda: sum(spent), spend=spent.append))
-    pytester.makepyfile(test_suite=TIMED_SUITE)
-    result = pytester.runpytest_inprocess("--all", plugins=[tiers, time_report])
-    assert result.ret == 0
-    slowest, over_limit = str(result.stdout).partition("slowest tests")[2].split("unmarked tests over 1 s")
-    assert slowest.count("::") == 10
-    assert [line for line in over_limit.splitlines() if "::" in line] == ["  1.5 s  test_suite.py::test_long"]
+def run_with_budget(pytester, budget, *arguments):
+    pytester.mkdir("tests")
+    (pytester.path / work_budget.BUDGET).write_text(budget, encoding="utf-8")
+    pytester.makepyfile(test_first=WORKING_SUITE, test_second=WORKING_SUITE)
+    return pytester.runpytest_inprocess("--all", *arguments, plugins=[tiers, work_budget])
+
+
+@pytest.mark.parametrize(
+    ("budget", "status"),
+    [("default.processes = 4\nslow.processes = 2", 0), ("default.processes = 3", 1), ("slow.processes = 1", 1)],
+)
+def test_a_tier_fails_only_above_its_own_budget(pytester, budget, status):
+    result = run_with_budget(pytester, budget)
+    result.assert_outcomes(passed=4)
+    assert result.ret == status
+    assert ("  test_first.py" in str(result.stdout)) == bool(status)
+
+
+def test_cold_files_empty_the_caches_between_files_and_print_the_work(pytester, monkeypatch):
+    monkeypatch.setattr(work_budget, "empty_caches", Mock())
+    result = run_with_budget(pytester, "", "--cold-files")
+    result.stdout.fnmatch_lines(["default.processes = 4", "slow.processes = 2"])
+    work_budget.empty_caches.assert_called_once()
+
+
+def test_skipped_tests_take_one_line_unless_they_are_listed(pytester):
+    source = "import pytest\n@pytest.mark.parametrize('n', range(9))\ndef test_it(n): pytest.skip(f'no server {n}')"
+    pytester.makepyfile(**{"servers/test_suite": source})
+    *_, line, totals = pytester.runpytest_inprocess("-q", plugins=[skip_summary]).outlines
+    assert line.startswith("Skipped: 9 in servers. Add -rs")
+    assert totals.startswith("9 skipped")
+    assert str(pytester.runpytest_inprocess("-rs", plugins=[skip_summary]).stdout).count("no server") == 9

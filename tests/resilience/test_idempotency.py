@@ -12,6 +12,7 @@ from itertools import product
 import fakeredis
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.resilience.idempotency import Delivery, key_lifetime
 from scalemodel.resilience.idempotency_store import IdempotencyStore
@@ -119,7 +120,7 @@ def test_a_worker_with_an_expired_lease_does_not_replace_the_response(place):
             time.sleep(0.06)
             return f"late, after {store.once('a', lambda: 'the first')}"
 
-        assert dying.once("a", slow) == "late, after the first"
+        assert dying.once("a", slow) == snapshot("late, after the first")
         assert store.once("a", lambda: "again") == "the first"
 
 

@@ -4,6 +4,7 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.latency import Exponential
 from scalemodel.resilience import SpeculativeReads
@@ -44,7 +45,7 @@ def test_a_nearly_saturated_node_sends_no_speculative_reads():
     full = SpeculativeReads(server, 0.97, 0.7)
     assert full.best == 1
     assert full.seconds(0.0) == math.inf
-    assert full.title == "Do not send speculative reads"
+    assert full.title == snapshot("Do not send speculative reads")
 
 
 def test_extra_load_stays_within_the_budget():

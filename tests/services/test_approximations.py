@@ -1,6 +1,7 @@
 """Each approximation of the service model, in a small system whose latency it decides, against the simulation."""
 
 import pytest
+from inline_snapshot import snapshot
 from services.systems import calls, page, system
 
 from scalemodel.latency import Constant, Exponential, Gamma
@@ -72,7 +73,9 @@ def test_the_model_is_within_five_percent_of_the_simulation(name):
 def test_the_tail_behind_a_regular_worker(design):
     """The median is 9% too high here, so the latency must also have a caveat."""
     assert_as_simulated(design, (0.95,))
-    assert caveat_of(SystemState(design), design.requests[0]).reason == "busy upstream workers smooth the calls to db"
+    assert caveat_of(SystemState(design), design.requests[0]).reason == snapshot(
+        "busy upstream workers smooth the calls to db"
+    )
 
 
 @pytest.mark.parametrize(

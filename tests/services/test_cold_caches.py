@@ -1,6 +1,8 @@
 """A cache that is lost or restarted: what lies below it gets all requests."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with
 
 from scalemodel.plan import Plan
 from scalemodel.services import cross_check, situation_of
@@ -49,16 +51,20 @@ def test_two_caches_must_restart_one_at_a_time():
         caches={"pages": cache, "users": cache},
         stores={"db": {"nodes": 1, "workers": 6, "latency": "10 ms"}},
     )
-    assert plan.evaluate().verdict.endswith("Restart pages and users one at a time.")
+    assert ends_with(plan.evaluate().verdict, snapshot("Restart pages and users one at a time."))
 
 
 def test_a_zone_failure_empties_part_of_a_cache(pages):
     """Of 7,200 requests/s, 1 - 92% x 2/3 miss what is left of it: 2,784 for 4 nodes that can do 2,400."""
     answer = pages.with_values({"workload.peak": 2.4, "targets.tolerate": "zone"}).evaluate()
-    assert answer.verdict.endswith(
-        'Risk: a failure of one zone also empties 33% of the cache "pages". Until the cache is warm again, '
-        'store "products" is overloaded '
-        "(116% of its capacity)."
+    assert ends_with(
+        answer.verdict,
+        snapshot(
+            'Risk: a failure of one zone also empties {} of the cache "pages". Until the cache is warm again, '
+            'store "products" is overloaded ({} of its capacity).'
+        ),
+        "33%",
+        "116%",
     )
     assert "empties" not in pages.with_values({"workload.peak": 2.0, "targets.tolerate": "zone"}).evaluate().verdict
 
@@ -75,10 +81,15 @@ def test_partial_cache_loss_is_reported_even_if_a_cold_cache_is_safe():
         },
         stores={"db": {"nodes": 4, "zones": 2, "workers": 3, "latency": "5 ms"}},
     )
-    assert plan.evaluate().verdict.endswith(
-        'Risk: a failure of one zone also empties 50% of the cache "cache". Until the cache is warm again, '
-        'store "db" uses 88% of its '
-        "capacity (limit: 80%)."
+    assert ends_with(
+        plan.evaluate().verdict,
+        snapshot(
+            'Risk: a failure of one zone also empties {} of the cache "cache". Until the cache is warm again, '
+            'store "db" uses {} of its capacity (limit: {}).'
+        ),
+        "50%",
+        "88%",
+        "80%",
     )
 
 

@@ -8,8 +8,10 @@ from functools import partial
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
 from systems import system
+from wording import ends_with, says
 
 from scalemodel.cli import main
 from scalemodel.latency import Constant, Exponential
@@ -49,7 +51,7 @@ def test_a_difference_is_marked_and_the_simulated_values_are_recommended():
     found = cross_check(system(320, web, db), duration=300)
     off = {pair.measure for pair in found.pairs if pair.differs}
     assert "p50" in off
-    assert "Use the simulated values" in found.title
+    assert says(found.title, snapshot("Use the simulated values"))
     assert "≠" in str(found)
     assert not found.agrees
 
@@ -61,14 +63,16 @@ def test_an_outage_is_followed_until_the_backlog_is_gone():
     rows = {row["request"]: row for row in json.loads(answer.stdout)["designs"]}
     assert rows["emails"]["recovered_after_s"] == pytest.approx(20, abs=7)
     assert rows["GET /product"]["recovered_after_s"] == 0
-    assert "mailer down for 10 s: recovers within" in json.loads(answer.stdout)["title"]
+    assert says(json.loads(answer.stdout)["title"], snapshot("mailer down for {} s: recovers within"), 10)
 
 
 def test_a_system_without_any_node_left():
     """A zone takes the only node of each."""
     single = system(30, Part("web", latency=Constant(0.02), calls=((Call("db"),),)), Part("db", latency=Constant(0.05)))
     zone = situation_of(single, down=["zone"])
-    assert str(cross_check(single, zone, duration=10, progress=False)).endswith("No component has a node left.")
+    assert ends_with(
+        str(cross_check(single, zone, duration=10, progress=False)), snapshot("No component has a node left.")
+    )
     with pytest.raises(ValueError, match="db has no node left with one zone down"):
         after_outage(single, "db", situation=zone)
 

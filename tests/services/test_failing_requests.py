@@ -5,7 +5,9 @@ import math
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from verdicts import causes, failure
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -142,7 +144,7 @@ def test_timeouts_make_a_percentile_impossible():
     answer = slow_payments(nodes=6).evaluate()
     assert failure(answer) == ("POST /pay", "p99", "today", math.inf)
     assert causes(answer) == {"psp": pytest.approx(0.0311, rel=0.01)}
-    assert "psp 2.5 times as fast" in answer.advice
+    assert says(answer.advice, snapshot("psp {} times as fast"), "2.5")
     faster = {"services.psp.latency": {"p50": "1.2 s", "p99": "4.8 s"}}
     assert slow_payments(nodes=6).with_values(faster).evaluate().holds
     assert "3.1% fail ✗" in str(answer)
@@ -155,7 +157,7 @@ def test_full_threads_take_more_nodes_also_where_another_target_is_out_of_reach(
     threads = [check.value for check in answer.missed if check.target.subject == "web" and check.situation.load == 2]
     assert threads == [pytest.approx(1.66, rel=0.005)]
     assert "6 nodes for web (now 3)" in answer.advice
-    assert "does not help POST /pay" in answer.advice
+    assert says(answer.advice, snapshot("does not help POST /pay"))
     fixed = plan.with_values({"services.web.nodes": 6}).evaluate()
     assert all("POST /pay" in missed for missed in fixed.broken)
     assert answer.change == {}  # it would not meet all targets

@@ -5,8 +5,10 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
 from traced import Recorder
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured import read
@@ -129,7 +131,7 @@ def test_a_cycle_is_broken_at_its_rarest_call(tmp_path):
     found = fit_system(written(tmp_path, told))
     assert found.left_out == ("api -> web",)
     assert found.plan.system.order == ("web", "api")
-    assert "Omitted to break a cycle of calls: api -> web" in found.to_toml()
+    assert says(found.to_toml(), snapshot("Omitted to break a cycle of calls: api -> web"))
 
 
 @pytest.mark.slow

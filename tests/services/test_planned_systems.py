@@ -1,7 +1,9 @@
 """Answers that planners of whole systems act on: availabilities, stores that are too large, retries above the limit."""
 
 import pytest
+from inline_snapshot import snapshot
 from verdicts import causes, failure
+from wording import starts_with
 
 from scalemodel.plan import Plan
 from scalemodel.plan.questions.tables import in_words
@@ -36,7 +38,7 @@ def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     """2,500 quorum reads/s cost 5,000 operations; without a zone, 16 of 24 nodes do 4,000, and 22 of 33 do 5,500."""
     full = shop(nodes=24, capacity=250).with_values({"requests.GET /.rate": 2_500, "services.web.nodes": 12})
     answer = full.with_values({"targets.tolerate": "zone"}).evaluate()
-    assert answer.finding.startswith('Fails with one zone down: store "orders" is overloaded (125%')
+    assert starts_with(answer.finding, snapshot('Fails with one zone down: store "orders" is overloaded ({}'), "125%")
     assert answer.change == {"stores.orders.nodes": 33}
     assert full.full_at("zone").load == pytest.approx(0.8, rel=1e-3)
     assert full.with_values({"targets.tolerate": "zone", **answer.change}).evaluate().holds

@@ -4,6 +4,8 @@ import math
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.latency import Exponential
 from scalemodel.plan import Plan, SystemPlan
@@ -69,7 +71,7 @@ def test_slow_calls_starve_the_fast_ones_in_their_pool(db):
 def test_the_hint_for_a_latency_target_speeds_up_a_call_with_its_own_latency():
     request = {"rate": 10, "service": "app", "calls": [{"to": "db", "latency": "400 ms"}], "p99": "1 s"}
     answer = plan_of(APP | {"latency": "1 ms"}, DB, requests={"GET /": request}).evaluate()
-    assert "make db 2 times as fast" in answer.verdict  # the p99 is 4.6 times the mean
+    assert says(answer.verdict, snapshot("make db {} times as fast"), 2)  # the p99 is 4.6 times the mean
 
 
 def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
@@ -148,7 +150,7 @@ def test_a_store_has_the_same_pool_and_connections_in_a_system_as_alone(store):
 def test_an_unknown_limit_is_named_in_the_notes():
     answer = plan_of(APP | {"pool": 400}, DB).evaluate()
     assert answer.holds
-    assert "Not checked: connections of db. Set stores.db.max_connections." in answer.to_know
+    assert says(answer.to_know, snapshot("Not checked: connections of db. Set stores.db.max_connections."))
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,9 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import read_plan
@@ -36,7 +38,7 @@ def test_a_latency_that_may_be_off_is_named_with_its_reason(tmp_path):
     """Eight answers are ranked by the same workers, some time after they were asked for at once."""
     (tmp_path / "search.toml").write_text(SEARCH, encoding="utf-8")
     (warning,) = warnings(tmp_path / "search.toml")
-    assert warning.startswith("the p99 of GET /search is 18")
+    assert starts_with(warning, snapshot("the p99 of GET /search is {}"), 18)
     assert "ranking" in warning
     told = CliRunner().invoke(main, ["evaluate", str(tmp_path / "search.toml")]).stdout
     assert "scalemodel simulate" in " ".join(told.split())
@@ -48,7 +50,7 @@ def test_far_from_its_target_a_latency_is_only_noted(tmp_path, monkeypatch, targ
     monkeypatch.setattr(spot_check, "simulate", None)  # a call would fail
     (tmp_path / "search.toml").write_text(SEARCH.replace('p99 = "180 ms",', target), encoding="utf-8")
     (warning,) = warnings(tmp_path / "search.toml")
-    assert warning.startswith("the latency of GET /search may be more than 5% off")
+    assert starts_with(warning, snapshot("the latency of GET /search may be more than {} off"), "5%")
 
 
 @pytest.mark.slow
@@ -65,7 +67,7 @@ def test_a_request_too_rare_to_simulate_gets_only_a_caveat(tmp_path):
     plan = read_plan(tmp_path / "search.toml")
     p99 = plan.evaluate().requests["p99"][0]
     (warning,) = plan.with_values({"requests.GET /search.p99": p99}).evaluate().warnings
-    assert warning.startswith("the latency of GET /search may be more than 5% off, because ")
+    assert starts_with(warning, snapshot("the latency of GET /search may be more than {} off, because "), "5%")
 
 
 @pytest.mark.slow

@@ -6,6 +6,8 @@ from itertools import product
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -93,7 +95,7 @@ def test_more_replicas_than_nodes_get_their_nodes_and_fewer_are_a_tradeoff(path)
     assert more.tradeoffs == ["every write goes to more replicas"]
     assert plan.replace(**more.change).evaluate().holds
     fewer = plan.replace(**{"db.nodes": 6}).optimize(**{"stores.db.replicas": [2]})
-    assert "the data has fewer replicas in db" in fewer.tradeoffs
+    assert says(fewer.tradeoffs, snapshot("the data has fewer replicas in db"))
     assert "one node down" in fewer.tradeoffs[-1]
 
 
@@ -221,10 +223,10 @@ def test_cluster_only_commands_reject_a_system_plan(path, arguments, monkeypatch
     monkeypatch.setattr("scalemodel.plan.monitoring.observed.PrometheusServer", None)  # nothing is contacted
     result = run(*arguments, path)
     assert result.exit_code == 2
-    assert "needs the plan of one cluster, but this plan describes a whole system: " in result.stderr
+    assert says(result.stderr, snapshot("needs the plan of one cluster, but this plan describes a whole system: "))
 
 
 def test_simulate_says_that_it_needs_a_system(path):
     result = run("simulate", path.with_name("db.toml"))
     assert result.exit_code == 2
-    assert "this plan has no [requests]" in result.stderr
+    assert says(result.stderr, snapshot("this plan has no [requests]"))

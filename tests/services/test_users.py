@@ -4,8 +4,10 @@ import math
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from services.systems import calls
 from verdicts import failure, overloaded
+from wording import says
 
 from scalemodel.latency import Constant, Exponential
 from scalemodel.plan import Plan
@@ -198,7 +200,7 @@ def test_a_target_that_one_user_misses():
 def test_saturation_by_users_misses_no_target():
     found = plan(users=400, think_time="3 s").evaluate()
     assert found.holds
-    assert "more users would only wait longer" in found.verdict
+    assert says(found.verdict, snapshot("more users would only wait longer"))
     assert found.to_dict()["requests"][0]["p99"] < 10
 
 

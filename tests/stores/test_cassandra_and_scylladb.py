@@ -5,6 +5,7 @@ from statistics import mean
 import numpy as np
 import pytest
 from asked import ask, busiest, plan, stopped
+from inline_snapshot import snapshot
 
 
 def test_nodes_that_may_be_down_without_racks():
@@ -55,7 +56,7 @@ def test_cores_of_scylladb():
 
 def test_one_level_is_given_for_both():
     written = plan("cassandra", 100, 0.5, 6, consistency={"reads": "ONE", "writes": "ALL"})
-    assert str(written.design.consistency) == "reads ONE, writes ALL"
+    assert str(written.design.consistency) == snapshot("reads ONE, writes ALL")
 
 
 @pytest.mark.parametrize(("nodes", "zones", "tokens"), [(18, 3, 4), (18, 1, 4), (12, 2, 16), (3, 3, 16)])

@@ -1,6 +1,8 @@
 """Cassandra and ScyllaDB with nodes down: the coordinators of writes, and the replay of hints."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Model, Plan
 from scalemodel.plan.cluster_model.state.hints import replay_per_outage
@@ -89,7 +91,7 @@ def test_more_nodes_do_not_shorten_the_replay_of_a_zone():
 @pytest.mark.slow
 def test_the_question_on_consistency_says_how_long_reads_stay_stale_after_a_return():
     text = consistency_text(orders(tolerate="zone"))
-    assert "After a zone returns, reads at ONE can be stale until the hints are replayed." in text
-    assert "that takes at least 13 min for each minute of the outage" in text
-    assert "until the hints are replayed." in consistency_text(orders("scylladb", tolerate="node"))
+    assert says(text, snapshot("After a zone returns, reads at ONE can be stale until the hints are replayed."))
+    assert says(text, snapshot("that takes at least {} min for each minute of the outage"), 13)
+    assert says(consistency_text(orders("scylladb", tolerate="node")), snapshot("until the hints are replayed."))
     assert "hints" not in consistency_text(orders())

@@ -1,6 +1,8 @@
 """Limits of machine classes, records and replica sets. The store files name the vendors' pages."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.stores.class_limits import min_disk, unreserved_share
@@ -77,7 +79,7 @@ def test_a_class_of_opensearch_service_has_a_largest_volume(system, placement, h
     answer = plan.evaluate()
     assert answer.holds is holds
     if not holds:
-        assert "a node has a volume of 2 TiB (limit: 1 TiB)" in text_of(answer)
+        assert says(text_of(answer), snapshot("a node has a volume of {} TiB (limit: {} TiB)"), 2, 1)
         assert plan.with_values(answer.fix.change).evaluate().holds
 
 
@@ -95,7 +97,7 @@ def test_a_volume_that_the_class_takes_may_fill_up_to_the_disk_target():
 def test_without_a_disk_the_data_must_fit_into_the_largest_volume():
     answer = cluster("msk", {"rate": 30_000, "object_bytes": "1 kB", "retention": "7 days"}, capacity=1e6).evaluate()
     assert not answer.holds
-    assert "a node needs a volume of" in text_of(answer)
+    assert says(text_of(answer), snapshot("a node needs a volume of"))
 
 
 @pytest.mark.slow(after=1)

@@ -2,6 +2,8 @@
 
 import pytest
 from asked import ask, busiest, plan
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -49,7 +51,7 @@ def test_a_hot_item_that_needs_more_than_a_partition_is_split():
     """24,000 x 12% x 40% = 1,152 of 1,000 writes per second at the peak, and half of that at the mean."""
     found = votes(12_000, 0.12).evaluate()
     assert found.finding.startswith("Fails at peak: ")
-    assert "the hottest key needs 115% of a partition's limit" in found.finding
+    assert says(found.finding, snapshot("the hottest key needs {} of a partition's limit"), "115%")
     assert found.advice == "Split the hottest key into 2 parts, or relax the targets."
 
 
@@ -62,7 +64,7 @@ def test_all_items_that_need_more_than_a_partition_are_split():
 
 def test_more_load_without_a_hot_item_only_means_more_partitions():
     found = plan("dynamodb", 20_000, 0.5, None, cluster={"capacity": None}).evaluate()
-    assert "The provider splits partitions as the load grows, and no key is hot." in found.finding
+    assert says(found.finding, snapshot("The provider splits partitions as the load grows, and no key is hot."))
 
 
 def test_a_partition_has_its_replicas_in_three_zones():

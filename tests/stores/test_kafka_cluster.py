@@ -3,6 +3,8 @@
 import datetime
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, SystemPlan
 
@@ -41,7 +43,7 @@ def test_the_default_retention_overfills_the_disks(workload):
 def test_the_disks_are_not_checked_without_a_disk_or_an_ingest(system):
     plan = cluster(system, {"nodes": 3, "zones": 3, "machine": "i3en.xlarge"}, rate=30_000)
     assert plan._model.model.disk_use is None
-    assert "Not checked: disk space. Set workload.retention." in plan.evaluate().to_know
+    assert says(plan.evaluate().to_know, snapshot("Not checked: disk space. Set workload.retention."))
     assert "needs 16.5 TiB" in " ".join(str(plan.evaluate()).split())  # 18.1 TB
     assert "default retention" not in str(plan.replace(rate=300).evaluate())
 

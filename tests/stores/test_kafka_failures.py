@@ -3,7 +3,9 @@
 import random
 
 import pytest
+from inline_snapshot import snapshot
 from test_kafka_mechanisms import brokers, in_a_system, text_of
+from wording import says
 
 from scalemodel.plan import Model, Plan
 
@@ -46,7 +48,7 @@ def test_redpanda_is_judged_while_its_brokers_are_down():
 
 def test_the_answer_names_the_state_the_topics_and_the_reassignment():
     text = text_of(six_brokers().evaluate())
-    assert "is at 83% with one zone down, and at 111% when the lost brokers are back" in text
+    assert says(text, snapshot("is at {} with one zone down, and at {} when the lost brokers are back"), "83%", "111%")
     assert "one topic (set placement.topics)" in text
     assert "also reassign them" in text
     assert "one topic" not in text_of(six_brokers(topics=1).evaluate())
@@ -108,7 +110,7 @@ def test_writes_wait_for_the_followers_that_have_returned():
 def test_a_system_says_that_its_brokers_fail_after_the_return():
     keys = {"nodes": 6, "zones": 3, "partitions": 36, "groups": 2, "bandwidth": "100 MB/s"}
     plan = in_a_system(80_000, {"targets": {"utilisation": "70%", "tolerate": "zone"}}, **keys)
-    assert "when the lost brokers are back, but lead no partitions yet" in text_of(plan.evaluate())
+    assert says(text_of(plan.evaluate()), snapshot("when the lost brokers are back, but lead no partitions yet"))
 
 
 @pytest.mark.parametrize(

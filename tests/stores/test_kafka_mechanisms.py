@@ -5,6 +5,8 @@ import random
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.cluster.striped import skips_leaders, striped
 from scalemodel.plan import Plan
@@ -98,7 +100,9 @@ def test_the_only_broker_of_a_zone_leads_a_third(partitions):
 def test_uneven_leaders_fail_a_plan_and_are_named():
     evaluation = brokers().evaluate()
     assert evaluation.failure.value == pytest.approx(6 * 9 / 36, rel=1e-4)
-    assert "one broker leads 25% of the partitions. Reassigning the leaders evenly" in text_of(evaluation)
+    assert says(
+        text_of(evaluation), snapshot("one broker leads {} of the partitions. Reassigning the leaders evenly"), "25%"
+    )
     assert evaluation.recommended.change == {"cluster.nodes": 12}
     assert "Reassigning" not in text_of(brokers(6).evaluate())
     assert brokers(system="redpanda").evaluate().holds
@@ -264,7 +268,7 @@ def test_a_broker_that_must_be_replaced_is_timed_as_a_replacement():
     """One new broker copies 1.2 TB at 100 MB/s, of which producers take 12 MB/s."""
     cluster = {"nodes": 5, "machine": "m5.2xlarge", "disk": "1.6 TB", "rebalance_bandwidth": "100 MB/s"}
     answer = Plan.of(system="kafka", workload={"ingest": "20 MB/s", "data": "2 TB"}, cluster=cluster).moving_data()
-    assert answer.decision.startswith("Replace a failed node")
+    assert starts_with(answer.decision, snapshot("Replace a failed node"))
     assert answer.failure.longest == pytest.approx(1.2e12 / 88e6)
 
 

@@ -3,6 +3,8 @@
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, SystemPlan
 
@@ -94,7 +96,7 @@ def many_shards(nodes, **placement):
 def test_a_node_holds_1000_shard_copies():
     answer = many_shards(2).evaluate()
     assert not answer.holds
-    assert "shard copies per node" in " ".join(str(answer).split())
+    assert says(" ".join(str(answer).split()), snapshot("shard copies per node"))
     assert answer.fix.change == {"cluster.nodes": 3}
     assert many_shards(2, max_node_shards=1200).evaluate().holds
 

@@ -1,7 +1,9 @@
 """SQL standbys are not capacity, and the failures survived respect what else a store needs."""
 
 import pytest
+from inline_snapshot import snapshot
 from replicated_plans import LEDGER, PAYMENTS, plan_from
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.review.code_review import drift_problems
@@ -29,7 +31,7 @@ def guarantees(plan):
 def test_no_standby_is_added_for_a_write_latency():
     evaluation = plan_from(LEDGER, **SLOW_COMMITS).evaluate()
     assert evaluation.recommended is None
-    assert "a commit waits for a standby" in evaluation.verdict
+    assert says(evaluation.verdict, snapshot("a commit waits for a standby"))
     assert "observed.write_p99" in evaluation.verdict
 
 

@@ -7,6 +7,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel._io.toml import toml
 from scalemodel.cli import main
@@ -255,7 +257,11 @@ def test_a_new_layout_needs_nodes_that_form_equal_shards():
 def test_stated_replicas_protect_listed_primaries():
     path = redis(own_hosts(3, 1))
     assert run("check", path, "--set", "replicas=2", "--set", "nodes=6")[0] == 0
-    assert "placement.replicas differs from the node list, which has 1" in run("check", path, "--set", "replicas=2")[1]
+    assert says(
+        run("check", path, "--set", "replicas=2")[1],
+        snapshot("placement.replicas differs from the node list, which has {}"),
+        1,
+    )
 
 
 @pytest.mark.slow
@@ -292,7 +298,7 @@ def test_a_store_of_a_system_has_its_stated_replicas():
 @pytest.mark.slow
 def test_a_comparison_shows_a_design_once():
     comparison = read_plan(redis(own_hosts(3, 2))).compare(zones=[1, 3])
-    assert '"zones 3" is the same design as "zones 1".' in comparison.notes
+    assert says(comparison.notes, snapshot('"zones {}" is the same design as "zones {}".'), 3, 1)
     assert "zones 3" not in str(comparison).partition("Notes:")[0]
     assert len(comparison.to_frame()) == len(comparison.to_dict()["options"]) == 2
 

@@ -25,6 +25,10 @@ def pytest_configure(config):
         config.option.markexpr = selection(config.option.markexpr)
 
 
+def tier_of(item):
+    return next(filter(item.get_closest_marker, ("weekly", "slow")), "default")
+
+
 def selection(expression):
     """Return the expression for ``-m``. The weekly tests run only if it names them."""
     if not expression:

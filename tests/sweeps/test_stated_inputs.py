@@ -14,6 +14,8 @@ from functools import partial
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel._sweeps import manifest, stated
 from scalemodel._sweeps.printed_values import is_shown_by
@@ -375,7 +377,7 @@ def test_a_search_keeps_the_rows_of_caches_that_it_does_not_recommend(tmp_path, 
     assert plan.with_values(result.change).design.cache == plan.design.cache
     if search is explore:
         assert result.table["cache"].tolist() == ["none", "1 k objects"]
-        assert "not in the table" in result.title
+        assert says(result.title, snapshot("not in the table"))
 
 
 def test_an_origin_ends_with_its_object():

@@ -3,6 +3,8 @@
 import random
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 
@@ -275,19 +277,19 @@ def test_a_lower_load_with_room_to_spare_gives_no_warning():
 
 def test_a_pass_that_needs_the_cpu_to_fall_with_the_load_is_an_estimate():
     evaluation = plan_of(CASSANDRA, observed={"rate": 24_000, "cpu": "92%"}).evaluate()
-    assert "the plan fails. Measure the CPU time per request at a lower load" in evaluation.verdict
+    assert says(evaluation.verdict, snapshot("the plan fails. Measure the CPU time per request at a lower load"))
 
 
 def test_notes_say_what_was_observed_and_what_is_not_measured():
     plan = plan_of(POSTGRESQL)
     notes = " ".join(plan.evaluate().to_know)
-    assert "Observed design: 12k requests/s on 3 nodes of r6i.2xlarge" in notes
+    assert says(notes, snapshot("Observed design: {} requests/s on {} nodes of r6i.2xlarge"), "12k", 3)
     assert "observed.cpu" not in notes
     assert "cluster.cpu" not in [default.key for default in plan.assumed]
     other_family = plan.replace(machine="r6g.4xlarge", alpha=0.9)
     assert cpu_of(other_family) == pytest.approx(0.225)
     notes = " ".join(other_family.evaluate().to_know)
-    assert "a vCPU is as fast as an observed one" in notes
+    assert says(notes, snapshot("a vCPU is as fast as an observed one"))
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,9 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
 from small_plans import even
+from wording import says
 
 from scalemodel.plan import Clients, Targets, evaluate
 from scalemodel.plan.cluster_model.design.clients import MAX_RECOVERY_TIME
@@ -24,7 +26,7 @@ def test_one_retry_prevents_recovery_at_high_utilisation():
     assert light.holds
     assert math.isinf(heavy.model.recovery)
     assert not heavy.holds
-    assert "recovery from a 10 s outage at peak takes more than 10 min" in heavy.verdict
+    assert says(heavy.verdict, snapshot("recovery from a {} s outage at peak takes more than {} min"), 10, 10)
     assert heavy.recommended.change == {"clients.budget": "tokens"}
     assert "a retry budget" in heavy.verdict
 

@@ -8,6 +8,8 @@ import pytest
 from click.testing import CliRunner
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.capacity import LoadCurve
 from scalemodel.cli import main
@@ -250,7 +252,7 @@ def test_the_question_is_about_writes_if_their_target_is_the_tighter_one():
 @pytest.mark.slow
 def test_a_gain_from_hedging_says_that_one_p99_gives_no_shape():
     plan = orders().with_values({"consistency.reads": "ONE"})  # at a quorum, hedges cost these busy nodes their gain
-    assert "are assumed. State their percentiles in latency.read" in " ".join(plan.tail_latency().reasons)
+    assert says(" ".join(plan.tail_latency().reasons), snapshot("are assumed. State their percentiles in latency.read"))
     shape = {"latency.read": {"p50": 0.0006, "p95": 0.0015, "p99": 0.0055}}
     stated = plan.with_values(shape).tail_latency()
     assert stated.faster

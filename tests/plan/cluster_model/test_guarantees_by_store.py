@@ -4,6 +4,8 @@ from itertools import combinations, product
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Model, Plan
@@ -89,7 +91,7 @@ def test_freshness_in_uneven_regions_agrees_with_all_pairs_of_quorums(counts):
 def test_a_lower_minimum_in_sync_never_shows_more_copies():
     answers = [store("kafka", min_in_sync=minimum).consistency() for minimum in (1, 2, 3)]
     assert [answer.today.stored for answer in answers] == [1, 2, 3]
-    assert "can lose acknowledged writes while replicas lag" in answers[0].decision
+    assert says(answers[0].decision, snapshot("can lose acknowledged writes while replicas lag"))
     assert not answers[0].change
 
 

@@ -6,6 +6,8 @@ import re
 import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Model, Plan
 from scalemodel.plan.questions.tail_latency.wording import _keys_text
@@ -156,7 +158,9 @@ def test_requests_that_time_out_are_not_available():
 def test_the_verdict_names_the_timeout_and_advises_a_longer_one():
     plan = Plan.of(**IMPATIENT)
     evaluation = plan.evaluate()
-    assert "36% of the requests fail, because they exceed the timeout of 5 ms" in evaluation.verdict
+    assert says(
+        evaluation.verdict, snapshot("{} of the requests fail, because they exceed the timeout of {} ms"), "36%", 5
+    )
     assert list(evaluation.recommended.change) == ["clients.timeout"]
     assert plan.with_values(evaluation.recommended.change).evaluate().holds
 
@@ -171,11 +175,11 @@ def test_a_request_fails_if_every_attempt_times_out_and_each_retry_is_load(attem
 @pytest.mark.slow
 def test_timeouts_at_peak_get_a_warning_and_miss_a_latency_target():
     plan = exponential(contention=1, timeout="80 ms").replace(peak=3)  # exp(-8 × 0.4) of the reads at peak
-    assert "4.1% of the requests at peak fail" in " ".join(plan.evaluate().to_dict()["warnings"])
+    assert says(" ".join(plan.evaluate().to_dict()["warnings"]), snapshot("{} of the requests at peak fail"), "4.1%")
     evaluation = plan.with_values({"targets.read_p99": "1 s"}).evaluate()
     assert evaluation.failure.measured.failed == pytest.approx(math.exp(-3.2), rel=0.01)
     assert evaluation.limit.factor == pytest.approx((1 - math.log(100) / 8) / 0.6, rel=0.01)
-    assert "4.1% of the reads fail" in evaluation.verdict
+    assert says(evaluation.verdict, snapshot("{} of the reads fail"), "4.1%")
 
 
 def test_timeouts_count_at_the_mean_load():

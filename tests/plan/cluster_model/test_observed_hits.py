@@ -6,7 +6,9 @@ import tomllib
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from repositories import change, review, start_repository
+from wording import says
 
 from scalemodel import read_plan
 from scalemodel.cache import observed_curve
@@ -236,7 +238,9 @@ def test_a_forecast_loses_hits_as_the_data_grows(read):
 
 
 def test_another_policy_says_that_it_keeps_the_hits(read):
-    assert "Only a trace can compare" in output("evaluate", read(CLUSTER).file, "--set", "cache.policy=lfu")
+    assert says(
+        output("evaluate", read(CLUSTER).file, "--set", "cache.policy=lfu"), snapshot("Only a trace can compare")
+    )
 
 
 def test_a_cache_without_objects_is_listed_as_not_checked(read):

@@ -1,6 +1,8 @@
 """The disks of stores that rebuild a lost node by themselves, and of those whose operator replaces it."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.state.rebuilding import rebuild_growth
@@ -30,7 +32,7 @@ def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     assert judged(evaluation) == pytest.approx(2 * evaluation.model.fullest_disk)
     assert question.disk_after == pytest.approx(judged(evaluation))
     assert question.change == {"cluster.nodes": 9}
-    assert "rebuilds a lost node" in evaluation.finding
+    assert says(evaluation.finding, snapshot("rebuilds a lost node"))
     larger = plan(system, nodes=9).evaluate()
     assert larger.holds
     assert any("rebuilds a lost node" in note for note in larger.to_know)
@@ -50,7 +52,7 @@ def test_no_nodes_are_asked_for_if_the_operator_replaces_the_node(system):
     question = plan(system).moving_data()
     assert question.evaluation.holds
     assert question.disk_after > 1
-    assert question.decision.startswith("Replace a failed node")
+    assert starts_with(question.decision, snapshot("Replace a failed node"))
     assert not question.change
 
 

@@ -5,7 +5,9 @@ from dataclasses import replace
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from small_plans import even, orders
+from wording import says
 
 from scalemodel.plan import Model, Plan, Targets, evaluate
 
@@ -103,8 +105,8 @@ def test_a_zone_failure_that_breaks_the_quorum_is_not_tolerated():
     targets = {"tolerate": "zone", "utilisation": "70 %"}
     answer = even(workload__rate=100, consistency={"reads": "ONE", "writes": "ALL"}, targets=targets).evaluate()
     assert not answer.holds
-    assert "8.3% of the keys lose their quorum" in answer.words.failure(answer.failure)
-    assert "with one zone down at any load: all keys lose their quorum" in answer.finding
+    assert says(answer.words.failure(answer.failure), snapshot("{} of the keys lose their quorum"), "8.3%")
+    assert says(answer.finding, snapshot("with one zone down at any load: all keys lose their quorum"))
 
 
 @pytest.mark.parametrize(("level", "asked"), [("LOCAL_QUORUM", 2), ("EACH_QUORUM", 4)])

@@ -1,6 +1,8 @@
 """The latency and the availability of the clients in each region."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -78,7 +80,7 @@ def test_a_region_whose_load_the_others_cannot_carry_counts_in_full(rate, events
     evaluation = two_regions(6, rate, events=events).evaluate()
     assert not evaluation.holds
     assert evaluation.availability == pytest.approx(0.995, abs=1e-5)
-    assert "the other regions cannot carry its load" in evaluation.verdict
+    assert says(evaluation.verdict, snapshot("the other regions cannot carry its load"))
     assert two_regions(6, 12_000).evaluate().holds
 
 

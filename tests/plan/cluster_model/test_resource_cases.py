@@ -4,6 +4,8 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, explore, optimize
@@ -186,7 +188,7 @@ def test_the_command_prints_three_designs_and_all_resources(tmp_path):
 
 def test_unchecked_resources_and_on_demand_prices_are_reported():
     notes = plan("cassandra", 100, 0.5, 10**6, "1 kB", 3, capacity=1000).evaluate().to_know
-    assert "Not checked: network, disk I/O and disk space. Set cluster.machine." in notes
+    assert says(notes, snapshot("Not checked: network, disk I/O and disk space. Set cluster.machine."))
     assert any("on-demand" in note for note in plan("redis", 1, 1, 9, 9, 6, "Standard_E8ds_v5").evaluate().to_know)
 
 

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.plan import Model, Plan, read_plan
 from scalemodel.plan.cluster_model.state.resources import page_cache_misses
@@ -195,7 +196,7 @@ def test_questions_count_the_bottleneck_and_not_the_operations():
         by_cpu.load_balance().part("tokens").busiest
     )
     steps = by_network.evaluate().explain("utilisation").to_frame()
-    assert steps["cause"].tolist()[2] == "network out used by each read and write"
+    assert steps["cause"].tolist()[2] == snapshot("network out used by each read and write")
     assert steps["value"][2] == pytest.approx(10 * steps["value"][1])
 
 

@@ -9,8 +9,10 @@ from typing import get_args
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from outside_data import dataset
 from paths import ROOT
+from wording import says, starts_with
 
 from scalemodel.cache import POLICIES, che, freshness, simulate
 from scalemodel.cli import main
@@ -171,8 +173,8 @@ def test_a_trace_is_too_short_if_filling_the_cache_takes_much_of_it(path):
         return " ".join(note for note in plan.evaluate().to_know if "too short" in note)
 
     assert note(300) == ""
-    assert "up to 5 points too low" in note(1000)
-    assert "never fill the cache" in note(10**7)
+    assert says(note(1000), snapshot("up to {} points too low"), 5)
+    assert says(note(10**7), snapshot("never fill the cache"))
 
 
 def test_a_long_trace_is_read_up_to_the_limit(path, tmp_path, monkeypatch):
@@ -250,4 +252,4 @@ def test_keys_that_contain_a_time_are_read_with_advice_that_a_plan_can_take(tmp_
     assert len(caught) == 1
     answer = CliRunner().invoke(main, ["mrc", str(path)])
     assert answer.exit_code == 0
-    assert answer.output.startswith("scalemodel: warning: whole lines of the trace are read as keys")
+    assert starts_with(answer.output, snapshot("scalemodel: warning: whole lines of the trace are read as keys"))

@@ -3,7 +3,9 @@
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
 from small_plans import even
+from wording import says
 
 from scalemodel.placement import CassandraRing
 from scalemodel.plan import Model, Plan
@@ -44,7 +46,9 @@ def test_a_zone_and_a_node_may_be_lost_at_once():
     targets = {"tolerate": ["zone", "node"]}
     three, five = (even(cluster__zones=zones, placement__replicas=zones, targets=targets) for zones in (3, 5))
     assert not three.evaluate().holds
-    assert "a zone and a node lost" in [each["situation"] for each in three.evaluate().to_dict()["situations"]]
+    assert says(
+        [each["situation"] for each in three.evaluate().to_dict()["situations"]], snapshot("a zone and a node lost")
+    )
     assert under(three, 1000, ("zone", "node")).without_quorum == pytest.approx(2 / 24, rel=0.01)
     assert under(five, 1000, ("zone", "node")).without_quorum == 0
 

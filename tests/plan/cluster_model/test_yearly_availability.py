@@ -1,7 +1,9 @@
 """One yearly availability: the worst key, the worst region and failovers, in every command."""
 
 import pytest
+from inline_snapshot import snapshot
 from random_failures import agreement
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.exports.alert_rules import budgets
@@ -37,7 +39,7 @@ def test_failovers_miss_five_nines():
     evaluation = postgresql().evaluate()
     assert not evaluation.holds
     assert 1 - judged(evaluation) == pytest.approx(24 * 26 / YEAR + REPLICA**3, rel=1e-4)
-    assert "Failovers take 10.4 min per year" in evaluation.finding
+    assert says(evaluation.finding, snapshot("Failovers take {} min per year"), "10.4")
     assert any("risks.failovers_per_year" in note for note in evaluation.to_know)
     assert [name for name, _ in evaluation.explain("availability").steps] == ["replicas that are down", "failovers"]
 
@@ -176,7 +178,7 @@ def test_a_kafka_queue_has_failovers():
     without_failovers = system(queue, {"failovers_per_year": 0})
     assert judged(without_failovers) - judged(by_default) == pytest.approx(24 * 9 / YEAR, rel=1e-4)
     assert (without_failovers.holds, by_default.holds) == (True, False)
-    assert "the number of failovers of db" in by_default.verdict
+    assert says(by_default.verdict, snapshot("the number of failovers of db"))
 
 
 @pytest.mark.slow(after=1)

@@ -3,6 +3,8 @@
 import re
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.state.uncertain_defaults import _basic_volume
@@ -25,14 +27,14 @@ def test_a_disk_that_fills_only_in_a_rebuild_says_so(is_system):
         )
     else:
         plan = Plan.of(system="tidb", workload={"rate": 100, "data": "1.4 TB", "growth": "15%"}, cluster=cluster)
-    assert "once a lost node is rebuilt." in plan.replace(targets=ZONE).evaluate().finding
+    assert says(plan.replace(targets=ZONE).evaluate().finding, snapshot("once a lost node is rebuilt."))
     assert "is rebuilt" not in plan.evaluate().finding
 
 
 def test_nodes_are_not_enough_for_an_index_because_its_shards_are_fixed():
     cluster = {"nodes": 6, "zones": 3, "capacity": 1_000}
     plan = Plan.of(system="elasticsearch", workload={"rate": 1_500}, cluster=cluster, targets=ZONE)
-    assert "More nodes alone are not enough: the shard copies are fixed" in plan.evaluate().finding
+    assert says(plan.evaluate().finding, snapshot("More nodes alone are not enough: the shard copies are fixed"))
 
 
 def test_inputs_are_ranked_by_their_resizes_if_nodes_are_never_enough():
@@ -145,7 +147,7 @@ def test_every_answer_writes_a_volume_with_its_unit_and_names_the_limit_of_the_d
     plan = PRIMARY.replace(**{"cluster.disk": "1 TB", "observed.disk": "800 GB", "observed.cpu": "30%"})
     assert keys_text(plan.evaluate().recommended.change) == 'cluster.disk = "1.4 TB"'
     assert "1.4 TB" in str(plan.compare(zones=[1], sized=True))
-    assert "the data can grow by only" in plan.headroom().decision
+    assert says(plan.headroom().decision, snapshot("the data can grow by only"))
 
 
 def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
@@ -175,8 +177,8 @@ def test_the_mean_load_counts_in_full_against_cpu_credits():
     uses = [state.utilisation.median for state in evaluation.states.values()]
     assert uses == pytest.approx([0.55 / 1.6 / baseline] * 2)
     without_failure = plan.with_values({"targets.tolerate": None}).evaluate()
-    assert "limit at 102 requests/s, below the required 250" in without_failure.finding
-    assert "✗ the cluster has a single zone" in str(evaluation)
+    assert says(without_failure.finding, snapshot("limit at {} requests/s, below the required {}"), 102, 250)
+    assert says(str(evaluation), snapshot("✗ the cluster has a single zone"))
     assert "172% of credits" in str(evaluation)
 
 
@@ -188,7 +190,11 @@ def test_own_hardware_has_no_certain_saving_and_no_free_disks():
         observed={"rate": 22_000, "nodes": 3, "vcpu": 32, "cpu": "40%", "disk": "3.2 TB"},
     )
     assert list(plan.evaluate().recommended.tradeoffs) == ["the larger disks are not in the cost"]
-    assert "If you can rent nodes on demand at 2.1 times the price, reserve" in " ".join(str(plan.forecast()).split())
+    assert says(
+        " ".join(str(plan.forecast()).split()),
+        snapshot("If you can rent nodes on demand at {} times the price, reserve"),
+        "2.1",
+    )
 
 
 def test_another_copy_of_an_index_is_tried_where_it_spares_nodes():
@@ -202,7 +208,7 @@ def test_another_copy_of_an_index_is_tried_where_it_spares_nodes():
     ).replace(**{"workload.rate": 800, "workload.peak": 1.9, "observed.read_p99": "90 ms", "targets.read_p99": 0.25})
     evaluation = plan.evaluate()
     assert evaluation.recommended.change == {"placement.replicas": 3, "cluster.nodes": 9}
-    assert "fullest disk ≤ 85%: 48% once a lost node is rebuilt" in str(evaluation)
+    assert says(str(evaluation), snapshot("fullest disk ≤ {}: {} once a lost node is rebuilt"), "85%", "48%")
 
 
 def test_faster_volumes_come_before_nodes_that_cost_more():
@@ -251,7 +257,7 @@ def test_fewer_readers_of_a_shared_volume_are_not_fewer_copies():
 def test_a_forecast_without_a_step_has_the_way_out_of_the_evaluation():
     workload = {"rate": 24_000, "read_fraction": 0.4, "object_bytes": 900, "data": "300 GB", "hottest": "8%"}
     forecast = Plan.of(system="dynamodb", workload=workload | {"growth": "20%"}).forecast()
-    assert "Split the hottest key into 2 parts" in " ".join(str(forecast).split())
+    assert says(" ".join(str(forecast).split()), snapshot("Split the hottest key into {} parts"), 2)
 
 
 def test_a_forecast_names_no_guess_about_a_smaller_size():
@@ -272,7 +278,7 @@ def test_no_node_is_advised_that_no_machine_comes_near():
         workload={"rate": 100_000, "object_bytes": "100 MB"},
         cluster={"nodes": 3, "machine": "r6g.2xlarge"},
     )
-    assert "No machine that was tried has enough network out. Split" in plan.evaluate().advice
+    assert says(plan.evaluate().advice, snapshot("No machine that was tried has enough network out. Split"))
 
 
 def test_an_outage_of_the_only_zone_counts_once_in_a_cluster_that_needs_all_shards():
@@ -293,7 +299,9 @@ def test_a_kafka_finding_counts_the_messages_in_both_directions():
         cluster={"nodes": 3, "capacity": 100_000},
         targets={"utilisation": "60%"},
     )
-    assert "limit at 90k messages/s (in + out), below the required 400k" in plan.evaluate().finding
+    assert says(
+        plan.evaluate().finding, snapshot("limit at {} messages/s (in + out), below the required {}"), "90k", "400k"
+    )
 
 
 @pytest.mark.parametrize(("target", "is_met_by_half"), [("99.994%", True), ("99.996%", False)])

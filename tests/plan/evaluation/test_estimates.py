@@ -3,6 +3,8 @@
 import re
 
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with, says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.state import uncertain_defaults
@@ -46,10 +48,13 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
         targets={"read_p99": "20 ms", "utilisation": "60%"},
     )
     evaluation = plan.evaluate()
-    assert evaluation.title == "This plan: meets its targets (the advice is an estimate)"
-    assert evaluation.paragraphs[0].endswith(
-        "With three times the default CPU time, the cheaper option is not enough. "
-        "Measure the CPU time per request (observed.cpu)."
+    assert evaluation.title == snapshot("This plan: meets its targets (the advice is an estimate)")
+    assert ends_with(
+        evaluation.paragraphs[0],
+        snapshot(
+            "With three times the default CPU time, the cheaper option is not enough. "
+            "Measure the CPU time per request (observed.cpu)."
+        ),
     )
     (note,) = notes_with(plan, "µs per read")
     assert re.search(r"µs per read.*into observed\.cpu", note)
@@ -117,7 +122,7 @@ def test_downtime_decides_near_the_availability_target():
         workload={"rate": 100}, cluster={"nodes": 3, "zones": 3, "capacity": 1000}, targets={"availability": "99.99%"}
     )  # two of three nodes are down 3 × 0.005² of the time, which gives 99.992%
     assert estimates(plan) == {"downtime": "verdict"}
-    assert "0.5% for a node and 0.01% for a zone" in notes_with(plan, "risks.down")[0]
+    assert says(notes_with(plan, "risks.down")[0], snapshot("{} for a node and {} for a zone"), "0.5%", "0.01%")
     assert estimates(plan.replace(availability="99.9%")) == {}
     assert estimates(plan.replace(down={"node": 0.005})) == {}
 
@@ -135,7 +140,7 @@ def test_a_plan_without_deciding_defaults_is_not_evaluated_again(monkeypatch):
         cluster={"nodes": 12, "capacity": 15_000},
         targets={"read_p99": "20 ms"},
     )
-    assert plan.evaluate().title == "This plan: meets its targets"
+    assert plan.evaluate().title == snapshot("This plan: meets its targets")
 
 
 def system(rate, calls, **tables):
@@ -148,7 +153,7 @@ def test_a_system_names_the_store_that_rests_on_a_default():
     stores = {"db": {"system": "postgresql"} | PRIMARY, "log": {"system": "postgresql"} | PRIMARY}
     plan = system(40_000, ["db", {"to": "log", "share": 0.01}], stores=stores)
     assert plan.evaluate().to_dict()["estimates"] == [{"default": "cpu", "components": ["db"], "decides": "verdict"}]
-    assert "Measure the CPU time per request of db (stores.db.observed.cpu)" in plan.evaluate().verdict
+    assert says(plan.evaluate().verdict, snapshot("Measure the CPU time per request of db (stores.db.observed.cpu)"))
     assert estimates(plan.replace(**{"db.capacity": 60_000})) == {}
 
 
@@ -167,12 +172,15 @@ def test_the_default_downtime_of_a_system_is_an_estimate():
 def test_searches_comparisons_and_forecasts_report_the_estimate():
     plan = primary(40_000)
     comparison = plan.compare(rate=[1000, 40_000])
-    assert 'With three times the default CPU time, "rate 40,000" fails.' in comparison.reasons[-1]
+    assert says(comparison.reasons[-1], snapshot('With three times the default CPU time, "rate {}" fails.'), "40,000")
     assert comparison.to_dict()["estimates"] == [{"default": "cpu", "components": [], "decides": "verdict"}]
     assert plan.optimize().best.title.endswith("(an estimate)")
     forecast = plan.replace(growth="10%").forecast()
-    assert forecast.reasons[0].endswith(
-        "With three times the default CPU time, capacity is already exceeded. "
-        "Measure the CPU time per request (observed.cpu)."
+    assert ends_with(
+        forecast.reasons[0],
+        snapshot(
+            "With three times the default CPU time, capacity is already exceeded. "
+            "Measure the CPU time per request (observed.cpu)."
+        ),
     )
     assert forecast.notes[-1].startswith("Not checked: network")

@@ -5,7 +5,9 @@ import re
 from itertools import product
 
 import pytest
+from inline_snapshot import snapshot
 from small_plans import even, orders
+from wording import says
 
 from scalemodel.latency import from_percentiles, kth_of
 from scalemodel.plan import Design, Model, Plan, Targets, evaluate, explore, simulate_scenarios
@@ -284,8 +286,19 @@ def test_a_percentage_in_python_needs_a_percent_sign():
 
 def test_probably_inverted_targets_get_a_warning():
     lax = even(targets={"availability": 0.001, "stale_reads": 0.999}).evaluate().to_know
-    assert "targets.availability is 0.1%, which allows 99.9% downtime. Did you mean 99.9%?" in lax
-    assert "targets.stale_reads is 99.9%, which allows most reads to be stale. Did you mean 0.1%?" in lax
+    assert says(
+        lax,
+        snapshot("targets.availability is {}, which allows {} downtime. Did you mean {}?"),
+        "0.1%",
+        "99.9%",
+        "99.9%",
+    )
+    assert says(
+        lax,
+        snapshot("targets.stale_reads is {}, which allows most reads to be stale. Did you mean {}?"),
+        "99.9%",
+        "0.1%",
+    )
     strict = even(targets={"availability": 0.999, "stale_reads": 0.001}).evaluate().to_know
     assert not any("meant?" in note for note in strict)
 
@@ -418,8 +431,8 @@ def test_redis_cannot_fail_over_with_half_of_its_primaries_down():
     told = {"workload__rate": 1000, "targets": {"tolerate": "zone"}, "cluster__nodes": 18}
     assert even(system="redis", cluster__zones=3, **told).evaluate().holds
     halves = even(system="redis", cluster__zones=2, **told).evaluate()
-    assert "all keys lose their quorum" in halves.verdict
-    assert "a majority of the primaries, but 5 of 9 are down" in halves.verdict
+    assert says(halves.verdict, snapshot("all keys lose their quorum"))
+    assert says(halves.verdict, snapshot("a majority of the primaries, but {} of {} are down"), 5, 9)
     assert halves.change.change["cluster.zones"] == 3
     cache = {"system": "memcached", "cluster__zones": 2} | told
     assert even(**cache).evaluate().holds  # clients leave lost servers out, and ask others, which begin empty

@@ -3,6 +3,8 @@
 import tomllib
 
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with
 
 from scalemodel.plan import Plan
 
@@ -28,4 +30,4 @@ def test_the_suggested_line_makes_the_targets_apply():
 @pytest.mark.parametrize("growth", [{}, {"growth": 0.1}])
 def test_an_event_with_a_date_keeps_its_other_keys(growth):
     tables = TABLES | {"workload": TABLES["workload"] | growth, "events": {"Sale": {"times": 3.5, "in": "2 months"}}}
-    assert Plan.of(**tables).evaluate().warning.endswith('add tolerate = "zone" to the event.')
+    assert ends_with(Plan.of(**tables).evaluate().warning, snapshot('add tolerate = "zone" to the event.'))

@@ -1,7 +1,9 @@
 """An answer says so if a guess can make the recommended change a tenth cheaper."""
 
 import pytest
+from inline_snapshot import snapshot
 from order_invariants import words
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -23,13 +25,16 @@ def test_a_guessed_cpu_sets_the_size_of_an_order(system, machine):
     """A CPU at 360% needs over five times the vCPUs. A third of it, 120%, still fails, but needs only twice as many."""
     evaluation = plan_at(3.6, system, machine).evaluate()
     assert evaluation.to_dict()["estimates"] == [{"default": "cpu", "components": [], "decides": "advice"}]
-    assert (
-        "With a third of the default CPU time, a cheaper change is enough. "
-        "With three times the default CPU time, the recommended option is not enough"
-    ) in words(evaluation)
+    assert says(
+        words(evaluation),
+        snapshot(
+            "With a third of the default CPU time, a cheaper change is enough. "
+            "With three times the default CPU time, the recommended option is not enough"
+        ),
+    )
 
 
 def test_a_plan_that_may_pass_is_not_told_of_a_cheaper_change():
     text = words(plan_at(1.5, "postgresql", "m6i.large").evaluate())
-    assert "With a third of the default CPU time, the plan passes" in text
+    assert says(text, snapshot("With a third of the default CPU time, the plan passes"))
     assert "cheaper change" not in text

@@ -6,6 +6,8 @@ import re
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -48,7 +50,7 @@ def starters(tmp_path_factory):
 def test_a_primary_that_served_its_load_passes():
     evaluation = served_primary(cpu="45%").evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.45 - 1, rel=0.01)
-    assert "(limit: CPU of the busiest node at peak)" in evaluation.finding
+    assert says(evaluation.finding, snapshot("(limit: CPU of the busiest node at peak)"))
     assert [row["default"] for row in evaluation.to_dict()["estimates"]] == ["volume", "page_cache"]
     assert "cluster.iops" in evaluation.paragraphs[0]
 
@@ -160,8 +162,9 @@ def test_a_guessed_size_neither_fails_the_network_nor_fills_the_bill():
     evaluation = cache_without_size().evaluate()
     assert evaluation.headroom == pytest.approx(0.7 / 0.55 - 1, rel=0.01)
     assert (evaluation.bill.unpriced, set(evaluation.bill.parts)) == (("traffic",), {"nodes"})
-    assert "Not checked: network (set workload.object_bytes). Assumed: uniform keys (set workload.alpha)." in one_line(
-        evaluation
+    assert says(
+        one_line(evaluation),
+        snapshot("Not checked: network (set workload.object_bytes). Assumed: uniform keys (set workload.alpha)."),
     )
 
 
@@ -214,7 +217,7 @@ def test_the_first_reason_names_the_guess(starters, system, question, key):
 
 
 def test_a_default_latency_is_called_an_estimate(starters):
-    assert starters["postgresql"].tail_latency().decision.startswith("The estimated read p99 is")
+    assert starts_with(starters["postgresql"].tail_latency().decision, snapshot("The estimated read p99 is"))
     stated = starters["postgresql"].replace(**{"latency.read": {"p50": "1 ms", "p99": "5 ms"}})
     assert stated.tail_latency().decision.startswith("The read p99 is")
 
@@ -300,7 +303,9 @@ def test_a_printed_answer_can_be_pickled():
 @pytest.mark.slow
 def test_a_comparison_names_an_unverified_price():
     plan = Plan.of(system="cassandra", workload={"rate": 500}, cluster={"nodes": 3, "machine": "m6i.xlarge"})
-    assert "estimated prices of Amazon Keyspaces" in one_line(plan.compare(system=["cassandra", "keyspaces"]))
+    assert says(
+        one_line(plan.compare(system=["cassandra", "keyspaces"])), snapshot("estimated prices of Amazon Keyspaces")
+    )
 
 
 CAPPED = """system = "postgresql"

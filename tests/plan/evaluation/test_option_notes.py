@@ -1,6 +1,8 @@
 """What an operator is told beside the recommended option."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -34,7 +36,7 @@ def test_a_change_for_an_event_can_be_undone_unless_the_peak_needs_it_too():
         targets=TARGETS,
         events={"Black Friday": 4},
     )
-    assert "needed only for Black Friday, and can be undone" in notes_of(plan)
+    assert says(notes_of(plan), snapshot("needed only for Black Friday, and can be undone"))
     assert "undone" not in notes_of(plan.replace(rate=30_000))
 
 
@@ -51,7 +53,7 @@ def test_new_memcached_servers_start_empty():
 def test_nodes_for_a_hot_key_say_that_further_nodes_help_little():
     workload = {"rate": 100_000, "objects": 10**7, "alpha": 0, "hot_keys": {"flags": "50%"}}
     plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 6, "capacity": 80_000}, targets=TARGETS)
-    assert "even more nodes would help little" in notes_of(plan)
+    assert says(notes_of(plan), snapshot("even more nodes would help little"))
 
 
 def test_a_primary_without_cpu_credits_leaves_the_burstable_classes():

@@ -6,7 +6,9 @@ import math
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from small_plans import even, orders
+from wording import says
 
 from scalemodel.capacity import LoadCurve
 from scalemodel.cli import main
@@ -190,10 +192,10 @@ def test_the_closest_design_is_reported_if_none_reaches_the_confidence():
     )
     assert not hot.found
     assert hot.kept < 0.95
-    assert "No design meets all targets in 95% of 64 scenarios. Closest (" in hot.title
-    assert "infeasible at any node count" in hot.regret
+    assert says(hot.title, snapshot("No design meets all targets in {} of {} scenarios. Closest ("), "95%", 64)
+    assert says(hot.regret, snapshot("infeasible at any node count"))
     dear = optimize_robust(plan(targets=TARGETS | {"cost": 10}), worlds=64)
-    assert "within $10/year. Cheapest that meets the other targets: " in dear.title
+    assert says(dear.title, snapshot("within {}/year. Cheapest that meets the other targets: "), "$10")
     assert (
         optimize_robust(plan(), objective="nodes", worlds=64).cost
         == optimize_robust(plan(), objective="nodes", worlds=64).design.nodes
@@ -208,21 +210,21 @@ def test_the_command_optimises_robustly_if_inputs_are_uncertain(tmp_path):
     )
     answer = CliRunner().invoke(main, ["optimize", str(file), "--confidence", "90 %"])
     assert answer.exit_code == 0, answer.output
-    assert "meets all targets in 9" in answer.output
+    assert says(answer.output, snapshot("meets all targets in {}"), 9)
     assert "In a low-demand scenario" in answer.output
-    assert "The current design (12 nodes, 3 replicas, QUORUM, " in " ".join(answer.output.split())
+    assert says(" ".join(answer.output.split()), snapshot("The current design ({} nodes, {} replicas, QUORUM, "), 12, 3)
     strict = json.loads(CliRunner().invoke(main, ["optimize", str(file), "--json"]).output)
     assert strict["kept"] >= 0.95
     file.write_text(file.read_text(encoding="utf-8").replace(rate, "50_000"), encoding="utf-8")
     answer = CliRunner().invoke(main, ["optimize", str(file), "--confidence", "90 %"])
     assert answer.exit_code == 2
-    assert "has no uncertain inputs" in answer.output
+    assert says(answer.output, snapshot("has no uncertain inputs"))
 
 
 @pytest.mark.slow
 def test_the_robust_optimum_shows_its_regret():
     found = optimize_robust(plan(), worlds=64)
-    assert found.plot().get_title() == "Regret of this design"
+    assert found.plot().get_title() == snapshot("Regret of this design")
     assert found.current_kept == simulate_scenarios(plan(), 64).kept
     assert found.now in " ".join(str(found).split())
     assert "overspent" in found._repr_html_()

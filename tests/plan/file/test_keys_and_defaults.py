@@ -4,7 +4,9 @@ import csv
 import re
 
 import pytest
+from inline_snapshot import snapshot
 from small_plans import GOOD, even, orders, read
+from wording import says
 
 from scalemodel.plan import Plan, interactive, read_plan
 from scalemodel.plan.file.inputs.defaults import fill_in, machines, systems
@@ -106,9 +108,9 @@ def test_the_page_of_an_uncertain_plan_says_how_often_it_holds():
 def test_sliders_change_the_verdict():
     box = interactive(orders(workload__rate=20_000, targets={"utilisation": "70 %"}))
     nodes, answer = box.children[0], box.children[-1]
-    assert "Orders: meets its targets" in answer.value
+    assert says(answer.value, snapshot("Orders: meets its targets"))
     nodes.value = 6
-    assert "Orders: misses its targets" in answer.value
+    assert says(answer.value, snapshot("Orders: misses its targets"))
 
 
 def test_a_future_event_includes_the_growth_until_its_date():

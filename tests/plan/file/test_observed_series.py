@@ -9,6 +9,8 @@ import numpy as np
 import pandas as pd
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel import Plan, read_plan
 from scalemodel._io.toml import toml
@@ -218,12 +220,12 @@ def test_a_close_pass_above_twice_the_observed_cpu_is_an_estimate(name, rate, cp
 def test_a_smaller_machine_counts_as_a_higher_load():
     plan = observed(12_000, 0.15, machine="r6id.8xlarge")
     assert cpu_at(plan) == pytest.approx(0.6)
-    assert "Measure the CPU time at a higher load" in plan.evaluate().verdict
+    assert says(plan.evaluate().verdict, snapshot("Measure the CPU time at a higher load"))
 
 
 def test_a_plan_takes_the_result_of_fit_cpu():
     fit = fit_cpu((1.6 + 320e-6 * RATE).iloc[50:], 0.8 * RATE, 0.2 * RATE)
-    assert "base load of 1.60 cores" in fit.title
+    assert says(fit.title, snapshot("base load of {} cores"), "1.60")
     plan = Plan.of(**TABLES).replace(cpu=fit, utilisation=0.6)
     assert plan == plan.replace(cpu=fit.cpu)
     assert cpu_at(plan) == pytest.approx(0.68, rel=0.01)

@@ -4,7 +4,9 @@ import matplotlib.pyplot as plt
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
 from made_exports import made_export, outcomes, plan_of
+from wording import says
 
 from scalemodel import Plan
 from scalemodel.errors import InputError
@@ -91,7 +93,7 @@ def test_a_nightly_import_only_warns_and_does_so_in_every_answer():
 def test_a_backup_is_named_with_its_hours_and_leaves_the_verdict():
     plan = cluster(CPU.mask(IS_NIGHT, 0.9))
     assert "from 02:00 to 04:00 on 7 of the last 7 days. It reached 90%, against 47%" in warnings_of(plan)
-    assert "exceeds the limit of 70%" in warnings_of(plan)
+    assert says(warnings_of(plan), snapshot("exceeds the limit of {}"), "70%")
     assert plan.evaluate().holds
     assert at_peak(plan) == pytest.approx(at_peak(cluster()))
 
@@ -110,12 +112,17 @@ def test_another_design_is_warned_of_samples_that_only_it_cannot_take():
     assert warnings_of(plan) == ""
     smaller = plan.replace(nodes=6)
     assert smaller.evaluate().holds
-    assert "In the planned design, that is a utilisation of 75%. That exceeds the limit of 73%." in warnings_of(smaller)
+    assert says(
+        warnings_of(smaller),
+        snapshot("In the planned design, that is a utilisation of {}. That exceeds the limit of {}."),
+        "75%",
+        "73%",
+    )
 
 
 def test_a_dearer_last_day_draws_a_warning():
     plan = cluster(CPU * np.where(DAYS > -1, 1.3, 1))
-    assert "the CPU was 30% higher in the last 24 hours" in warnings_of(plan)
+    assert says(warnings_of(plan), snapshot("the CPU was {} higher in the last {} hours"), "30%", 24)
     assert warnings_of(plan.replace(**{"observed.cpu": 0.6})) == ""
 
 
@@ -143,7 +150,7 @@ def test_components_of_a_system_are_checked(name):
     component["observed"] = observed | size
     smaller = Plan.of(**tables).replace(**{f"{name}.nodes": 6})
     assert f"the CPU of {name} was higher" in warnings_of(smaller)
-    assert "a utilisation of 90%. That exceeds the limit of 80%." in warnings_of(smaller)
+    assert says(warnings_of(smaller), snapshot("a utilisation of {}. That exceeds the limit of {}."), "90%", "80%")
     assert f"CPU of {name}" in smaller.evaluate().plot_samples(f"{name}.cpu").get_title()
     plt.close("all")
 

@@ -6,6 +6,8 @@ import sys
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -108,7 +110,7 @@ def test_an_oversized_file_is_refused_before_parsing(tmp_path, command, monkeypa
         monkeypatch.setitem(sys.modules, module, None)  # to import it is an error
     answer = CliRunner().invoke(main, [command, str(path)])
     assert answer.exit_code == 2
-    assert "is too large for a plan: the limit is 1,000,000 bytes" in answer.output
+    assert says(answer.output, snapshot("is too large for a plan: the limit is {} bytes"), "1,000,000")
 
 
 def test_a_plan_may_come_from_standard_input(monkeypatch):

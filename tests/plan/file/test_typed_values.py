@@ -6,6 +6,8 @@ import re
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import balance, main
 from scalemodel.plan import Plan, read_plan
@@ -285,7 +287,9 @@ def test_options_may_have_commas_and_units(tmp_path):
     tests = [["export", str(path), "--to", "locust", "--share", share] for share in ("0.1", "10 %", "10,0%")]
     assert len({CliRunner().invoke(main, each).stdout for each in tests}) == 1
     twice = CliRunner().invoke(main, [*tests[0][:-1], "2"])
-    assert 'The test generates 2 times the planned load. For 2%, write "2%".' in twice.stderr
+    assert says(
+        twice.stderr, snapshot('The test generates {} times the planned load. For {}, write "{}".'), 2, "2%", "2%"
+    )
     assert [argument(miss, "--miss") for miss in ("0.3", "30", "30 %", "30,0%")] == [0.3] * 4
     nodes = next(each for each in balance.params if each.name == "nodes")
     assert [nodes.type.convert(text, nodes, None) for text in ("1000", "1,000", "1k", "1_000")] == [1000] * 4

@@ -7,8 +7,10 @@ from urllib.parse import parse_qs, urlsplit
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from live_server import serving
 from scipy import signal, stats
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured import cpu_regression, fit_cpu
@@ -65,7 +67,7 @@ def test_rates_that_move_together_give_one_cost():
     line = stats.linregress(reads + writes, cores)
     assert result.fitted == pytest.approx(line.intercept + line.slope * (reads + writes))
     assert result.cpu.read.value == pytest.approx(result.fitted.max() / (reads + writes).max(), rel=0.03)
-    assert "one combined cost. It is valid only near 80% reads" in result.notes[0]
+    assert says(result.notes[0], snapshot("one combined cost. It is valid only near {} reads"), "80%")
 
 
 @pytest.mark.parametrize("rate", [0.0, 500.0])

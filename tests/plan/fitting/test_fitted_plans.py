@@ -6,9 +6,11 @@ import tomllib
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from live_server import serving, step_test
 from paths import GOLDEN
 from simulated_node import worked
+from wording import starts_with
 
 from scalemodel.capacity import MMc
 from scalemodel.cli import main
@@ -125,7 +127,7 @@ def test_the_command_prints_a_plan(step, tmp_path):
     assert read_plan(plan).design.nodes == 3
     answer = CliRunner().invoke(main, ["fit", str(log), "--reads", "("])
     assert answer.exit_code == 2
-    assert answer.output.startswith("scalemodel: reads must be a regular expression (got '(')")
+    assert starts_with(answer.output, snapshot("scalemodel: reads must be a regular expression (got '(')"))
 
 
 @pytest.mark.slow

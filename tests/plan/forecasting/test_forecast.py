@@ -12,8 +12,10 @@ import numpy as np
 import pytest
 from click.testing import CliRunner
 from even_plans import DOUBLING, ENDS, PER_NODE, column, simple
+from inline_snapshot import snapshot
 from made_series import between, series, write_csv
 from paths import ROOT
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -153,7 +155,7 @@ def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
 def test_without_a_date_only_the_command_reads_the_clock(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text(re.sub(r"(?m)^(as_of|events).*", "", STORY), encoding="utf-8")
-    assert "runs out of capacity in 6 months" in read_plan(path).evaluate().verdict
+    assert says(read_plan(path).evaluate().verdict, snapshot("runs out of capacity in {} months"), 6)
     assert read_plan(path).forecast().numbers["runs_out"] == "+6"
     months = {f"{datetime.date.today():%Y-%m}"}
     table = json.loads(CliRunner().invoke(main, ["ask", "forecast", str(path), "--json"]).output)["table"]
@@ -214,7 +216,7 @@ def test_check_reads_a_history_without_pandas_and_pyarrow():
     command = [sys.executable, "-c", code, "check", ROOT / "notebooks" / "growing.toml"]
     run = subprocess.run(command, capture_output=True, text=True)
     assert (run.returncode, run.stderr) == (0, "")
-    assert "runs out of capacity in" in " ".join(run.stdout.split())
+    assert says(" ".join(run.stdout.split()), snapshot("runs out of capacity in"))
 
 
 @pytest.mark.slow

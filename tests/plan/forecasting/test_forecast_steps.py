@@ -6,8 +6,10 @@ import math
 import pytest
 from answer_length import fits_one_screen
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import shared_plan
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -118,7 +120,7 @@ def test_a_budget_runs_out_like_any_other_target():
     answer = plan.forecast(months=24)
     assert (answer.numbers["runs_out"], answer.numbers["first_missed"]) == (f"+{round(months)}", "cost")
     assert answer.numbers["limit"] == pytest.approx(16_000 * plan.evaluate().limit.factor)
-    assert "the budget runs out in 13 months" in plan.evaluate().verdict.lower()
+    assert says(plan.evaluate().verdict.lower(), snapshot("the budget runs out in {} months"), 13)
 
 
 @pytest.mark.slow
@@ -147,7 +149,7 @@ def test_steps_that_exceed_the_budget_are_still_listed():
     answer = plan.forecast()
     assert answer.to_frame()["nodes"].iloc[-1] == 17
     # 13 nodes serve 15,600 requests/s, which are reached after 12 log2(1.56) = 7.7 months.
-    assert "exceeds its target of 13,500/year in 8 months" in answer.reasons[0].replace("$", "")
+    assert says(answer.reasons[0].replace("$", ""), snapshot("exceeds its target of {}/year in {} months"), "13,500", 8)
 
 
 def test_spare_nodes_are_given_up_when_the_budget_runs_out_and_are_not_reserved():
@@ -252,7 +254,7 @@ def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     assert answer.past_peaks[-1] > answer.numbers["limit"]
     assert answer.numbers["exceeded_in"] == "2026-11"
     assert all("already exceeded in November 2026" in text for text in (answer.reasons[0], evaluation.finding))
-    assert summary(evaluation, "").steps["reason"][-1] == "yearly spike in November"
+    assert summary(evaluation, "").steps["reason"][-1] == snapshot("yearly spike in November")
     assert plan.replace(nodes=18).forecast().numbers["exceeded_in"] is None
 
 

@@ -6,9 +6,11 @@ import runpy
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
 from outside_data import unpublished_file
 from paths import ROOT
 from random_histories import random_history
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.history.trend import MAX_PAST_MONTHS
@@ -119,6 +121,6 @@ def test_the_early_date_has_its_own_chance():
 def test_a_confidence_that_the_backtests_do_not_confirm_gets_the_measured_share():
     history = steady(60, 0.2)
     texts = short_answers(cluster(history, confidence="99.9%"))
-    assert "the risk of running out exceeds 0.1% in" in texts[0]
+    assert says(texts[0], snapshot("the risk of running out exceeds {} in"), "0.1%")
     assert all("In backtests" in text for text in texts)
     assert not any("In backtests" in text for text in short_answers(cluster(history)))

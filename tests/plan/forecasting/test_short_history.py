@@ -3,6 +3,8 @@
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 
@@ -34,7 +36,7 @@ def test_the_verdict_and_the_forecast_name_the_short_history_and_what_to_state()
     forecast = plan.forecast()
     assert CAUSE in forecast.decision
     for text in (evaluation.finding, forecast.reasons[0]):
-        assert "state workload.growth instead if you know it (+40% per year so far)" in text
+        assert says(text, snapshot("state workload.growth instead if you know it (+{} per year so far)"), "40%")
 
 
 def test_both_remedies_pass():
@@ -49,14 +51,14 @@ def test_both_remedies_pass():
 )
 def test_another_cause_is_not_called_a_short_history(weeks, headroom, lead_time):
     finding = cluster(growing(weeks, 10_000), headroom, lead_time).evaluate().finding
-    assert finding.startswith("Fails: too late to order (")
+    assert starts_with(finding, snapshot("Fails: too late to order ("))
     assert "workload.growth" not in finding
 
 
 def test_a_spike_is_not_called_a_short_history():
     history = growing(16, 10_000)
     history.iloc[1000] *= 2
-    assert cluster(history, headroom=1.0).evaluate().finding.startswith("Fails: too late to order (")
+    assert starts_with(cluster(history, headroom=1.0).evaluate().finding, snapshot("Fails: too late to order ("))
 
 
 @pytest.mark.parametrize("weeks", [20, 60])

@@ -7,6 +7,8 @@ import tomllib
 import numpy as np
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.fitting.history import are_histories, history_plan
@@ -119,5 +121,5 @@ def test_a_missing_series_is_not_zero_unless_the_others_took_over(seed):
     for plan in (filled, rebalanced):
         assert plan.workload.load.mean() == pytest.approx(complete.workload.load.mean(), rel=0.01)
         assert plan.workload.load.peak() == pytest.approx(complete.workload.load.peak(), rel=0.02)
-    assert "has no values from" in filled.evaluate().file_warnings[0]
+    assert says(filled.evaluate().file_warnings[0], snapshot("has no values from"))
     assert rebalanced.evaluate().file_warnings == []

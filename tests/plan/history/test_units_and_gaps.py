@@ -7,6 +7,8 @@ import re
 import numpy as np
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -364,8 +366,8 @@ def test_fit_says_that_it_read_a_short_export_as_rates(tmp_path):
         tmp_path, "\n".join(["time,value", *(f"{TIMES[0] + 300 * row},{3000 + row % 2}" for row in range(576))])
     )
     output = " ".join(CliRunner().invoke(main, ["fit", path]).output.replace("#", "").split())
-    assert "as requests per second (assumed): 3,000 requests/s on average." in output
-    assert 'If the values are counts, pass -o per="5 minutes".' in output
+    assert says(output, snapshot("as requests per second (assumed): {} requests/s on average."), "3,000")
+    assert says(output, snapshot('If the values are counts, pass -o per="{} minutes".'), 5)
     assert "rate = 10" in CliRunner().invoke(main, ["fit", path, "-o", "per=5 minutes"]).output
 
 

@@ -12,6 +12,7 @@ from code_files import (
     values_of,
     write,
 )
+from inline_snapshot import snapshot
 from sample_code import (
     CACHE,
     aurora,
@@ -23,6 +24,7 @@ from sample_code import (
     placed_shards,
     workload,
 )
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.units import GiB, MiB
@@ -67,7 +69,11 @@ def test_guessed_zones_are_named_if_more_of_them_fill_the_disks(file):
     load = {"rate": 27_000, "object_bytes": 1000, "retention": "20 h"}
     plan = cluster_plan(write(file, terraform_plan(msk(6))), tables={"workload": load})
     assert (plan.evaluate().holds, plan.replace(zones=3).evaluate().holds) == (True, False)
-    assert "With 3 zones, the plan fails. Look up the number of zones (cluster.zones)." in plan.evaluate().verdict
+    assert says(
+        plan.evaluate().verdict,
+        snapshot("With {} zones, the plan fails. Look up the number of zones (cluster.zones)."),
+        3,
+    )
 
 
 def test_nine_brokers_hold_three_replicas(file):

@@ -9,7 +9,9 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from live_server import serving
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured.prometheus_server import MAX_POINTS, PrometheusServer
@@ -67,7 +69,7 @@ def seen(cluster, **more):
 def test_measurements_within_the_plan_pass():
     answer = seen(Cluster())
     assert answer.holds
-    assert answer.verdict == "All measured values are within the planned limits."
+    assert answer.verdict == snapshot("All measured values are within the planned limits.")
     assert answer.title == "Orders: matches its plan over the last 24 h"
     assert set(answer.to_frame()["name"]) >= {"mean load", "peak load", "read_p99", "availability", "utilisation"}
 
@@ -95,7 +97,7 @@ def test_deviations_from_the_plan_are_reported(changed, name, words):
 def test_a_target_inside_a_histogram_bucket_is_undecided():
     answer = seen(Cluster(bounds=(0.01, 0.05)))
     assert answer.holds
-    assert "the read p99 is within 20 ms. Add a histogram bucket" in answer.verdict
+    assert says(answer.verdict, snapshot("the read p99 is within {} ms. Add a histogram bucket"), 20)
 
 
 def test_a_partial_reply_of_victoriametrics_counts_as_one_with_warnings():
@@ -271,17 +273,17 @@ def test_labels_are_found_in_their_common_spellings(failed, read):
     assert found["availability"].kept is False
     assert found["read fraction"].low == pytest.approx(0.9)
     assert found["read_p99"].kept is True
-    assert "The mean latency is 20 ms." in str(answer)
+    assert says(str(answer), snapshot("The mean latency is {} ms."), 20)
 
 
 def test_an_empty_result_is_unknown_and_lists_what_exists():
     answer, found = looked_at(Labelled(), failed='outcome="error"', reads='method="GET"')
     assert [found[name].kept for name in ("availability", "read fraction", "read_p99", "utilisation")] == [None] * 4
     assert "3 of" not in answer.title
-    assert "4 of 6 values could not be checked" in answer.title
+    assert says(answer.title, snapshot("{} of {} values could not be checked"), 4, 6)
     query = 'sum(rate(http_request_duration_seconds_count{outcome="error"}[300s]))'
     assert f"the error rate: {query} returned no data. The labels of" in answer.verdict
-    assert "method: get, post; status: 200, 500" in answer.verdict
+    assert says(answer.verdict, snapshot("method: get, post; status: {}, {}"), 200, 500)
     assert "node utilisation: max(1 - avg" in answer.verdict
 
 
@@ -295,7 +297,7 @@ def test_partial_data_cannot_confirm_a_target():
     answer, found = looked_at(Labelled(warnings=["store-2 did not answer"]))
     assert found["mean load"].kept is None
     assert found["availability"].kept is False, "the part that was seen breaks it"
-    assert "Prometheus returned partial data: store-2 did not answer." in str(answer)
+    assert says(str(answer), snapshot("Prometheus returned partial data: store-{} did not answer."), 2)
 
 
 def with_warning(text):
@@ -315,7 +317,7 @@ def test_nothing_matches_if_nothing_was_compared(tmp_path):
     with serving(with_warning("store-2 did not answer")) as url:
         result = CliRunner().invoke(main, ["observe", str(path), "--prometheus", url])
     assert result.exit_code == 2
-    assert "could not be compared" in result.output
+    assert says(result.output, snapshot("could not be compared"))
     assert "matches" not in result.output
     assert "within the planned" not in result.output
 

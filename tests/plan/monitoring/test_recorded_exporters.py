@@ -9,11 +9,13 @@ import tomllib
 import pytest
 import yaml
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from lab.scraped_stores import Prometheus, storage_of
 from lab.servers import Servers, find
 from real_scrapes import record_real_scrapes
 from recorded_series import CLUSTERS, Recording, growing_redis
 from set_ups import ODD_TEXT, record_set_ups
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.measured import PrometheusServer
@@ -339,7 +341,10 @@ def test_hints_about_the_names_of_counters_change_nothing(prometheus, tmp_path, 
 
 def test_a_missing_counter_is_named(prometheus, tmp_path):
     result = init(prometheus, tmp_path, "kafka", 'case="metrics-reporter"')
-    assert "no recent series of kafka_server_brokertopicmetrics_messagesin_total" in " ".join(result.stderr.split())
+    assert says(
+        " ".join(result.stderr.split()),
+        snapshot("no recent series of kafka_server_brokertopicmetrics_messagesin_total"),
+    )
 
 
 def test_the_selector_stays_text(prometheus, tmp_path):

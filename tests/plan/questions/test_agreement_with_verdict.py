@@ -3,6 +3,8 @@
 import warnings
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 
@@ -24,7 +26,7 @@ def test_a_cold_cache_overloads_the_nodes_until_the_first_fetch_returns():
     question = cached().cold_cache()
     assert question.numbers["longest_wait"] == pytest.approx(0.18, rel=0.03)
     assert question.numbers["survives"]
-    assert question.decision.startswith("The nodes recover from a cold cache")
+    assert starts_with(question.decision, snapshot("The nodes recover from a cold cache"))
     assert evaluation.uncovered == []
     refreshes = question.expiry["refreshed_by_requests"].iloc[0]
     assert refreshes == pytest.approx(0.99 * 50_000 * 0.02, rel=0.03)
@@ -35,7 +37,7 @@ def test_with_a_shorter_timeout_both_say_that_requests_fail():
     plan = cached(clients={"timeout": "100 ms"})
     assert [situation.cold for situation in plan.evaluate().uncovered] == [True]
     assert not plan.cold_cache().survives
-    assert plan.cold_cache().decision.startswith("Restart the cache in batches of well under")
+    assert starts_with(plan.cold_cache().decision, snapshot("Restart the cache in batches of well under"))
 
 
 def test_a_hot_key_on_a_disk_bound_node_is_measured_on_the_cpu():
@@ -90,7 +92,7 @@ def test_a_recovery_beyond_the_simulation_is_a_lower_bound():
         clients={"attempts": 3, "timeout": "1 s"},
         targets={"recovery": "1 min"},
     )
-    assert "takes more than 10 min" in plan.evaluate().finding
+    assert says(plan.evaluate().finding, snapshot("takes more than {} min"), 10)
     question = plan.recovery()
     assert "never" not in f"{plan.evaluate().finding} {question.decision} {question.table}"
 
@@ -99,5 +101,5 @@ def test_a_long_queue_is_not_blamed_on_retries():
     """Without retries, the queue of a 15 min outage at 53% utilisation takes about 17 min to work off."""
     plan = Plan.of(workload={"rate": 56}, cluster={"nodes": 3, "capacity": 70}, clients={"attempts": 1})
     question = plan.recovery(outage=900)
-    assert "does not recover in time" in question.decision
+    assert says(question.decision, snapshot("does not recover in time"))
     assert any("service is down for more than 10 min" in reason for reason in question.reasons)

@@ -1,7 +1,9 @@
 """An empty cache: against loads worked by hand, and the plan's own evaluation."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
+from wording import starts_with
 
 from scalemodel.plan import Plan, read_plan
 
@@ -31,7 +33,7 @@ def test_the_tolerable_cache_loss_matches_the_spare_capacity():
     answer = a_store(2).cold_cache()
     assert answer.numbers["most_lost"] == pytest.approx(1 / 3, rel=0.02)
     assert not answer.survives
-    assert answer.decision.startswith("Restart the cache in batches of well under 3")
+    assert starts_with(answer.decision, snapshot("Restart the cache in batches of well under {}"), 3)
     assert a_store(2).cold_cache(lost=0.3).survives
 
 
@@ -69,7 +71,7 @@ def test_an_overload_is_a_risk_even_if_the_model_refills_the_hottest_keys_at_onc
     answer = plan.cold_cache()
     assert answer.numbers["busiest_utilisation_without_cache"] > 1
     assert answer.numbers["longest_wait"] < 0.001
-    assert answer.decision.startswith("There is a risk of overload with a cold cache on Black Friday")
+    assert starts_with(answer.decision, snapshot("There is a risk of overload with a cold cache on Black Friday"))
 
 
 def test_each_load_has_its_utilisations_and_tolerable_loss():
@@ -86,11 +88,13 @@ def test_each_load_has_its_utilisations_and_tolerable_loss():
 @pytest.mark.slow
 def test_a_cache_that_saves_too_little_to_be_advised_still_gets_an_answer():
     plan = read_plan(ROOT / "tests" / "compatibility" / "e893b32" / "small.toml")
-    assert plan.cache_size().decision.startswith("Do not add a cache")
+    assert starts_with(plan.cache_size().decision, snapshot("Do not add a cache"))
     assert plan.cold_cache().nodes == 3
 
 
 def test_nodes_that_are_full_with_a_warm_cache_need_it_warmed_before_use():
     # With a warm cache, 9,900 of 300,000 reads/s miss. Losing even 1% of the hits exceeds the capacity of 10,000.
     answer = a_store(1, objects=967_000).replace(rate=300_000).cold_cache()
-    assert answer.decision.startswith("Warm the cache before it takes traffic: a cold cache overloads the nodes")
+    assert starts_with(
+        answer.decision, snapshot("Warm the cache before it takes traffic: a cold cache overloads the nodes")
+    )

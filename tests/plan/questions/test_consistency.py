@@ -3,7 +3,9 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
 from scipy.optimize import brentq
+from wording import ends_with, says
 
 from scalemodel.plan import Model, Plan
 from scalemodel.plan.questions.consistency.levels import replicas_at_risk
@@ -45,7 +47,7 @@ def test_latencies_are_order_statistics():
 def test_no_guarantee_is_weakened_by_default():
     answer = Plan.of(**QUIET).consistency()
     assert (answer.numbers["consistency"], answer.change) == ("LOCAL_QUORUM", {})
-    assert "a node failure can lose acknowledged writes" in row(answer, "LOCAL_ONE")["drawback"]
+    assert says(row(answer, "LOCAL_ONE")["drawback"], snapshot("a node failure can lose acknowledged writes"))
 
 
 def test_a_stale_read_target_allows_a_faster_level():
@@ -85,9 +87,9 @@ def test_acks_1_is_not_recommended_for_kafka():
     """acks=1 is faster, and a message may be gone with the leader of its partition."""
     answer = Plan.of(**(QUIET | {"system": "kafka"})).consistency()
     assert (answer.best, answer.change) == (answer.today, {})
-    assert (
-        "a node failure can lose acknowledged writes"
-        in row(answer, "reads from the leader, writes wait only for the leader")["drawback"]
+    assert says(
+        row(answer, "reads from the leader, writes wait only for the leader")["drawback"],
+        snapshot("a node failure can lose acknowledged writes"),
     )
 
 
@@ -98,7 +100,7 @@ def test_the_recommended_level_keeps_region_fault_tolerance():
     cluster = {"nodes": 18, "regions": ["a", "b", "c"], "round_trips": trips, "capacity": 15_000}
     answer = Plan.of(**(QUIET | {"cluster": cluster}), consistency="QUORUM").consistency()
     assert (answer.numbers["consistency"], answer.change) == ("QUORUM", {})
-    assert row(answer, "reads LOCAL_QUORUM, writes EACH")["drawback"].endswith("or one region down")
+    assert ends_with(row(answer, "reads LOCAL_QUORUM, writes EACH")["drawback"], snapshot("or one region down"))
 
 
 @pytest.mark.slow

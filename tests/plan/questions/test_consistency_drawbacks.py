@@ -1,5 +1,8 @@
 """Stale reads hide no graver drawback of a consistency level."""
 
+from inline_snapshot import snapshot
+from wording import says
+
 from scalemodel.plan import Plan
 
 
@@ -20,7 +23,7 @@ def drawbacks(answer):
 def test_a_synchronous_pair_stops_wherever_it_reads():
     answer = pair("sync")
     assert "lose their quorum" in drawbacks(answer)["reads from any replica, 1 synchronous standby"]
-    assert "reads from the primary, asynchronous replication" in answer.other
+    assert says(answer.other, snapshot("reads from the primary, asynchronous replication"))
 
 
 def test_an_asynchronous_pair_can_lose_writes_wherever_it_reads():

@@ -3,8 +3,10 @@
 from types import SimpleNamespace
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import shared_plan
+from wording import says, starts_with
 
 from scalemodel._planner.moves import HOT_KEY_CACHE, NODES
 from scalemodel._planner.rule import RECOMMENDED, roles_of
@@ -77,8 +79,8 @@ def test_all_commands_prefer_a_hot_key_cache_to_nodes_that_pass_half_of_the_time
 def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
     plan = example("products")
     answer = plan.cache_size()
-    assert answer.decision.startswith("Enlarge the cache to 80 GB for a hit ratio of about 92% (now 87%).")
-    assert "If a measurement confirms that, you can resize to 9 nodes" in answer.decision
+    assert starts_with(answer.decision, snapshot("Enlarge the cache to 80 GB for a hit ratio of about 92% (now 87%)."))
+    assert says(answer.decision, snapshot("If a measurement confirms that, you can resize to 9 nodes"))
     without_gain = plan.replace(nodes=answer.nodes).evaluate()
     utilisation = max(state.utilisation.median for situation, state in without_gain.states.items() if situation.asked)
     assert utilisation > 1
@@ -119,7 +121,9 @@ def test_a_busy_cpu_does_not_take_over_other_questions(system):
 
 
 def test_a_plan_without_a_target_learns_which_factor_a_typical_one_takes():
-    assert "For 99.99%, use 3 replicas in 3 zones" in store(replicas=1).replicas_and_zones().decision
+    assert says(
+        store(replicas=1).replicas_and_zones().decision, snapshot("For {}, use {} replicas in {} zones"), "99.99%", 3, 3
+    )
 
 
 def test_the_headline_on_consistency_has_the_latencies_of_two_levels():
@@ -164,5 +168,5 @@ def test_a_comparison_describes_its_best_option_and_the_limit_of_its_write_laten
     assert comparison.title.startswith('"replicas 3" is')
     named = compare({"current": store(), "larger": store().replace(nodes=9)})
     assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, 41 min of downtime per year)')
-    assert "twice as high with five replicas" in " ".join(str(comparison).split())
+    assert says(" ".join(str(comparison).split()), snapshot("twice as high with five replicas"))
     assert "twice as high with five replicas" not in " ".join(store().compare(nodes=[6, 9]).notes)

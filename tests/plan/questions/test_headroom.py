@@ -4,8 +4,10 @@ import math
 import re
 
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
 from shared_plans import shared_plan
+from wording import starts_with
 
 from scalemodel.plan import Plan
 
@@ -83,7 +85,7 @@ def test_a_spike_is_described_with_and_without_retries(rate, spike, clients):
 def test_a_short_spike_does_not_mention_retries():
     """Nobody calls again: 10,000 requests more than the 120,000/s that are served wait less than a second."""
     said = cluster().headroom(spike=2.6, duration=1).reasons[-1]
-    assert said.startswith("A 1 s spike to 2.6 times the peak load overloads the nodes")
+    assert starts_with(said, snapshot("A {} s spike to {} times the peak load overloads the nodes"), 1, "2.6")
     assert "retries" not in said
 
 

@@ -1,6 +1,8 @@
 """Where the leader should be: against round trips added by hand, and the search of `scalemodel.consensus`."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.consensus import place_replicas
 from scalemodel.plan import Plan
@@ -70,7 +72,7 @@ def test_a_leader_in_a_region_that_is_too_small_is_no_alternative():
     answer = plan(cluster=cluster, workload=work).leader_placement()
     assert (answer.best.region, answer.change) == ("us", {})
     assert answer.reasons[-1].endswith("most requests fail.")
-    assert "A leader orders the writes" in plan().quorum_systems().decision
+    assert says(plan().quorum_systems().decision, snapshot("A leader orders the writes"))
 
 
 @pytest.mark.parametrize(

@@ -2,7 +2,9 @@
 
 import numpy as np
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from wording import says, starts_with
 
 from scalemodel.placement.ring_law import peak_to_mean_quantile
 from scalemodel.plan import Plan, read_plan
@@ -52,7 +54,7 @@ def test_the_recommended_tokens_give_the_reported_utilisation():
 
 def test_without_popular_keys_the_load_is_even():
     answer = a_ring().load_balance()
-    assert answer.decision.startswith("The load is even")
+    assert starts_with(answer.decision, snapshot("The load is even"))
     np.testing.assert_allclose(answer.busy, answer.busy_if_alike, rtol=1e-3)
 
 
@@ -69,7 +71,7 @@ def test_an_imported_ring_uses_its_actual_tokens(tmp_path):
 def test_there_is_nothing_to_balance_where_every_node_holds_all_keys():
     answer = read_plan(PLANS / "etcd.toml").load_balance()
     assert not answer.applies
-    assert "Every node holds all keys" in answer.decision
+    assert says(answer.decision, snapshot("Every node holds all keys"))
 
 
 @pytest.mark.parametrize(("nodes", "rows"), [(1, ["busiest"]), (2, ["busiest", "second busiest"])])

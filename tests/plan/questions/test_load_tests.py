@@ -2,7 +2,9 @@
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -93,5 +95,5 @@ def test_the_command_reads_a_log():
 @pytest.mark.slow
 def test_what_a_log_measures_is_no_longer_assumed():
     plan = Plan.of(system="cassandra", workload={"rate": 9_000}, cluster={"nodes": 3, "vcpu": 4})
-    assert "CPU time per request" in " ".join(plan.load_tests().caveats)
+    assert says(" ".join(plan.load_tests().caveats), snapshot("CPU time per request"))
     assert "CPU time per request" not in " ".join(plan.load_tests(str(LOG)).caveats)

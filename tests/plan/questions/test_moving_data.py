@@ -1,7 +1,9 @@
 """What moves: against copies worked by hand, and a scheme that spreads a lost node's keys evenly."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from wording import says
 
 from scalemodel.placement import Rendezvous
 from scalemodel.plan import Plan, read_plan
@@ -87,7 +89,7 @@ def test_durations_are_per_terabyte_if_the_data_size_is_unknown():
     answer = a_store(workload={"rate": 20_000, "objects": 10**9}).moving_data()
     assert answer.numbers["data_bytes"] is None
     assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 100e6, rel=0.02)
-    assert "assume 1 TB of data" in answer.reasons[-1]
+    assert says(answer.reasons[-1], snapshot("assume {} TB of data"), 1)
 
 
 @pytest.mark.parametrize(

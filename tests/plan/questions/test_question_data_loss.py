@@ -3,6 +3,8 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.display import format_share
 from scalemodel.plan import Plan, read_plan
@@ -117,9 +119,11 @@ def test_the_help_and_the_answer_report_the_same_outage_share(monkeypatch):
     assert (
         f"the data on {format_share(OUTAGE_SHARE)} of the nodes" in describe_options(QUESTIONS["data-loss"])[1].meaning
     )
-    assert "an outage that wipes 5% of the nodes once every 10 years" in spread.data_loss().caveats[-1]
+    assert says(
+        spread.data_loss().caveats[-1], snapshot("an outage that wipes {} of the nodes once every {} years"), "5%", 10
+    )
     monkeypatch.setattr("scalemodel.plan.questions.data_loss.wording.OUTAGE_SHARE", 0.2)
-    assert "wipes 20% of the nodes 5 times per year" in spread.data_loss(outages=5).caveats[-1]
+    assert says(spread.data_loss(outages=5).caveats[-1], snapshot("wipes {} of the nodes {} times per year"), "20%", 5)
 
 
 def test_does_not_apply_to_a_cache():

@@ -2,7 +2,9 @@
 
 import pandas as pd
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 
@@ -67,7 +69,7 @@ def test_failover_needs_a_majority():
         workload={"rate": 1000, "objects": 1000},
         cluster={"nodes": 3, "zones": 2, "capacity": 10_000},
     )
-    assert "With one zone down, some keys cannot fail over" in plan.failover().reasons[-1]
+    assert says(plan.failover().reasons[-1], snapshot("With one zone down, some keys cannot fail over"))
 
 
 @pytest.mark.slow
@@ -83,7 +85,7 @@ def test_the_recommended_timers_need_no_further_change():
 
 def test_does_not_apply_to_a_leaderless_store():
     answer = Plan.of(**(REDIS | {"system": "cassandra"})).failover()
-    assert "there is no failover" in answer.decision
+    assert says(answer.decision, snapshot("there is no failover"))
 
 
 def test_keys_without_a_majority_have_no_leader():

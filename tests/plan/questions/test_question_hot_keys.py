@@ -3,7 +3,9 @@
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from wording import starts_with
 
 from scalemodel.plan import Cache, Model, Plan, read_plan
 
@@ -31,7 +33,7 @@ def test_a_key_beyond_the_limit_is_split_however_many_nodes_there_are():
     for nodes in (12, 48):
         answer = with_a_hot_key(0.4, nodes=nodes).hot_keys()
         assert answer.pieces == 3
-        assert answer.decision.startswith("Split the hottest key into 3")
+        assert starts_with(answer.decision, snapshot("Split the hottest key into {}"), 3)
 
 
 def test_an_item_has_the_limits_of_one_partition():
@@ -75,7 +77,7 @@ def test_a_busy_cluster_without_a_hot_key_reports_none():
         cluster={"nodes": 12, "zones": 3, "capacity": 10_000},
         targets={"utilisation": "50 %"},
     )
-    assert plan.hot_keys().decision.startswith("No key is too hot")
+    assert starts_with(plan.hot_keys().decision, snapshot("No key is too hot"))
 
 
 def test_a_cache_keeps_the_keys_that_are_known_to_be_hot():

@@ -8,8 +8,10 @@ from inspect import signature
 import pytest
 from answer_length import assert_short
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
 from shared_plans import evaluation_of, shared_plan
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -120,6 +122,6 @@ def test_labels_change_the_display_and_not_the_names():
     plan = Plan.of(workload={"rate": 100, "objects": 10**6}, cluster={"nodes": 6, "zones": 3, "capacity": 900})
     answer = plan.data_loss()
     assert answer.to_dict()["table"][1]["with"] == "a backup"
-    assert "disks, one by one" in answer.table.to_frame()
+    assert says(answer.table.to_frame(), snapshot("disks, one by one"))
     assert "\nbackups " in str(answer)
     assert "disks, one by one" not in str(answer)

@@ -1,8 +1,10 @@
 """Every answer has the options of the one search, and recommends what the verdict recommends."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
 from shared_plans import shared_plan
+from wording import ends_with, says
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.evaluation import decision
@@ -85,7 +87,7 @@ def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     assert (keep.recommended, keep.change) == (True, {})
     assert cache.change == answer.change
     assert cache.cost < 0.95 * answer.numbers["cost_without_cache"]
-    assert "reads may be stale" in answer.tradeoffs[0]
+    assert says(answer.tradeoffs[0], snapshot("reads may be stale"))
 
 
 @pytest.mark.slow
@@ -136,7 +138,7 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
     assert answer.cost == answer.numbers["cost"] == pytest.approx(changed.evaluate().cost)
     more_nodes = next(option for option in plan.evaluate().options if option.change.keys() == {"cluster.nodes"})
     assert answer.numbers["cost_without_cache"] == pytest.approx(more_nodes.cost)
-    assert "sized for the load in 12 months" in " ".join(answer.reasons)
+    assert says(" ".join(answer.reasons), snapshot("sized for the load in {} months"), 12)
     for_today = plan.with_values({"explore.horizon": 0}).cache_size()
     assert for_today.numbers["nodes_without_cache"] < answer.numbers["nodes_without_cache"]
     assert "sized for" not in " ".join(for_today.reasons)
@@ -145,7 +147,7 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
 @pytest.mark.slow
 def test_sizes_for_a_later_load_name_its_month():
     answer = shared_plan(ROOT / "notebooks" / "growing.toml").cache_size()
-    assert answer.decision.endswith("(now 9) for the load until November 2027")
+    assert ends_with(answer.decision, snapshot("(now {}) for the load until November {}"), 9, 2027)
 
 
 def test_a_question_that_does_not_apply_has_no_options():

@@ -1,7 +1,9 @@
 """A question answers only itself, names the adverse end of a guess, and is found by the name of its figure."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
+from wording import ends_with, says
 
 from scalemodel import read_plan
 from scalemodel.display import format_share, format_time
@@ -46,13 +48,18 @@ def test_a_miss_on_the_subject_keeps_its_fix():
 def test_a_passing_availability_shows_the_downtime_that_misses_it():
     """Two of three replicas that are each down 1% of the time are down together 0.03% of the time."""
     caveat = example("baskets").replicas_and_zones().reasons[0]
-    assert (
-        "With twice the downtime, the lowest availability of any key is 99.969% and the plan needs 5 replicas" in caveat
+    assert says(
+        caveat,
+        snapshot("With twice the downtime, the lowest availability of any key is {} and the plan needs {} replicas"),
+        "99.969%",
+        5,
     )
 
 
 def test_a_missed_availability_shows_the_downtime_that_meets_it():
-    assert "With a fifth of the downtime of nodes" in ring(availability="99.999%").replicas_and_zones().reasons[0]
+    assert says(
+        ring(availability="99.999%").replicas_and_zones().reasons[0], snapshot("With a fifth of the downtime of nodes")
+    )
 
 
 def test_a_latency_without_a_target_shows_the_higher_contention():
@@ -80,7 +87,7 @@ def test_the_decision_on_hot_keys_opens_with_the_recommended_option():
 
 
 def test_the_headroom_names_a_past_peak_that_exceeds_it():
-    assert example("growing").headroom().decision.endswith("another peak like that of November 2026")
+    assert ends_with(example("growing").headroom().decision, snapshot("another peak like that of November {}"), 2026)
 
 
 @pytest.mark.parametrize(
@@ -110,4 +117,4 @@ def test_a_misspelt_figure_is_suggested():
 
 def test_a_headroom_that_ends_at_the_recovery_names_the_peak_once():
     plan = ring().with_values({"workload.rate": 2_000, "workload.peak": 2, "clients.attempts": 3})
-    assert plan.headroom().decision.endswith("(limit: recovery from a 10 s outage at peak)")
+    assert ends_with(plan.headroom().decision, snapshot("(limit: recovery from a {} s outage at peak)"), 10)

@@ -4,6 +4,8 @@ import math
 import re
 
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with, says
 
 from scalemodel.plan import Plan
 
@@ -44,9 +46,11 @@ def test_a_cluster_below_saturation_has_a_finite_p99(system):
 @pytest.mark.slow
 def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load():
     plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
-    assert plan.tail_latency().decision.partition(". A target may be")[0].endswith("meets the target of 20 ms")
+    assert ends_with(
+        plan.tail_latency().decision.partition(". A target may be")[0], snapshot("meets the target of {} ms"), 20
+    )
     free = plan.with_values({"targets.read_p99": None})
-    assert "Send a speculative read after" in free.tail_latency().decision
+    assert says(free.tail_latency().decision, snapshot("Send a speculative read after"))
     full = free.with_values({"targets.utilisation": 1.001 * free.tail_latency().numbers["busiest_utilisation"]})
     assert full.evaluate().holds
     for other in (full, plan.with_values({"targets.read_p99": 0.005})):
@@ -122,7 +126,7 @@ def test_a_target_missed_only_with_a_zone_down_counts_as_missed():
     before, after = (float(state.reads.quantile(0.99)) for state in (plan.tail_latency().peak, _zone_down(plan)))
     assert before < after
     between = plan.with_values({"targets.read_p99": (before + after) / 2})
-    assert "with one zone down, which misses the target" in between.tail_latency().decision
+    assert says(between.tail_latency().decision, snapshot("with one zone down, which misses the target"))
 
 
 def _zone_down(plan: Plan):

@@ -1,8 +1,10 @@
 """One decision about a plan: verdict, bullets and tables agree, and every design in them does what it says."""
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
 from shared_plans import shared_plan
+from wording import says
 
 from scalemodel.plan import evaluate, optimize
 
@@ -56,5 +58,5 @@ def test_the_tradeoffs_of_the_cheapest_design_are_reported():
     with_stale_reads = plan.with_values({"explore.consistency": [["ONE", "LOCAL_QUORUM"], "LOCAL_QUORUM"]})
     reason = with_stale_reads.recommend().reasons[2]  # after the guesses and the finding
     assert "can lose acknowledged writes" not in reason
-    assert "reads may be stale" in reason
-    assert "could change these settings: nodes, " in reason
+    assert says(reason, snapshot("reads may be stale"))
+    assert says(reason, snapshot("could change these settings: nodes, "))

@@ -1,7 +1,9 @@
 """How many replicas and zones: against probabilities worked by hand, and the plan's own evaluation."""
 
 import pytest
+from inline_snapshot import snapshot
 from scipy.stats import binom
+from wording import says, starts_with
 
 from scalemodel.plan import Plan
 
@@ -58,7 +60,7 @@ def test_the_advice_meets_the_target():
 
 def test_an_unreachable_target_is_reported():
     answer = plan(targets={"availability": "99.9999999 %"}).replicas_and_zones()
-    assert answer.decision.startswith("Reduce the failure rates")
+    assert starts_with(answer.decision, snapshot("Reduce the failure rates"))
     assert answer.numbers["replicas"] is None
 
 
@@ -98,7 +100,7 @@ def test_uneven_replicas_are_listed_by_region():
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     cluster = {"regions": {"a": 3, "b": 1}, "capacity": 10_000, "round_trips": trips}
     answer = Plan.of(system="postgresql", workload={"rate": 100}, cluster=cluster).replicas_and_zones()
-    assert answer.decision.startswith("Keep 3 + 1 replicas by region, and 1 zone per region: ")
+    assert starts_with(answer.decision, snapshot("Keep {} + {} replicas by region, and {} zone per region: "), 3, 1, 1)
 
 
 TWO_REGIONS = {"capacity": 10_000, "round_trips": [{"between": ["a", "b"], "seconds": 0.03}]}
@@ -139,7 +141,9 @@ def test_a_region_with_lower_availability_is_reported():
         targets={"availability": "99.9 %"},
     ).evaluate()
     assert not answer.holds
-    assert "is 98.98% (target: 99.9%). Availability is lowest for clients in b." in answer.finding
+    assert says(
+        answer.finding, snapshot("is {} (target: {}). Availability is lowest for clients in b."), "98.98%", "99.9%"
+    )
 
 
 def test_the_former_name_of_the_target_column_works_but_is_not_displayed():
@@ -153,14 +157,14 @@ def test_the_former_name_of_the_target_column_works_but_is_not_displayed():
 def test_more_redis_replicas_lose_the_majority_of_primaries_and_not_a_quorum():
     plan = Plan.of(system="redis", workload={"rate": 120_000}, cluster={"nodes": 18, "zones": 3, "capacity": 100_000})
     reasons = " ".join(plan.replicas_and_zones().reasons)
-    assert "one zone would hold at least half of the primaries" in reasons
+    assert says(reasons, snapshot("one zone would hold at least half of the primaries"))
     assert "quorum" not in reasons
 
 
 def test_a_store_with_a_primary_is_compared_with_each_of_its_first_standbys():
     primary = Plan.of(system="postgresql", workload={"rate": 1000}, cluster={"nodes": 3, "zones": 3, "capacity": 9000})
     answer = primary.replicas_and_zones()
-    assert answer.decision.startswith("Keep a primary and 2 standbys in 3 zones")
+    assert starts_with(answer.decision, snapshot("Keep a primary and {} standbys in {} zones"), 2, 3)
     assert down(answer, 1, 1) > 100 * down(answer, 2, 2) > 100 * down(answer, 4, 2)
     assert {layout.replicas for layout in plan().replicas_and_zones().layouts} == {1, 3, 5, 7}
 

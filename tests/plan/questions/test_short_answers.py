@@ -4,8 +4,10 @@ import pickle
 import random
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import shared_plan
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.plan.values.shape import Detail, Essential, brief, key_findings, paragraph
@@ -52,7 +54,7 @@ def test_the_full_text_and_the_json_lose_nothing(question):
 def test_a_guess_that_changes_nothing_is_left_to_the_full_text():
     evaluation = cassandra(1000).evaluate()
     assert "observed.cpu" not in str(evaluation)
-    assert "Assumed: CPU time per request" in evaluation.full_text()
+    assert says(evaluation.full_text(), snapshot("Assumed: CPU time per request"))
     assert any(note.startswith("Assumed: CPU time per request") for note in evaluation.to_dict()["notes"])
     assert "Not checked" in str(evaluation)
     assert "uniform keys" in one_line(cassandra(1000).replace(**{"workload.objects": 10**6}).evaluate())
@@ -61,9 +63,10 @@ def test_a_guess_that_changes_nothing_is_left_to_the_full_text():
 def test_a_caveat_says_what_to_measure():
     observed = {"rate": 60_000, "nodes": 6, "machine": "m6i.2xlarge", "cpu": "90%"}
     evaluation = cassandra(60_000, observed=observed).evaluate()
-    assert "the advice may not be enough" in str(evaluation).splitlines()[0]
-    assert "option is not enough. Measure the CPU time per request at a lower load (observed.cpu)." in one_line(
-        evaluation
+    assert says(str(evaluation).splitlines()[0], snapshot("the advice may not be enough"))
+    assert says(
+        one_line(evaluation),
+        snapshot("option is not enough. Measure the CPU time per request at a lower load (observed.cpu)."),
     )
 
 

@@ -3,6 +3,8 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -31,7 +33,12 @@ def test_each_failure_has_its_own_bottleneck():
     assert (800 * frame["times_the_peak"]).to_dict() == pytest.approx(rates, rel=0.005)
     assert (answer.component, answer.first_missed, answer.users) == ("web", "utilisation", None)
     assert (answer.requests_per_s, answer.times_the_peak, answer.headroom) == pytest.approx((6000, 7.5, 3), rel=0.01)
-    assert "7.5 times the peak load. With one zone down, web saturates at 4k" in " ".join(answer.reasons)
+    assert says(
+        " ".join(answer.reasons),
+        snapshot("{} times the peak load. With one zone down, web saturates at {}"),
+        "7.5",
+        "4k",
+    )
 
 
 def test_each_failure_has_the_utilisation_of_its_busiest_component():

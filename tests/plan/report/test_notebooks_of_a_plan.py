@@ -4,7 +4,9 @@ import json
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan.report import notebooks
@@ -40,7 +42,7 @@ def test_a_refusal_of_jupyterlab_says_that_the_notebooks_exist_and_how_to_open_t
     plan.write_bytes(ORDERS.read_bytes())
     run = CliRunner().invoke(main, ["notebook", str(plan), "consistency"])
     assert run.exit_code == 1
-    assert "the notebooks are written" in run.stderr
+    assert says(run.stderr, snapshot("the notebooks are written"))
     assert "orders_notebooks" in run.stderr.splitlines()[-1]
     assert ("--allow-root" in run.stderr) == (user_id == 0)
 
@@ -83,7 +85,7 @@ def test_missing_jupyterlab_gives_an_install_hint(tmp_path, monkeypatch):
     (tmp_path / "orders.toml").write_bytes(ORDERS.read_bytes())
     run = CliRunner().invoke(main, ["notebook", str(tmp_path / "orders.toml")])
     assert run.exit_code == 2
-    assert "jupyterlab is not installed: install scalemodel[notebooks]" in run.output
+    assert says(run.output, snapshot("jupyterlab is not installed: install scalemodel[notebooks]"))
 
 
 def test_a_whole_system_has_a_notebook_of_its_own(tmp_path):

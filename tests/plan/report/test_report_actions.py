@@ -4,8 +4,10 @@ import html
 import re
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import shared_plan
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions import QUESTIONS
@@ -44,9 +46,9 @@ def test_each_example_system_has_a_cost(path):
 def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding():
     plan = shared_plan(SYSTEMS / "shop.toml")
     first_page, rest = html.unescape(page(plan, plan.ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
-    assert "Fails with one node down" in first_page
+    assert says(first_page, snapshot("Fails with one node down"))
     assert "(peak, 1 node down)</figcaption>" in first_page
-    assert "Recommendation: Use 5 nodes for reviews, 5 nodes for mailer." in first_page
+    assert says(first_page, snapshot("Recommendation: Use {} nodes for reviews, {} nodes for mailer."), 5, 5)
     assert f"${round(plan.evaluate().recommended.cost, -2):,.0f}" in first_page
     before_appendix, appendix = rest.split('<section id="appendix">')
     assert "services.reviews.nodes = 5" in appendix

@@ -6,8 +6,10 @@ from html.parser import HTMLParser
 from itertools import product
 
 import pytest
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import evaluation_of, shared_plan
+from wording import says
 
 from scalemodel.plan import read_plan
 from scalemodel.plan.questions import QUESTIONS
@@ -70,9 +72,9 @@ def test_page_1_has_the_options_of_the_evaluation_and_the_cost_of_the_recommende
         assert Page(row).text.startswith(option.label)
         assert f">${round(option.cost, -2):,.0f}<" in row
         assert ("(recommended)" in row) == option.recommended
-    assert "Cost with the recommendation (an estimate)$56,300/year" in first_page
-    assert "Cost per year, by part" in first_page
-    assert "A node is assumed to cost $1,560/year" in first_page
+    assert says(first_page, snapshot("Cost with the recommendation (an estimate)$56,300/year"))
+    assert says(first_page, snapshot("Cost per year, by part"))
+    assert says(first_page, snapshot("A node is assumed to cost {}/year"), "$1,560")
 
 
 @pytest.mark.slow

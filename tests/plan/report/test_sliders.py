@@ -3,7 +3,9 @@
 import asyncio
 
 import pytest
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from wording import starts_with
 
 from scalemodel.plan import read_plan
 from scalemodel.plan.report import sliders
@@ -46,7 +48,9 @@ def test_a_log_has_sliders_for_what_fills_its_disks_and_none_for_a_cache():
 def test_an_invalid_value_shows_an_error_message():
     box = read_plan(PLANS["etcd"]).interactive()
     moved(box, "zones").value = 6
-    assert box.children[-1].value.startswith("<p>there must be at least one node per zone (got 3 nodes in 6 zones)")
+    assert starts_with(
+        box.children[-1].value, snapshot("<p>there must be at least one node per zone (got {} nodes in {} zones)"), 3, 6
+    )
 
 
 @pytest.mark.slow

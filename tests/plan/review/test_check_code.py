@@ -6,7 +6,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from code_files import SECRET, database, deployment, terraform_plan, write
+from inline_snapshot import snapshot
 from repositories import PLAN, change, check, commit, review, start_repository, weaker
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import read_plan
@@ -110,7 +112,7 @@ def test_drift_fails_the_check_but_not_the_evaluation():
     result = check("--output-format", "github")
     assert result.exit_code == 1
     assert "line=6" in result.stdout
-    assert "cluster.nodes is 5 in the plan, but 4 in plan.json" in result.stdout
+    assert says(result.stdout, snapshot("cluster.nodes is {} in the plan, but {} in plan.json"), 5, 4)
     assert run("evaluate", PLAN).exit_code == 0
     assert read_plan(PLAN).design.nodes == 5
 

@@ -1,6 +1,8 @@
 """Moves that searches combine: zones with a cache, and hardware with uncertain inputs."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel._planner import fix as fixes
 from scalemodel.plan import Plan
@@ -54,7 +56,7 @@ def test_a_plan_with_uncertain_inputs_can_miss_its_lead_time(system, rate, clust
     )
     evaluation = plan.evaluate()
     assert (evaluation.holds, evaluation.missed) == (False, ())
-    assert "too late to order" in " ".join(evaluation.broken)
+    assert says(" ".join(evaluation.broken), snapshot("too late to order"))
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
 
 

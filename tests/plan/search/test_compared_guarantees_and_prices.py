@@ -3,6 +3,8 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
+from wording import ends_with, says
 
 from scalemodel.plan import Plan, SystemPlan, compare
 from scalemodel.plan.search.comparison.guarantees import region_failure
@@ -128,14 +130,14 @@ def test_a_ranking_says_what_its_cheapest_cost_leaves_out():
     without_size = cassandra({"rate": 8000})
     comparison = compare({"complete": complete, "without size": without_size})
     assert comparison.best == "without size"
-    assert comparison.title.endswith("excluding storage and traffic")
+    assert ends_with(comparison.title, snapshot("excluding storage and traffic"))
     assert "may be cheaper" in comparison.reasons[0]
 
 
 def test_a_size_that_passes_is_found_although_larger_ones_fail():
     comparison = cassandra().compare(sized=True, replicas=[5])
     assert (comparison.options[0].holds, comparison.options[0].nodes) == (True, 6)
-    assert "With 9 nodes it fails" in comparison.decision
+    assert says(comparison.decision, snapshot("With {} nodes it fails"), 9)
 
 
 @pytest.mark.slow

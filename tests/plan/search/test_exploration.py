@@ -5,7 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
 from small_plans import even, orders
+from wording import ends_with, says
 
 from scalemodel.plan import (
     Design,
@@ -102,11 +104,13 @@ def test_the_same_table_comes_from_threads_and_from_a_store(tmp_path):
 
 def test_where_one_key_is_too_hot_the_designs_get_a_small_cache():
     found = explore(orders().space, orders().workload, Targets(utilisation=0.7), replicas=[3])
-    assert "No design meets all targets without a cache for the 10 hottest keys" in found.title
+    assert says(found.title, snapshot("No design meets all targets without a cache for the {} hottest keys"), 10)
     assert found.table["nodes"].notna().all()
     assert "3 replicas" in str(found)
     assert found.plot().get_xlabel() == "node cost (USD/year)"
-    assert found.title.endswith("/year for the nodes (assumed node price)"), "the plan has no object size or price"
+    assert ends_with(found.title, snapshot("/year for the nodes (assumed node price)")), (
+        "the plan has no object size or price"
+    )
 
 
 def test_the_first_row_is_the_current_cluster_with_its_cost_and_missed_targets():
@@ -190,7 +194,7 @@ def test_the_closest_design_is_reported_if_none_meets_the_targets():
     plan = orders(**SMALL)
     best = optimize(plan.design, plan.workload, Targets(read_p99=1e-6), replicas=[1, 3])
     assert not best.found
-    assert "None of the 2 designs meets all targets. Closest: " in best.title
+    assert says(best.title, snapshot("None of the {} designs meets all targets. Closest: "), 2)
     assert "Missed: read p99 (" in best.title
 
 
@@ -203,7 +207,7 @@ def test_the_cheapest_of_equally_close_designs_is_reported():
         targets={"utilisation": "70 %"},
     )
     assert "Closest: 3 nodes" in plan.optimize().title
-    assert plan.explore().title.endswith("no number of nodes is enough")
+    assert ends_with(plan.explore().title, snapshot("no number of nodes is enough"))
 
 
 @pytest.mark.slow
@@ -246,7 +250,7 @@ def test_the_quantiles_of_the_nodes_follow_those_of_the_rate():
 
 def test_sensitivity_reports_an_infeasible_plan():
     found = sensitivity(orders(workload__alpha=3.0, targets={"utilisation": "70 %"}))
-    assert found.title == "No number of nodes is enough, whichever input is varied"
+    assert found.title == snapshot("No number of nodes is enough, whichever input is varied")
     assert "infeasible" in str(found)
 
 

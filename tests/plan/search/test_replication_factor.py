@@ -7,7 +7,9 @@ from itertools import product
 import matplotlib.pyplot as plt
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import TEST_PLANS
+from wording import ends_with, says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -103,20 +105,20 @@ def test_keeping_acknowledged_writes_wins_at_equal_cost(system, key, weak, safe)
         comparison = plan_of(system).compare(**{key: values})
         assert all(option.holds for option in comparison.options)
         assert comparison.best.endswith(f" {safe}")
-        assert "can lose acknowledged writes" in comparison.decision
+        assert says(comparison.decision, snapshot("can lose acknowledged writes"))
 
 
 def test_a_cheaper_option_that_can_lose_writes_is_a_remark():
     comparison = plan_of("kafka").compare(replicas=[2, 3])
     assert comparison.best == "replicas 3"
-    assert "can lose acknowledged writes" in comparison.reasons[0]
+    assert says(comparison.reasons[0], snapshot("can lose acknowledged writes"))
     assert comparison.reasons[0].startswith('"replicas 2"')
 
 
 def test_five_replicas_offer_a_second_node_failure_and_four_do_not():
     comparison = plan_of("scylladb", nodes=6, tolerate="node", availability=None).compare(replicas=[3, 4, 5])
     assert row(comparison, "node failures survived") == ["1", "1", "2"]
-    assert "service with 2 nodes down" in comparison.reasons[1]
+    assert says(comparison.reasons[1], snapshot("service with {} nodes down"), 2)
     assert any("A majority of 4 is 3" in note for note in comparison.notes)
 
 
@@ -130,7 +132,7 @@ def test_a_comparison_gives_the_assumed_downtimes_even_without_a_target():
     plan = plan_of("cassandra", nodes=6, availability=None)
     regions = {"cluster.regions": [["us-east-1"], ["us-east-1", "us-west-2"]]}
     notes = " ".join(plan.compare(**regions).notes)
-    assert "0.5% for a node and 0.01% for a zone" in notes
+    assert says(notes, snapshot("{} for a node and {} for a zone"), "0.5%", "0.01%")
     assert "never to fail" in notes
     stated_notes = " ".join(plan.with_values({"risks.down.region": "0.02%"}).compare(**regions).notes)
     assert "0.02% for a region" in stated_notes
@@ -195,8 +197,8 @@ def test_a_review_names_a_lost_guarantee(tmp_path, text, change, loss):
 
 def test_asynchronous_replication_has_its_drawback_and_the_level_without_it():
     answer = plan_of("postgresql").consistency()
-    assert "can lose acknowledged writes" in answer.to_frame()["drawback"][0]
-    assert "the primary, 1 synchronous standby" in answer.other
+    assert says(answer.to_frame()["drawback"][0], snapshot("can lose acknowledged writes"))
+    assert says(answer.other, snapshot("the primary, {} synchronous standby"), 1)
 
 
 def test_a_synchronous_standby_is_not_given_up_for_latency():
@@ -239,7 +241,7 @@ def test_advice_for_a_fourth_replica_names_the_writes_that_a_zone_can_lose():
     assert best.change == {"placement.replicas": 4, "cluster.zones": 4}
     option = others[0]
     assert option.change == {"placement.replicas": 4}
-    assert "a zone failure can lose acknowledged writes while replicas lag" in option.tradeoffs
+    assert says(option.tradeoffs, snapshot("a zone failure can lose acknowledged writes while replicas lag"))
 
 
 @pytest.mark.parametrize(("writes", "is_named"), [("async", True), ("sync", False)])
@@ -260,12 +262,12 @@ def test_a_standby_next_to_the_primary_ends_the_synchronous_replication_between_
     best, option = plan_of("postgresql", zones=1, tolerate="region", **values).evaluate().options
     assert best.change["cluster.zones"] == 2
     assert option.change == {"cluster.nodes": 4}
-    assert "a zone or region failure can lose acknowledged writes" in option.tradeoffs
+    assert says(option.tradeoffs, snapshot("a zone or region failure can lose acknowledged writes"))
 
 
 def test_a_level_lists_each_kind_of_drawback():
     drawbacks = plan_of("cassandra", replicas=2).consistency().to_frame().set_index("consistency")["drawback"]
-    assert drawbacks["LOCAL_ONE"] == "a node failure can lose acknowledged writes; reads may be stale"
+    assert drawbacks["LOCAL_ONE"] == snapshot("a node failure can lose acknowledged writes; reads may be stale")
     assert "lose their quorum" in drawbacks["reads LOCAL_QUORUM, writes LOCAL_ONE"]
 
 
@@ -342,11 +344,11 @@ def test_a_comparison_of_an_index_has_the_words_of_its_store():
     ).compare(replicas=[1, 2, 3])
     assert comparison.title.startswith('"replicas 2"')
     assert "(number_of_replicas: 1)" in comparison.title
-    assert "durability against 2 node failures" in comparison.reasons[0]
+    assert says(comparison.reasons[0], snapshot("durability against {} node failures"), 2)
     ax = comparison.plot()
     failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_legend().texts)
     assert ax.get_title(loc="left").startswith("Jobs")
-    assert failing.endswith("lose their quorum with one node down")
+    assert ends_with(failing, snapshot("lose their quorum with one node down"))
     assert (best, other) == ("replicas 2 (best)", "replicas 3")
 
 

@@ -3,7 +3,9 @@
 from pathlib import Path
 
 import pytest
+from inline_snapshot import snapshot
 from repositories import change, check, commit, review, start_repository
+from wording import says
 
 from scalemodel import compare
 from scalemodel.plan import Plan, read_plan
@@ -49,7 +51,13 @@ def test_a_quarter_of_the_vcpus_has_a_quarter_of_the_capacity(tmp_path):
     assert small.changes == {"cluster.machine": "i4i.large", "cluster.capacity": 5500}
     assert (small.holds, large.holds, comparison.best) == (False, True, "machine i4i.2xlarge")
     assert 1 + small.headroom == pytest.approx((1 + large.headroom) / 4, rel=0.01)
-    assert "scaled to 5,500, for 2 usable vCPUs on i4i.large instead of 8 on i4i.2xlarge" in comparison.notes[0]
+    assert says(
+        comparison.notes[0],
+        snapshot("scaled to {}, for {} usable vCPUs on i4i.large instead of {} on i4i.2xlarge"),
+        "5,500",
+        2,
+        8,
+    )
 
 
 @pytest.mark.parametrize("system", ["cassandra", "postgresql", "redis", "memcached", "etcd"])
@@ -129,7 +137,7 @@ def test_workers_are_a_setting_and_the_comparison_says_so():
     plan = system_with(services={"part": {"nodes": 3, "workers": 4, "latency": "2 ms", "machine": "c7g.xlarge"}})
     comparison = plan.compare(**{"part.machine": ["c7g.large"]})
     assert comparison.options[0].plan.system.parts["part"].workers == 4
-    assert "its speed is not scaled" in comparison.notes[0]
+    assert says(comparison.notes[0], snapshot("its speed is not scaled"))
 
 
 def test_a_machine_with_its_own_name_and_price_has_no_known_cores():

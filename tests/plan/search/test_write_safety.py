@@ -7,8 +7,10 @@ import tomllib
 import matplotlib.pyplot as plt
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from replicated_plans import LEDGER, PARCELS, PAYMENTS, plan_from
 from shared_plans import one_of_each_kind
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, compare
@@ -45,7 +47,7 @@ def test_the_best_option_keeps_the_writes_although_a_cheaper_one_passes(text, va
     best = next(option for option in comparison.options if option.name == comparison.best)
     assert (best.plan.design.replicas, best.plan.design.consistency.writes) == (replicas, writes)
     assert any(option.holds and option.cost < best.cost for option in comparison.options)
-    assert "less, but a node failure can lose acknowledged writes" in comparison.reasons[0]
+    assert says(comparison.reasons[0], snapshot("less, but a node failure can lose acknowledged writes"))
 
 
 def test_a_plan_that_accepts_the_loss_gets_the_cheaper_option():
@@ -204,7 +206,7 @@ def test_a_review_protects_each_table(tmp_path, text, change, tables):
 def test_a_weak_table_does_not_make_one_replica_the_best():
     comparison = plan_from(WITH_WEAK_TABLE).compare(replicas=[1, 3], sized=True)
     assert comparison.best == "replicas 3"
-    assert "can lose acknowledged writes (in the main table)" in comparison.reasons[0]
+    assert says(comparison.reasons[0], snapshot("can lose acknowledged writes (in the main table)"))
 
 
 @pytest.mark.slow
@@ -252,7 +254,7 @@ def test_a_search_passes_over_cheaper_designs_that_lose_writes(rate):
     plan = plan_from(RING + "explore = { replicas = [1, 3] }", rate=rate)
     for result in (plan.optimize(), plan.explore()):
         assert result.change.keys() == {"cluster.nodes"}
-        assert "A cheaper design can lose acknowledged writes" in str(result)
+        assert says(str(result), snapshot("A cheaper design can lose acknowledged writes"))
         assert "Cheapest" not in result.title
     assert plan.with_values({"consistency": "ONE"}).optimize().change["placement.replicas"] == 1
     assert plan.with_values({"explore.replicas": [1]}).optimize().change["placement.replicas"] == 1

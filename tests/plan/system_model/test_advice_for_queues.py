@@ -3,7 +3,9 @@
 import math
 
 import pytest
+from inline_snapshot import snapshot
 from verdicts import failure, overloaded
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -46,7 +48,9 @@ def test_the_fix_gives_each_component_its_minimum_nodes_and_partitions():
 @pytest.mark.slow
 def test_explore_reports_the_partitions_that_the_minimum_size_needs():
     told = str(tracking().explore())
-    assert "events 10. Other changes: 86 partitions for events (now 48)." in " ".join(told.split())
+    assert says(
+        " ".join(told.split()), snapshot("events {}. Other changes: {} partitions for events (now {})."), 10, 86, 48
+    )
 
 
 @pytest.mark.slow
@@ -101,7 +105,7 @@ def test_broker_disk_space_limits_the_headroom():
 @pytest.mark.slow
 def test_overload_at_peak_is_not_blamed_on_retries():
     found = tracking().recovery()
-    assert "even without an outage" in found.decision
+    assert says(found.decision, snapshot("even without an outage"))
     assert found.numbers["runs_up_to"] == pytest.approx(48_000, rel=1e-4)
     assert "etries" not in " ".join((found.decision, *found.reasons))
 
@@ -117,7 +121,7 @@ def test_the_fix_raises_the_autoscaling_limit():
     )
     found = plan.evaluate()
     assert found.change == {"services.mailer.scale.max_replicas": 18, "queues.stream.shards": 72}
-    assert "an autoscaling limit of 18 nodes for mailer (now 10)" in found.advice
+    assert says(found.advice, snapshot("an autoscaling limit of {} nodes for mailer (now {})"), 18, 10)
     assert plan.with_values(found.change).evaluate().holds
 
 

@@ -3,6 +3,8 @@
 import random
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, SystemPlan
 from scalemodel.plan.report.first_page import summary
@@ -170,7 +172,7 @@ def test_what_has_no_price_is_named_and_hides_nothing_else():
     assert (answer["cost"], answer["unpriced"]) == (None, ["app"])
     assert answer["cost_by_part"]["storage"] == pytest.approx(1200)
     assert answer["cost_by_component"]["db"]["price_basis"] == ["provisioned capacity"]
-    assert "The other parts cost $7,470/year" in evaluation.advice
+    assert says(evaluation.advice, snapshot("The other parts cost {}/year"), "$7,470")
     assert "Not priced: app." in evaluation.details()
 
 

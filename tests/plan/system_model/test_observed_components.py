@@ -3,6 +3,8 @@
 from copy import deepcopy
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 
@@ -109,7 +111,7 @@ def test_a_system_that_passes_only_in_proportion_to_the_load_is_an_estimate():
     tables["services"]["web"]["observed"] |= {"rate": 1300, "cpu": 0.85}
     evaluation = Plan.of(**tables).evaluate()
     assert {"default": "cpu", "components": ["web"], "decides": "verdict"} in evaluation.to_dict()["estimates"]
-    assert "Measure the CPU time per request at a" in evaluation.verdict
+    assert says(evaluation.verdict, snapshot("Measure the CPU time per request at a"))
 
 
 @pytest.mark.parametrize(

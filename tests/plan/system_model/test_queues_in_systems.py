@@ -1,7 +1,9 @@
 """Fixes of a log that is the queue of a system: its brokers' hardware, and its partitions."""
 
 import pytest
+from inline_snapshot import snapshot
 from log_variants import PARTITIONS_PER_BROKER, as_only_queue
+from wording import says
 
 from scalemodel.plan import Plan
 from scalemodel.stores.kafka import Kafka
@@ -133,7 +135,7 @@ def test_the_forecast_of_a_full_queue_names_the_data_that_fits(nodes):
     """Three replicas of 800 GB are 2.18 TiB, also where a fourth broker shares one of them."""
     plan = log("kafka", "m6i.2xlarge", 25_000, growth=0.3, disk="1 TB", nodes=nodes)
     text = " ".join(str(as_only_queue(plan).forecast()).split())
-    assert "At 2.18 TiB of retained data, the fullest disk of log exceeds 80%." in text
+    assert says(text, snapshot("At {} TiB of retained data, the fullest disk of log exceeds {}."), "2.18", "80%")
 
 
 @pytest.mark.slow
@@ -173,9 +175,9 @@ def test_a_note_suggests_partitions_that_divide_among_the_consumers_and_have_a_m
     )
     evaluation = plan.evaluate()
     assert (evaluation.change["services.writer.nodes"], evaluation.change["queues.events.partitions"]) == (12, 50)
-    assert "This is the minimum: 84 leave a margin" in " ".join(evaluation.options.notes)
+    assert says(" ".join(evaluation.options.notes), snapshot("This is the minimum: {} leave a margin"), 84)
     assert plan.replace(**evaluation.change | {"queues.events.partitions": 84}).evaluate().holds
-    assert "breaks their order once" in evaluation.recommended.tradeoffs[0]
+    assert says(evaluation.recommended.tradeoffs[0], snapshot("breaks their order once"))
     head, first_line, last_line, *_ = str(evaluation.options).splitlines()
     assert first_line.endswith(",")
     assert "50 partitions for events" in last_line

@@ -7,9 +7,11 @@ import tomllib
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from paths import ROOT
 from shared_plans import evaluation_of, shared_plan
 from verdicts import failure, overloaded
+from wording import ends_with, says, starts_with
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
@@ -52,7 +54,7 @@ def test_responses_of_the_shop(shop):
 def test_a_continued_table_repeats_its_label_columns(shop):
     heads = [line.split()[:3] for line in shop.details().splitlines() if line.startswith("request ")]
     assert heads == [["request", "situation", "requests/s"], ["request", "situation", "p99.9"]]
-    assert "POST /order peak, 1 zone down 1.2 s" in " ".join(shop.details().split())
+    assert says(" ".join(shop.details().split()), snapshot("POST /order peak, {} zone down {} s"), 1, "1.2")
 
 
 @pytest.mark.slow
@@ -91,7 +93,7 @@ def test_the_advice_asks_for_a_speedup_if_nodes_do_not_reduce_latency():
     )
     answer = plan.evaluate()
     assert failure(answer) == ("GET /", "p99", "today", pytest.approx(0.092, rel=0.01))
-    assert "web 10 times as fast" in answer.advice
+    assert says(answer.advice, snapshot("web {} times as fast"), 10)
     assert plan.with_values({"services.web.latency": "2 ms"}).evaluate().holds
     assert not plan.with_values({"services.web.latency": "2.5 ms"}).evaluate().holds
 
@@ -120,7 +122,7 @@ def test_the_fix_adds_nodes_to_reduce_queueing_latency():
         stores={"db": {"nodes": 1, "capacity": 100, "latency": "10 ms"}},
     )
     answer = plan.evaluate()
-    assert "p99 of GET / is 461 ms" in answer.finding
+    assert says(answer.finding, snapshot("p99 of GET / is {} ms"), 461)
     ((key, nodes),) = answer.change.items()
     assert plan.with_values({key: nodes}).evaluate().holds
     assert not plan.with_values({key: nodes - 1}).evaluate().holds
@@ -216,7 +218,7 @@ def test_questions_about_one_store_are_refused():
     for command in (["ask", "consistency"], ["ask", "hot-keys"]):
         result = CliRunner().invoke(main, [*command, str(SHOP)])
         assert result.exit_code == 2
-        assert "does not support system plans" in result.stderr
+        assert says(result.stderr, snapshot("does not support system plans"))
         assert "Traceback" not in result.output
 
 
@@ -276,9 +278,8 @@ def test_failures_list_the_requests_that_need_each_component():
 def test_tail_latency_uses_the_highest_load_that_is_served():
     """With a zone down, 1,200 reviews/s meet nodes for 1,072."""
     found = shared_plan(SHOP).tail_latency()
-    assert (
-        found.decision
-        == "POST /order is the slowest endpoint, with a p99 of 720 ms at peak. Most of that time is spent in payment"
+    assert found.decision == snapshot(
+        "POST /order is the slowest endpoint, with a p99 of 720 ms at peak. Most of that time is spent in payment"
     )
     assert found.reasons[-1] == (
         "More than 1% of GET /product requests fail with one zone down: "
@@ -306,12 +307,12 @@ def test_parallel_calls_are_named_together_as_the_cause():
         services={"web": web, "a": slow, "b": slow, "c": slow | {"latency": {"constant": "10 ms"}}},
     )
     answer, found = plan.evaluate(), plan.tail_latency()
-    assert answer.finding.endswith("The parallel calls to a and b account for 76% of this latency.")
-    assert "a and b 2 times as fast" in answer.advice
+    assert ends_with(answer.finding, snapshot("The parallel calls to a and b account for {} of this latency."), "76%")
+    assert says(answer.advice, snapshot("a and b {} times as fast"), 2)
     assert (found.numbers["component"], found.numbers["p99"]) == ("a and b", pytest.approx(0.0792, rel=0.005))
     assert found.to_frame()["component"].tolist() == ["a and b", "c", "web", "a", "b"]
     alone = plan.with_values({"services.a.latency": "1 ms"}).tail_latency()
-    assert alone.decision.endswith("Most of that time is spent in b")
+    assert ends_with(alone.decision, snapshot("Most of that time is spent in b"))
 
 
 def test_an_outage_is_explained():
@@ -409,8 +410,12 @@ def test_a_system_that_costs_too_much():
     assert plan.with_values(answer.change).evaluate().holds
     cheap = plan.with_values({"targets.cost": 5_000})
     assert (cheap.evaluate().change, cheap.evaluate().search.over_budget.model.cost) == ({}, 9_000)
-    assert cheap.explore().title.endswith("3 nodes (now 6) are enough to meet all targets except the cost")
-    assert cheap.optimize().notes[0].startswith("Cheapest design that meets all targets except the cost: 3 nodes")
+    assert ends_with(
+        cheap.explore().title, snapshot("{} nodes (now {}) are enough to meet all targets except the cost"), 3, 6
+    )
+    assert starts_with(
+        cheap.optimize().notes[0], snapshot("Cheapest design that meets all targets except the cost: {} nodes"), 3
+    )
 
 
 @pytest.mark.slow
@@ -433,7 +438,7 @@ def test_the_cheapest_design_may_have_more_nodes():
 def test_a_system_has_no_uncertain_inputs():
     found = CliRunner().invoke(main, ["optimize", str(SHOP), "--confidence", "99 %"])
     assert found.exit_code == 2
-    assert "system plans do not support" in found.stderr
+    assert says(found.stderr, snapshot("system plans do not support"))
 
 
 def test_overloaded_workers_are_blamed_before_exhausted_threads():

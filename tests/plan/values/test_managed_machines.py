@@ -6,7 +6,9 @@ from dataclasses import replace
 
 import pytest
 from click.testing import CliRunner
+from inline_snapshot import snapshot
 from outside_data import unpublished_file
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.plan import Plan
@@ -107,7 +109,7 @@ def test_only_opensearch_keeps_data_on_the_local_disks_of_a_class():
 def test_a_class_that_is_not_offered_works_with_a_warning():
     evaluation = plan("aurora", "c6g.4xlarge").evaluate()
     assert evaluation.holds
-    assert "c6g.4xlarge, is not a known class of Amazon Aurora" in text_of(evaluation)
+    assert says(text_of(evaluation), snapshot("c6g.4xlarge, is not a known class of Amazon Aurora"))
     assert "unverified estimate" in " ".join(evaluation.to_know)
 
 
@@ -178,8 +180,10 @@ def test_components_of_a_system_use_their_products_classes():
     )
     prices = {name: part.price for name, part in system.system.parts.items()}
     assert prices == pytest.approx({"web": 1, "sessions": 0.45 * 1918, "events": 1840, "db": 1883}, rel=0.01)
-    assert "Amazon MSK has no reserved nodes" in " ".join(system.notes)
-    assert "is not a known class" in " ".join(system.with_values({"queues.events.machine": "i4i.large"}).notes)
+    assert says(" ".join(system.notes), snapshot("Amazon MSK has no reserved nodes"))
+    assert says(
+        " ".join(system.with_values({"queues.events.machine": "i4i.large"}).notes), snapshot("is not a known class")
+    )
 
 
 @pytest.mark.parametrize("peak", [1, 2, 8])
@@ -219,12 +223,12 @@ def test_aurora_gets_a_larger_writer():
     aurora = plan("aurora", "db.r6g.2xlarge", rate=20_000, reads=0.4, objects=2e9, size="500 B", alpha=0.7)
     evaluation = aurora.with_values({"targets.tolerate": "zone"}).evaluate()
     assert evaluation.fix.change["cluster.machine"] == "db.r6g.4xlarge"
-    assert "the writer handles every write" in text_of(evaluation)
+    assert says(text_of(evaluation), snapshot("the writer handles every write"))
 
 
 def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     evaluation = plan("rds", "m6g.xlarge", rate=1500, peak=3, objects=2e8, disk="400 GB", iops=12_000).evaluate()
-    assert "link of 6,000 IOPS, not the volume of 12,000" in text_of(evaluation)
+    assert says(text_of(evaluation), snapshot("link of {} IOPS, not the volume of {}"), "6,000", "12,000")
     node = evaluation.fix.model.design.node
     assert node.on_volume
     assert node.machine.offered
@@ -246,8 +250,8 @@ def test_local_disks_are_not_limited_by_the_old_volume_and_state_their_tradeoff(
     assert local.iops_limits == (local.machine.read_iops, local.machine.write_iops)
     (option,) = (option for option in database.evaluate().options if option.disruption == "redesign")
     assert option.change["cluster.iops"] is None
-    assert "a stopped machine loses the data" in option.tradeoffs[0]
-    assert "a stopped machine loses the data" in database.optimize(machine=["i4i.*"]).tradeoffs[0]
+    assert says(option.tradeoffs[0], snapshot("a stopped machine loses the data"))
+    assert says(database.optimize(machine=["i4i.*"]).tradeoffs[0], snapshot("a stopped machine loses the data"))
 
 
 def test_no_search_goes_below_the_vendors_minimum():
@@ -256,7 +260,7 @@ def test_no_search_goes_below_the_vendors_minimum():
     assert min(design.node.usable_memory for design in designs) > 8e9
     choices = cassandra.with_values({"explore.machine": ["c6g.large", "m6g.large"]})
     assert choices.optimize().change["cluster.machine"] == "c6g.large"
-    assert "c6g.large is below the advised minimum" in " ".join(choices.notes)
+    assert says(" ".join(choices.notes), snapshot("c6g.large is below the advised minimum"))
 
 
 def test_a_pattern_for_every_family_skips_burstable_machines_and_estimated_prices():

@@ -4,6 +4,7 @@ import pickle
 from dataclasses import replace
 
 import pytest
+from inline_snapshot import snapshot
 
 from scalemodel.plan import Plan
 from scalemodel.plan.report.first_page import summary
@@ -32,7 +33,9 @@ def test_a_summary_has_the_warnings_and_one_line_whatever_the_notes_say():
     ]
     last_line = "Not checked: network (set cluster.network). Assumed: uniform keys (set workload.alpha), hit ratio."
     assert summary_texts(notes) == ["A warning.", last_line]
-    assert summary_texts(notes, with_keys=False)[-1] == "Not checked: network. Assumed: uniform keys, hit ratio."
+    assert summary_texts(notes, with_keys=False)[-1] == snapshot(
+        "Not checked: network. Assumed: uniform keys, hit ratio."
+    )
 
 
 def test_public_notes_are_strings():
