@@ -24,7 +24,17 @@ from scalemodel.sweep import sweep
 
 RELEASES = [
     Path(__file__).parent / commit
-    for commit in ("e893b32", "8dd3e1c", "22a28420", "d38f9f88", "bb086687", "80568f56", "e6d36b37", "5863d554")
+    for commit in (
+        "e893b32",
+        "8dd3e1c",
+        "22a28420",
+        "d38f9f88",
+        "bb086687",
+        "80568f56",
+        "e6d36b37",
+        "5863d554",
+        "da2592de",
+    )
 ]
 """Folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""
 

@@ -180,6 +180,14 @@ def test_observed_series_are_read_as_they_were_meant(release):
         assert samples["cpu"].min() <= calibration.of("cpu").observed <= samples["cpu"].max()
 
 
+@releases_with("topics.toml")
+def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
+    plan = read_plan("topics.toml")
+    assert (plan.value("placement.topics"), plan.value("placement.partitions")) == (4, 48)
+    assert plan.design != plan.with_values({"placement.topics": 1}).design
+    assert read_plan("resized_cache.toml").value("cache.bytes") == 26 * GB
+
+
 @releases_with("stretched.toml")
 def test_rf_is_read_as_the_total_that_it_was_meant_to_be(release):
     plan = read_plan("stretched.toml")
