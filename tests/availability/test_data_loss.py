@@ -326,6 +326,7 @@ def test_the_sets_of_a_placement_lie_within_their_bounds():
         assert sampled.to_frame().probability_of_as_much.iloc[0] == pytest.approx(sampled.probability)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("failed", [4, 8])
 def test_too_many_failures_to_try_are_sampled_within_bounds(monkeypatch, failed):
     placement = Copysets(21, scatter_width=6, seed=1)

@@ -7,7 +7,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import availability as reference
-from repyability import FaultTree
 
 from scalemodel.availability import (
     Dependency,
@@ -39,13 +38,15 @@ def nodes_of(topology: Topology) -> list[Node]:
     return [Node(name) for name in topology]
 
 
-def its_tree(k: int, topology: Topology, node: float, domains: list[tuple[frozenset[str], float]]) -> FaultTree:
+def its_tree(k: int, topology: Topology, node: float, domains: list[tuple[frozenset[str], float]]):
     """RePyability's fault tree: fewer than k nodes up, each down by itself or with a domain."""
     gates: dict = {"top": ("vote", len(topology) - k + 1, [f"down {n}" for n in topology])}
     events = {f"node {n}": node for n in topology}
     for n in topology:
         causes = [f"domain {i}" for i, (members, _) in enumerate(domains) if n in members]
         gates[f"down {n}"] = ("or", [f"node {n}", *causes])
+    from repyability import FaultTree  # takes seconds, which every worker would spend
+
     return FaultTree(gates, events | {f"domain {i}": p for i, (_, p) in enumerate(domains)})
 
 

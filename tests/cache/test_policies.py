@@ -166,6 +166,7 @@ def trace(request):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["zipf-objects", "churn-bytes", "twitter-bytes"])
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_misses_match_libcachesim(trace, by):
     whole = trace.objects if by == "objects" else trace.footprint_bytes

@@ -219,6 +219,7 @@ def simulated(cluster, law, read_fraction, rate, seed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize(
     ("workload", "options"),
     [

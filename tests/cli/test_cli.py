@@ -12,12 +12,13 @@ import pytest
 from click.testing import CliRunner
 from inline_snapshot import snapshot
 from outside_data import dataset
-from paths import ROOT
+from paths import ROOT, TEST_PLANS
+from shared_plans import evaluation_of
 from wording import says, starts_with
 
 from scalemodel.cli import main
 
-EXAMPLE = ROOT / "data" / "designs" / "session_store.toml"
+EXAMPLE = TEST_PLANS / "sessions.toml"
 
 
 def run(*arguments, **more):
@@ -78,7 +79,7 @@ def test_output_works_on_a_code_page_without_check_marks():
 @pytest.mark.slow
 def test_wide_tables_wrap_at_80_columns():
     """Six columns of figures, on a terminal of 80 columns; none is lost."""
-    shown = run("evaluate", EXAMPLE).output
+    shown = str(evaluation_of(ROOT / "data" / "designs" / "session_store.toml"))
     assert max(map(len, shown.splitlines())) <= 80
     for head in ("requests/s", "read p99", "write p99", "busiest node", "availability per key", "fullest disk"):
         assert re.search(rf"^[ ✓].*{head}", shown, re.MULTILINE), head
@@ -287,12 +288,12 @@ def test_evaluate_prints_the_summary_and_its_json():
     result = run("evaluate", EXAMPLE)
     assert result.exit_code == 0, result.output
     assert "Session store" in result.output
-    assert re.search(r"^> 66 nodes ", result.output, re.MULTILINE)
+    assert re.search(r"^> 6 nodes ", result.output, re.MULTILINE)
     assert "hottest key load" in run("evaluate", "--all", EXAMPLE).output
     (design,) = json.loads(run("evaluate", "--json", EXAMPLE).stdout)
     values = {number["name"]: number["value"] for number in design["numbers"]}
-    assert values["nodes"] == 24
-    assert values["peak request rate"] == pytest.approx(88_000)
+    assert values["nodes"] == 3
+    assert values["peak request rate"] == pytest.approx(9_600)
 
 
 @pytest.mark.slow
@@ -301,13 +302,13 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     assert broken.exit_code == 1
     assert says(broken.output, snapshot("Missed target: busiest node ≤ {} utilised. Result: {} (peak)"), "70%", "72%")
     kept = tmp_path / "kept.toml"
-    kept.write_text(EXAMPLE.read_text(encoding="utf-8").replace("nodes = 24", "nodes = 48"), encoding="utf-8")
+    kept.write_text(EXAMPLE.read_text(encoding="utf-8").replace("nodes = 3", "nodes = 6"), encoding="utf-8")
     assert run("check", kept).exit_code == 0
     assert run("check", EXAMPLE, kept).exit_code == 1
     marked = run("check", EXAMPLE, kept, "--output-format", "github")
     assert marked.exit_code == 1
     assert re.fullmatch(
-        r"::error file=(.*/)?data/designs/session_store.toml,line=\d+,title=Capacity plan::Fails .*",
+        r"::error file=(.*/)?tests/data/sessions.toml,line=\d+,title=Capacity plan::Fails .*",
         marked.output.splitlines()[0],
     )
     assert re.fullmatch(r"::warning file=.*[0-9]%25 .*", marked.output.splitlines()[1])
@@ -335,19 +336,17 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
 def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())
-    assert re.match(
-        r"Sized for the next 12 months\. .*: 66 nodes, 3 replicas, consistency LOCAL_QUORUM, i4i\.xlarge", told
-    )
-    assert re.search(r"^now +\S.* 24 ", designs, re.M)
+    assert re.match(r"Sized for the next 12 months\. .*: 6 nodes, 3 replicas, consistency LOCAL_QUORUM", told)
+    assert re.search(r"^now +\S.* 3 ", designs, re.M)
     assert says(told, snapshot("the busiest node exceeds {} utilisation"), "70%")
     best = json.loads(run("optimize", "--json", EXAMPLE).stdout)
     assert best["holds"]
-    assert "66 nodes of i4i.xlarge, 3 replicas, LOCAL_QUORUM" in best["title"]
-    assert best["now"]["nodes"] == 24
+    assert "6 nodes, 3 replicas, LOCAL_QUORUM" in best["title"]
+    assert best["now"]["nodes"] == 3
     assert says(best["now"]["broken"], snapshot("the busiest node exceeds {} utilisation"), "70%")
     front = json.loads(run("pareto", "--json", "--objectives", "cost,stale_reads", EXAMPLE).stdout)
     assert len(front["designs"]) > 1
-    assert front["now"]["nodes"] == 24
+    assert front["now"]["nodes"] == 3
     assert "(got 'coast')" in refusal("pareto", "--objectives", "coast,nodes", EXAMPLE)
     page = tmp_path / "plan.html"
     assert run("report", EXAMPLE, "-o", page).exit_code == 0
@@ -362,6 +361,7 @@ def test_the_exit_status_reaches_the_shell(tmp_path):
     assert result.stderr == f"scalemodel: No such file or directory: {tmp_path / 'no.txt'}\n"
 
 
+@pytest.mark.slow
 def test_real_keys_are_even_and_real_requests_are_not():
     path = dataset("twitter_cluster52")
     result = run("balance", "--nodes", 10, "--vnodes", 256, "--keys", path, "--json")

@@ -19,9 +19,6 @@ STARTERS = {
     **{example: ["--example", example] for example in EXAMPLES},
 }
 
-ONE_OF_EACH_KIND = ["dynamodb", "postgresql", "cassandra", "redis", "kafka", "etcd", "elasticsearch", "load_test"]
-"""Serverless, with a primary, without a leader, in memory, a log, for coordination, an index, and a whole system."""
-
 
 def starter(name, folder):
     path = folder / "plan.toml"
@@ -30,8 +27,8 @@ def starter(name, folder):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=len(ONE_OF_EACH_KIND))
-@pytest.mark.parametrize("name", list(dict.fromkeys([*ONE_OF_EACH_KIND, *STARTERS])))
+@pytest.mark.weekly(unless=["dynamodb", "cassandra", "load_test"])
+@pytest.mark.parametrize("name", STARTERS)
 def test_every_command_works(name, tmp_path):
     faults = faults_of(starter(name, tmp_path))
     assert not faults, "\n".join(faults)

@@ -14,6 +14,7 @@ def one_line(answer):
     return " ".join(str(answer).split())
 
 
+@pytest.mark.slow
 def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_counts():
     evaluation = Plan.of(
         system="kafka",
@@ -86,6 +87,7 @@ def test_an_overload_leads_a_verdict_before_a_missed_availability():
     assert says(evaluation.finding, snapshot("the busiest node reaches its {} limit"), "70%")
 
 
+@pytest.mark.slow
 def test_an_endless_recovery_leads_a_verdict_before_a_narrow_miss():
     evaluation = Plan.of(
         **BUSY_RING,

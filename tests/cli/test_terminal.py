@@ -121,6 +121,7 @@ def test_a_missed_target_of_the_whole_plan_has_its_own_line():
     assert "FAIL: 1 plan-wide target missed." in text
 
 
+@pytest.mark.slow
 def test_many_events_leave_the_rows_that_miss():
     events = {f"Event {number}": 1 + number / 100 for number in range(30)} | {"Sale": 25}
     evaluation = small_plan(workload={"rate": 100}, events=events).evaluate()

@@ -73,6 +73,7 @@ def test_the_small_table_is_part_of_the_full_matrix():
             assert trips.between(row.src, row.dst) == pytest.approx(row.rtt_ms * ms, abs=0.5e-6)
 
 
+@pytest.mark.slow
 def test_replica_placement_over_the_full_matrix(monkeypatch):
     full = pd.read_csv(unpublished_file("latency/cloud_rtt.csv"))
     trips = RoundTrips.from_frame(full[(full.stat == "avg") & (full.date == "2019-08")])  # 20 places

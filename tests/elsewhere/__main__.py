@@ -10,8 +10,8 @@ here and fails on somebody else's fresh clone. In this mode it fails here:
 - unstable sorts and partitions leave equal elements in another order (`free_choices.py`);
 - a number in a table is shown as its neighbour is, if that gives another text (`displayed_bits.py`).
 
-The seed is random by default, and is printed so that a failure can be repeated. ``--all`` adds the slow and the
-weekly tests. ``LAST_BITS=4`` moves results further than real machines do.
+The seed is random by default, and is printed so that a failure can be repeated. ``--all`` adds the tests of plans,
+and the slow and the weekly tests. ``LAST_BITS=4`` moves results further than real machines do.
 """
 
 import os
@@ -29,30 +29,18 @@ ROOT = HERE.parent.parent
 
 ALL_CORES = ("-n", "logical", "--maxprocesses", "8")
 
-NOT_NUMERIC = {
-    "compatibility",
-    "elsewhere",
-    "exporters",
-    "infrastructure",
-    "lab",
-    "placement",
-    "bad_input",
-    "cli",
-    "lessons",
-    "manual",
-    "project",
-    "utilities",
-}
-"""Folders whose tests compare names, texts, hashes, tables and counts, or depend on real servers."""
+MODELS = "availability cache capacity consensus latency measured quorum replication resilience services workload"
+PLANS = "cluster invariants plan planner stores sweeps"
+"""The other folders of tests compare names, texts, hashes and counts, or depend on real servers."""
 
 STORED_SWEEPS = "tests/compatibility/test_stored_data.py::test_sweeps_open_and_are_finished"
 """Their manifests hold numbers that another processor computed. Named by their id, they run in any tier."""
 
 
-def numeric_paths() -> list[str]:
+def numeric_paths(*, with_plans: bool) -> list[str]:
     """Return the tests whose results can depend on the processor, and the notebooks."""
-    folders = {path.parent for path in ROOT.glob("tests/*/test_*.py") if path.parent.name not in NOT_NUMERIC}
-    return [*sorted(map(str, folders)), STORED_SWEEPS, "notebooks"]
+    folders = f"{MODELS} {PLANS}" if with_plans else MODELS
+    return [*(f"tests/{folder}" for folder in folders.split()), STORED_SWEEPS, "notebooks"]
 
 
 def moved_libm(folder: Path, seed: str) -> str:
@@ -90,7 +78,8 @@ def main() -> int:
             "PYTHONPATH": f"{folder}{os.pathsep}{HERE}",
             "NUMBA_CACHE_DIR": str(kernels),
         }
-        command = [sys.executable, "-m", "pytest", *flags, *(arguments or [*ALL_CORES, "--nbval", *numeric_paths()])]
+        paths = numeric_paths(with_plans=bool(flags))
+        command = [sys.executable, "-m", "pytest", *flags, *(arguments or [*ALL_CORES, "--nbval", *paths])]
         failed = subprocess.run(command, cwd=ROOT, env=os.environ | surroundings)
     print(again)
     return failed.returncode

@@ -74,7 +74,7 @@ def test_requests_that_fail_outside_the_targets_are_reported():
     assert "one node down" in answer.verdict
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [alone, within])
 def test_an_event_can_make_its_failure_binding(kind):
     """With a zone down, the busiest node is at 109% of its capacity in the event, and at 80% at peak."""
@@ -90,6 +90,7 @@ def test_an_event_can_make_its_failure_binding(kind):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [alone, within])
 def test_the_verdict_reports_that_a_plan_has_no_targets(kind):
     answer = kind().evaluate()
@@ -99,6 +100,7 @@ def test_the_verdict_reports_that_a_plan_has_no_targets(kind):
     assert kind(targets={"tolerate": "node"}).evaluate().has_targets
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [alone, within])
 def test_the_fix_for_a_growing_plan_covers_one_year(kind):
     tables = {"rate": 30_000, "targets": TARGETS}
@@ -108,6 +110,7 @@ def test_the_fix_for_a_growing_plan_covers_one_year(kind):
     assert growing.fix.change == later.fix.change
 
 
+@pytest.mark.slow
 def test_the_headroom_ends_where_retries_prevent_recovery():
     """The nodes serve 12,000 requests/s. With 3 attempts, they do not recover from a third of that."""
     plan = Plan.of(

@@ -72,6 +72,7 @@ def test_writing_a_defaults_own_value_changes_no_figure(name, tmp_path):
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=12)
 @pytest.mark.parametrize("name", PLANS)
 def test_a_further_risk_never_raises_availability(name, tmp_path):
     plan = plan_named(name, tmp_path)
@@ -89,6 +90,7 @@ def nines_of(plan):
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=12)
 @pytest.mark.parametrize("name", CLUSTERS)
 def test_all_keys_are_never_more_available_than_one(name, tmp_path):
     plan = plan_named(name, tmp_path)
@@ -128,6 +130,7 @@ def test_only_the_downtime_that_is_not_stated_remains_a_guess():
     assert "(risks.down.zone)" in str(evaluation)
 
 
+@pytest.mark.slow
 def test_an_answer_states_the_downtimes_that_it_assumes():
     plan = cluster(**{"cluster.regions": ["us-east-1", "us-west-2"]})
     reasons = " ".join(plan.replicas_and_zones().reasons)

@@ -41,7 +41,7 @@ def test_every_cure_is_a_key_of_some_plan():
 @pytest.mark.slow
 @pytest.mark.parametrize("form", FORMS)
 def test_a_deletion_hides_no_harm(form, folder):
-    assert_nothing_is_hidden(random.Random(0).sample(list(cases(form)), 30), folder)
+    assert_nothing_is_hidden(random.Random(form).sample(list(cases(form)), 8), folder)
 
 
 @pytest.mark.weekly

@@ -111,6 +111,7 @@ capacity = 5_000
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("text", [INDEX, INDEX_IN_SYSTEM], ids=["cluster", "system"])
 def test_more_replicas_do_not_reindex(text, tmp_path):
     base = tmp_path / "base.toml"
@@ -311,6 +312,7 @@ def test_retries_cover_the_p99_of_an_election():
     assert 1.8 < plan.failover().retry_seconds < 2.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("target", "start"), [("80%", "Replace a failed node"), ("100%", "The other nodes can absorb")]
 )
@@ -321,12 +323,14 @@ def test_absorbing_a_node_respects_the_disk_target(target, start):
     assert plan.moving_data().decision.startswith(start)
 
 
+@pytest.mark.slow
 def test_the_mean_disk_usage_allows_for_the_fill_limit():
     answer = Plan.of(system="kafka", workload={"rate": 1000}, cluster={"nodes": 6, "zones": 3, "vcpu": 4}).moving_data()
     assert answer.disks_may_fill == pytest.approx(0.8 / 2)
     assert starts_with(answer.decision, snapshot("Mean disk usage must stay below {}"), "40%")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lead_months", [0, 3])
 def test_disks_that_fill_first_get_an_alert_in_bytes(lead_months):
     """The limit is 80% of 2.5 TB, which is 1.25 times today's data."""

@@ -18,13 +18,15 @@ def assert_harms_stay(combinations, count):
     assert [names for names, passes in results.items() if passes] == []
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["mongodb", "kafka", "rds"])
 @pytest.mark.parametrize("store", STORES)
 def test_a_harm_stays_beside_a_fact(store, tmp_path):
     assert_harms_stay(outcomes(store, "cluster", tmp_path), 20)
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cassandra-system", "postgresql-base", "redis-base"])
 @pytest.mark.parametrize("judge", ["system", "base"])
 @pytest.mark.parametrize("store", ["cassandra", "postgresql", "redis", "elasticsearch"])
 def test_a_harm_stays_in_a_system_and_in_a_review(store, judge, tmp_path):

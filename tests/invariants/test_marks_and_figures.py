@@ -65,8 +65,8 @@ def random_system(rng):
     return lambda limit: SystemPlan.of({"requests": {"get": request | with_units({target: limit})}, **components})
 
 
-@pytest.mark.weekly(after=12)
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(after=6)
 @pytest.mark.parametrize("kind", [random_cluster, random_system])
 @pytest.mark.parametrize("seed", range(30))
 def test_each_mark_says_whether_its_figure_is_within_the_limit(kind, seed):
@@ -119,6 +119,7 @@ def test_a_system_resolves_a_median_far_below_the_tail():
     assert next(check.value for check in checks if check.target.metric.name == "p50") == pytest.approx(0.001, rel=0.02)
 
 
+@pytest.mark.slow
 def test_long_pauses_fail_a_short_target(tmp_path):
     path = tmp_path / "pauses.toml"
     path.write_text(PAUSES, encoding="utf-8")

@@ -118,6 +118,7 @@ def test_more_partitions_of_a_log_are_not_a_repartitioning():
     assert "the data must be repartitioned" not in option.tradeoffs
 
 
+@pytest.mark.slow
 def test_a_search_states_the_tradeoff_that_evaluate_states():
     plan = Plan.of(
         system="cassandra",

@@ -63,6 +63,7 @@ def test_a_system_beyond_a_limit_is_refused(services, message):
         system(services)
 
 
+@pytest.mark.slow
 def test_a_system_at_the_limits_is_computed():
     assert SystemState(system(chain(100))).response("r").quantile(0.5) == pytest.approx(0.1, rel=0.02)
     parallel = SystemState(system({"s0": service([["s1"] * 200]), "s1": service(nodes=300)}))

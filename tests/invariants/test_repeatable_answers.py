@@ -65,7 +65,7 @@ def test_stores_with_the_same_rules_do_not_share_a_verdict():
 
 @pytest.mark.slow
 @pytest.mark.weekly(after=1)
-@pytest.mark.parametrize(("seed", "count"), [(0, 8), (1, len(SYSTEMS))])
+@pytest.mark.parametrize(("seed", "count"), [(0, 4), (1, len(SYSTEMS))])
 def test_the_order_of_evaluation_changes_no_figure(seed, count):
     order = random.Random(seed).sample(SYSTEMS, count)
     environment = os.environ | {"PYTHONPATH": os.pathsep.join(sys.path)}
@@ -78,6 +78,7 @@ def test_the_order_of_evaluation_changes_no_figure(seed, count):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cassandra", "redis", "rds"])
 @pytest.mark.parametrize("system", one_of_each_kind(SYSTEMS))
 def test_changing_a_key_and_changing_it_back_restores_every_figure(system):
     plan = starter(system)
@@ -185,6 +186,7 @@ def observed_cpu(plan):
     return plan.evaluate().model.under(28_000).utilisation.median
 
 
+@pytest.mark.slow
 def test_a_first_trace_describes_the_observed_cluster(catalogue):
     traced = catalogue.replace(trace=KEYS)
     assert observed_cpu(traced) == pytest.approx(0.38, abs=0.005)

@@ -30,19 +30,21 @@ def test_the_corpus_has_a_plan_for_every_store():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("path", CORPUS_SAMPLE, ids=lambda path: path.stem)
 def test_a_plan_of_the_corpus(path):
     assert list(violations(path)) == []
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("seed", [1, 7])
 def test_a_typical_random_plan(seed, tmp_path):
     path = write_typical_plan(seed, tmp_path)
     assert list(violations(path)) == [], path.read_text(encoding="utf-8")
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", UNUSUAL_SEEDS, ids=lambda seed: f"{seed}-{KINDS[seed]}")
 def test_an_unusual_random_plan(seed, tmp_path):
     path = write_unusual_plan(seed, tmp_path)

@@ -23,7 +23,7 @@ def assert_is_sufficient(plan, change):
     assert changed.evaluate().holds
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "keys", [{}, {"system": "cockroachdb"}, {"system": "mongodb"}, {"machine": "t3.micro"}, {"price": 100}], ids=str
 )
@@ -39,6 +39,7 @@ def test_an_undersized_cluster_that_passes_needs_no_change():
     assert undersized(rate=500).evaluate().recommended.change == {}
 
 
+@pytest.mark.slow
 def test_a_plan_that_allows_only_its_own_machine_gets_nodes():
     plan = undersized().with_values({"explore.machine": ["c6i.large"]})
     assert set(plan.evaluate().recommended.change) == {"cluster.nodes"}

@@ -48,6 +48,7 @@ def worst_of(profiles):
 
 
 @pytest.mark.slow(after=6)
+@pytest.mark.weekly(after=20)
 @pytest.mark.parametrize("seed", range(60))
 def test_no_single_failure_is_worse_than_the_reported_one(seed):
     plan = random_plan(seed)

@@ -85,6 +85,7 @@ def test_rules_that_were_measured_name_the_server_that_was():
     assert named <= set(made)
 
 
+@pytest.mark.slow
 def test_the_page_on_accuracy_has_what_was_measured():
     text = page.PAGE.read_text(encoding="utf-8")
     assert [section for section in page.generated_sections() if section not in text] == [], "run `python -m lab.page`"

@@ -86,6 +86,7 @@ def test_idle_time_between_runs_is_excluded(tmp_path):
     assert found.to_toml().startswith("# from 120 requests in 12 s\n# 2 runs: the idle time between them (60 min)")
 
 
+@pytest.mark.slow
 def test_low_traffic_at_night_is_not_a_pause(tmp_path):
     """Twenty times as many requests come by day as by night, in which a minute may pass without one."""
     drawn = np.random.default_rng(5)

@@ -62,6 +62,7 @@ def test_every_format_is_generated():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=len(LOGS))
 @pytest.mark.parametrize(("writer", "seed", "kind"), list(cases(LOGS, COURSES, seeds=4, per_writer=3)))
 def test_the_plan_of_a_log_has_its_percentiles(tmp_path, writer, seed, kind):
     test = simulated_test(seed, *kind)

@@ -205,6 +205,7 @@ HEADER_LINES = {"run.jtl": 1, "german.csv": 1, "simulation.log": 2, "hdr": 2, "r
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=14)
 @pytest.mark.parametrize("name", LOGS)
 @pytest.mark.parametrize("seed", range(4))
 def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):

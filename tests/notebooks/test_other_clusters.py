@@ -44,8 +44,8 @@ def notebook_cases():
     """Yield each notebook with its plans, and whether its sliders move."""
     for number, path in enumerate(PLANNERS):
         first, *others = SYSTEMS if "whole_system" in path.name else PLANS + OTHER_STORES
-        for plan in (first, others[number % len(others)]):
-            yield pytest.param(path, plan, False, id=f"{path.stem}-{plan.stem}", marks=pytest.mark.slow)
+        other = others[number % len(others)]  # nbval runs a plan like the first
+        yield pytest.param(path, other, False, id=f"{path.stem}-{other.stem}", marks=pytest.mark.slow)
         for plan in (first, *others):
             yield pytest.param(path, plan, True, id=f"{path.stem}-{plan.stem}-sliders", marks=pytest.mark.weekly)
 
@@ -148,7 +148,7 @@ def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp
         said = answer.text if isinstance(answer, Answer) else "\n".join([answer.decision, *answer.reasons])
         assert not UNKNOWN.search(said), said
         question = next((each for each in QUESTIONS.values() if each.notebook == path.stem), None)
-        if question and plan in (PLANS[0], SYSTEMS[0]):  # one plan shows that the cell passes on its parameters
+        if question and (plan in (PLANS[0], SYSTEMS[0]) or not moves_sliders):  # the cell passes on its parameters
             options = {option: names[option] for option in question.options}
             assert answer.to_dict() == read_plan(plan).ask(question.name, **options).to_dict()
         lesson = None

@@ -140,7 +140,7 @@ def test_the_peak_by_chance_is_that_of_balls_in_bins(keys, nodes):
     assert low < exact < high
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("replicas", [1, 3])
 @pytest.mark.parametrize("alpha", [0.0, 0.9, 1.4])
 def test_the_spread_by_chance_is_the_noise_floor(alpha, replicas):

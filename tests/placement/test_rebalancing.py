@@ -51,6 +51,7 @@ def test_a_change_of_order_within_the_set_moves_nothing():
     assert movement(both, other, 2).moved == 0
 
 
+@pytest.mark.slow
 def test_sampled_replica_movement_agrees_with_exact():
     rendezvous = Rendezvous(5)
     sampled = movement(rendezvous, rendezvous.remove("n2"), 2)

@@ -48,7 +48,7 @@ def plan_with(history, trace, nodes):
     )
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(16))
 @pytest.mark.weekly(after=6)
 def test_in_memory_equals_from_a_file(tmp_path, seed):

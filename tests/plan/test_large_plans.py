@@ -43,6 +43,7 @@ def test_a_note_tries_every_size_of_a_small_cluster_and_few_of_a_large_one():
     assert sizes_for_note(design, 9_999, precision=0.1) == []
 
 
+@pytest.mark.slow
 def test_a_small_cache_bounds_the_memory_and_changes_no_result():
     with patch.object(SHARED_MEMORY, "max_bytes", 100_000):
         fewest = cluster(90, alpha=0.8123).fewest_nodes()  # no other test has cached these keys

@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 import pytest
-from paths import ROOT
+from paths import ROOT, TEST_PLANS
 from shared_plans import shared_plan
 
 import scalemodel as sm
@@ -55,7 +55,8 @@ def test_an_unknown_or_ambiguous_key_is_refused(plan, name, said):
 
 
 @pytest.mark.slow
-def test_older_functions_take_a_plan(plan):
+def test_older_functions_take_a_plan():
+    plan = shared_plan(TEST_PLANS / "sessions.toml")
     assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
     assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
     assert optimize(plan).title == plan.optimize().title
@@ -82,6 +83,7 @@ def test_uncertain_inputs_are_optimised_over_scenarios(plan):
     assert "of 512 scenarios" in uncertain.optimize().title
 
 
+@pytest.mark.slow
 def test_the_advised_change_can_be_applied(plan):
     assert not plan.evaluate().holds
     assert plan.replace(**plan.evaluate().change.change).evaluate().holds

@@ -5,8 +5,9 @@ import typing
 
 import pandas as pd
 import pytest
+from answer_length import assert_short
 from paths import ROOT, TEST_PLANS
-from shared_plans import shared_plan
+from shared_plans import evaluation_of, shared_plan
 
 from scalemodel.plan import Plan
 from scalemodel.plan.questions import QUESTIONS
@@ -64,7 +65,9 @@ def assert_figures_are_attributes(answer, skipped=()):
 @pytest.mark.slow(after=2)
 @pytest.mark.parametrize("method", [question.method for question in QUESTIONS.values()])
 def test_every_number_of_an_answer_is_an_attribute_of_the_declared_type(method):
-    answer = getattr(shared_plan(NOTEBOOKS / f"{PLAN_BY_QUESTION.get(method, 'profiles')}.toml"), method)()
+    path = NOTEBOOKS / f"{PLAN_BY_QUESTION.get(method, 'profiles')}.toml"
+    answer = getattr(shared_plan(path), method)()
+    assert_short(answer, evaluation_of(path))
     assert type(answer).__name__ == getattr(Plan, method).__annotations__["return"]
     assert_figures_are_attributes(answer, OWN_MEANING.get(method, ()))
     if method != "forecast":

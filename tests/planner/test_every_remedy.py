@@ -161,7 +161,8 @@ def is_matched(named, options):
     )
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize("seed", range(9))
 def test_the_verdict_lists_each_named_change_or_one_that_ranks_higher(seed):
     plan = slow_reads(seed)

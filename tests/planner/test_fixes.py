@@ -79,6 +79,7 @@ def test_elasticsearch_grows_by_one_node():
     assert fix_of(plan) == {"cluster.nodes": 3}
 
 
+@pytest.mark.slow
 def test_replicas_by_region_grow_in_each_region():
     """LOCAL_QUORUM of 2 is 2. QUORUM would pass as well, but would serve nothing with a region down."""
     nodes = regions({"east": 12, "west": 12}, 10_000, ("east", "west", 0.015))
@@ -133,6 +134,7 @@ def test_one_side_of_the_consistency_keeps_its_default():
     assert fix_of(plan) == {"cluster.nodes": 3}
 
 
+@pytest.mark.slow
 def test_an_imported_cluster_gets_more_nodes(tmp_path):
     """36,000 quorum reads x 2 on 6 nodes are 12,000 each, of 10,000."""
     rows = [

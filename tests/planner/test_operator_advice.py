@@ -99,7 +99,7 @@ def test_a_pair_in_one_zone_gets_a_second_zone_and_no_more_nodes(system):
     assert plan.evaluate().recommended.change == {"cluster.zones": 2}
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("stated_zones", [{}, {"zones": 1}])
 @pytest.mark.parametrize(("system", "nodes"), [("postgresql", 2), ("redis-sentinel", 3), ("mongodb", 3)])
 def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zones(system, nodes, stated_zones):

@@ -64,6 +64,7 @@ def slow_volumes(**tables):
 # ---------------------------------------------------------------- the rule
 
 
+@pytest.mark.slow
 def test_a_hot_key_cache_is_preferred_to_nodes_that_pass_only_by_luck():
     cache, nodes = checked_options(orders())
     assert cache.change == {"cache.objects": 10, "cache.policy": "lfu"}
@@ -349,6 +350,7 @@ def test_a_store_has_the_same_options_alone_and_in_a_system():
         assert whole.cost == pytest.approx(own.cost + 2_500)
 
 
+@pytest.mark.slow
 def test_the_brokers_of_a_queue_get_larger_volumes_instead_of_more_brokers():
     """2 MB/s for 7 days are 1,210 GB on each broker. They may fill 80%: 1,512 GB, and a tenth more is 1,663 GB."""
     queue = {"system": "kafka", "partitions": 12, "message": "1 kB", "retention": "7 days", "consumer": "worker"}
@@ -364,6 +366,7 @@ def test_the_brokers_of_a_queue_get_larger_volumes_instead_of_more_brokers():
     assert nodes.change == {"queues.events.nodes": 6}
 
 
+@pytest.mark.slow
 def test_python_json_terminal_and_notebook_show_the_same_options():
     answer = orders().evaluate()
     data = json.loads(json.dumps(answer.to_dict()))
@@ -420,6 +423,7 @@ def test_the_verdict_and_the_headroom_start_no_search():
     assert "search" not in vars(answer)
 
 
+@pytest.mark.slow
 def test_a_command_chooses_its_moves():
     assert find_options(slow_volumes(), MoveChoice(frozenset())) == []
     assert {option.disruption for option in find_options(slow_volumes(), RESIZES)} == {"resize"}

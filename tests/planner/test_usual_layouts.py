@@ -13,6 +13,7 @@ def plan_of(system, cluster, **keys):
     return Plan.of(system=system, workload=workload, cluster={"capacity": 20_000} | cluster).replace(**keys)
 
 
+@pytest.mark.slow(after=3)
 @pytest.mark.parametrize(
     ("system", "cluster", "keys", "change"),
     [
@@ -97,6 +98,7 @@ def test_each_row_has_the_downtime_of_the_plan_with_its_replicas(system, nodes, 
         assert rows[count] == pytest.approx(1 - plan.replace(**{key: count}).evaluate().availability)
 
 
+@pytest.mark.slow
 def test_the_leader_moves_to_the_region_with_the_majority():
     plan = plan_of("etcd", {"regions": {"us-west-2": 3, "us-east-1": 4}})
     assert plan.leader_placement().region == "us-east-1"

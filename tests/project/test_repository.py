@@ -236,15 +236,15 @@ def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
     """With only the installed package: notebooks for a plan, one edit of the plan, and a new answer."""
     zipfile.ZipFile(wheel).extractall(tmp_path / "site")
     run = {"cwd": tmp_path, "env": os.environ | {"PYTHONPATH": str(tmp_path / "site")}, "text": True}
-    plan = (TEST_PLANS / "orders.toml").read_text(encoding="utf-8")
-    start = "from scalemodel.cli import main; main()"
+    plan = (TEST_PLANS / "sessions.toml").read_text(encoding="utf-8")
+    start = "from scalemodel.cli import main; main(standalone_mode=False)"
     asked = Path("asked", "07_quorum_systems.ipynb")
     store = f"from pathlib import Path; from scalemodel.plan.report.notebooks import store; store(Path({str(asked)!r}))"
     answers = []
-    for text in (plan, plan.replace("nodes = 24", "nodes = 12")):
+    for text in (plan, plan.replace("nodes = 3", "nodes = 12")):
         (tmp_path / "orders.toml").write_text(text, encoding="utf-8")
-        subprocess.run([sys.executable, "-c", start, "notebook", "orders.toml", "--to", "asked"], check=True, **run)
-        subprocess.run([sys.executable, "-c", store], check=True, **run)
+        arguments = ["notebook", "orders.toml", "07", "--to", "asked"]
+        subprocess.run([sys.executable, "-c", f"{start}; {store}", *arguments], check=True, **run)
         book = json.loads((tmp_path / asked).read_text("utf-8"))
         shown = [output.get("data", {}) for cell in book["cells"] for output in cell.get("outputs", [])]
         _, full_answer, *_ = ("".join(data["text/markdown"]) for data in shown if "text/markdown" in data)

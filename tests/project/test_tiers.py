@@ -19,10 +19,14 @@ def test_slow(): pass
 @pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("seed", range(4))
 def test_seeds(seed): pass
+
+@pytest.mark.weekly(unless=["sql"])
+@pytest.mark.parametrize("store", ["mysql", "sql"])
+def test_stores(store): pass
 """
-UNMARKED = {"test_plain", "test_seeds[0]"}
+UNMARKED = {"test_plain", "test_seeds[0]", "test_stores[sql]"}
 SLOW = {"test_slow", "test_seeds[1]"}
-WEEKLY = {"test_seeds[2]", "test_seeds[3]"}
+WEEKLY = {"test_stores[mysql]", "test_seeds[2]", "test_seeds[3]"}
 
 WORKING_SUITE = """
 import subprocess
@@ -61,6 +65,13 @@ def test_the_arguments_select_the_tiers(pytester, arguments, expected):
     pytester.makepyfile(test_suite=SUITE)
     passed, _, _ = pytester.inline_run(*arguments, plugins=[tiers]).listoutcomes()
     assert {report.head_line for report in passed} == expected
+
+
+def test_a_mark_cannot_spare_a_case_that_is_gone(pytester):
+    pytester.makepyfile(test_suite=SUITE.replace('unless=["sql"]', 'unless=["redis"]'))
+    result = pytester.runpytest_inprocess(plugins=[tiers])
+    result.assert_outcomes(errors=1)
+    result.stdout.fnmatch_lines(["test_stores has no case 'redis'"])
 
 
 def run_with_budget(pytester, budget, *arguments):

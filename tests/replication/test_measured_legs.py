@@ -59,6 +59,7 @@ def test_the_t_visibility_of_many_samples(method):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=2)
 @each_measurement
 def test_a_store_shows_its_latency_and_staleness_with_intervals(leg):
     store = Replication(3, 1, 1, write=leg)

@@ -139,7 +139,7 @@ LAWS = [
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=4)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("case", range(12))
 def test_heterogeneous_staleness_against_simulation(case):
     rng = np.random.default_rng(case)

@@ -26,6 +26,7 @@ def told(*arguments):
     return CliRunner().invoke(main, ["simulate", *arguments], catch_exceptions=False)
 
 
+@pytest.mark.slow
 def test_model_and_simulation_agree_on_the_shop():
     answer = told(SHOP, "--duration", "200 s")
     assert answer.exit_code == 0

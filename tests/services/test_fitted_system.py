@@ -135,7 +135,8 @@ def test_a_cycle_is_broken_at_its_rarest_call(tmp_path):
 
 
 @pytest.mark.slow
-def test_a_sampled_trace_stands_for_several_requests(recorded, tmp_path):
+def test_a_sampled_trace_stands_for_several_requests(shop, tmp_path):
+    recorded = Recorder(shop, 300)
     full, sampled = recorded.jaeger(), recorded.jaeger()
     for trace in sampled["data"]:
         for each in trace["spans"]:

@@ -34,6 +34,7 @@ def test_minimum_sizing_also_shrinks_replicated_stores():
     assert best.holds
 
 
+@pytest.mark.slow
 def test_an_overloaded_store_is_not_taken_for_one_without_replicas():
     """2,500 quorum reads/s cost 5,000 operations; without a zone, 16 of 24 nodes do 4,000, and 22 of 33 do 5,500."""
     full = shop(nodes=24, capacity=250).with_values({"requests.GET /.rate": 2_500, "services.web.nodes": 12})

@@ -74,6 +74,7 @@ def test_the_hint_for_a_latency_target_speeds_up_a_call_with_its_own_latency():
     assert says(answer.verdict, snapshot("make db {} times as fast"), 2)  # the p99 is 4.6 times the mean
 
 
+@pytest.mark.slow
 def test_a_latency_that_a_pool_causes_gets_a_larger_pool_and_not_more_nodes():
     request = {"rate": 950, "service": "app", "calls": ["db"], "p99": "120 ms"}
     app = {"nodes": 1, "capacity": 5_000, "latency": "5 ms", "pool": 20}

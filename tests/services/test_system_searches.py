@@ -203,6 +203,7 @@ def test_sensitivity_varies_the_defaults_of_a_store_in_a_system():
     assert set(rows[rows["default"]]["key"]) == {"stores.db.cpu", "stores.db.latency.read"}
 
 
+@pytest.mark.slow
 def test_sliders_show_the_cost_and_the_headroom_of_a_system(path):
     *sliders, answer = read_plan(path).interactive().children
     by_name = {slider.description: slider for slider in sliders}

@@ -111,6 +111,7 @@ def test_a_proposed_volume_of_msk_can_be_ordered_as_printed(rate, disk):
     assert plan.with_values({"cluster.disk": "17.592 TB"}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_queue_gets_the_largest_volume_of_msk():
     plan = msk_queue(22_500, machine="m5.4xlarge", disk="10 TB")
     assert 'queues.log.disk = "17.592 TB"' in text_of(plan.evaluate())

@@ -55,6 +55,7 @@ def status(percentages, racks=1, tokens=4):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["12-3-3"])
 @pytest.mark.parametrize(("scheme", "options"), OPTIONS, ids=str)
 @pytest.mark.parametrize(("nodes", "zones", "replicas"), [(12, 3, 3), (20, 1, 1), (20, 1, 3)])
 def test_the_verdict_has_the_balance_of_its_scheme(scheme, options, nodes, zones, replicas):
@@ -167,7 +168,7 @@ def test_a_zone_outranks_a_rack(tmp_path):
     assert not plan.evaluate().holds
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(15))
 def test_fewer_nodes_of_a_listed_ring_are_never_less_busy(tmp_path, seed):
     rng = np.random.default_rng(seed)

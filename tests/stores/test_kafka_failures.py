@@ -54,6 +54,7 @@ def test_the_answer_names_the_state_the_topics_and_the_reassignment():
     assert "one topic" not in text_of(six_brokers(topics=1).evaluate())
 
 
+@pytest.mark.slow
 def test_the_answer_of_a_system_names_the_topics_and_the_reassignment():
     tables = {"targets": {"utilisation": "70%", "tolerate": "zone"}}
     text = text_of(in_a_system(100_000, tables, nodes=6, zones=3, partitions=36, bandwidth="100 MB/s").evaluate())
@@ -107,6 +108,7 @@ def test_writes_wait_for_the_followers_that_have_returned():
     assert returned == pytest.approx(healthy, rel=0.01)
 
 
+@pytest.mark.slow
 def test_a_system_says_that_its_brokers_fail_after_the_return():
     keys = {"nodes": 6, "zones": 3, "partitions": 36, "groups": 2, "bandwidth": "100 MB/s"}
     plan = in_a_system(80_000, {"targets": {"utilisation": "70%", "tolerate": "zone"}}, **keys)

@@ -97,6 +97,7 @@ def test_the_only_broker_of_a_zone_leads_a_third(partitions):
     assert at_mean_load(brokers(5, partitions=partitions)).resources["network out"] == pytest.approx(6 / 3, rel=0.03)
 
 
+@pytest.mark.slow
 def test_uneven_leaders_fail_a_plan_and_are_named():
     evaluation = brokers().evaluate()
     assert evaluation.failure.value == pytest.approx(6 * 9 / 36, rel=1e-4)
@@ -173,7 +174,7 @@ def test_redpanda_waits_one_round_trip():
     assert at_mean_load(stretched(120, system="redpanda")).writes.quantile(0.99) < 50 * ms
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("p99", [60 * ms, 82 * ms, 100 * ms, 300 * ms])
 def test_an_observed_p99_holds_also_below_two_round_trips(p99):
     plan = stretched(
@@ -264,6 +265,7 @@ def test_a_throttle_must_exceed_the_ingest_at_peak():
     assert "above 60 MB/s" in answer.decision
 
 
+@pytest.mark.slow
 def test_a_broker_that_must_be_replaced_is_timed_as_a_replacement():
     """One new broker copies 1.2 TB at 100 MB/s, of which producers take 12 MB/s."""
     cluster = {"nodes": 5, "machine": "m5.2xlarge", "disk": "1.6 TB", "rebalance_bandwidth": "100 MB/s"}

@@ -97,6 +97,7 @@ def test_a_smaller_region_fails_the_check(speed):
     assert (check(), check("--base", "HEAD")) == (1, 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("nodes", "holds"), [(6, True), (3, False)])
 def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
     store = {"system": "cassandra", "from": status(racks=6), "capacity": 10_000, "regions": {US: 6, EU: nodes}}

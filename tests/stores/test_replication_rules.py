@@ -151,6 +151,7 @@ def test_rds_does_not_fail_over_to_a_read_replica(keys, members, failover):
         assert plan.replace(tolerate=["node"] * failures).evaluate().holds == (failures < members)
 
 
+@pytest.mark.slow
 def test_a_single_az_instance_with_a_read_replica_is_told_to_turn_on_multi_az(tmp_path):
     values = {"engine": "postgres", "instance_class": "db.r6g.xlarge", "allocated_storage": 500, "multi_az": False}
     resources = [

@@ -35,6 +35,7 @@ def test_no_standby_is_added_for_a_write_latency():
     assert "observed.write_p99" in evaluation.verdict
 
 
+@pytest.mark.slow
 def test_read_replicas_are_still_added_beside_a_write_latency_that_is_met():
     plan = servers("postgresql", 3, rate=7_000, reads_from="any", **{"consistency.writes": "sync"})
     assert plan.replace(write_p99="100 ms").evaluate().recommended.nodes == plan.evaluate().recommended.nodes == 5
@@ -86,6 +87,7 @@ def test_cloudnative_pg_waits_for_a_standby_only_if_durability_is_required(tmp_p
     assert list(drift_problems(Plan.of(**tables, consistency={"writes": "async"})))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("zones", "survived"), [(3, 1), (5, 2)])
 @pytest.mark.parametrize("system", ["kafka", "postgresql", "mysql"])
 def test_the_zones_survived_are_those_of_a_coordinator_in_each_zone(system, zones, survived):

@@ -195,7 +195,8 @@ def fault_of(key, value, result, listed_plan):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.weekly) for seed in range(1, 9))])
+@pytest.mark.weekly(unless=["redis-nodes-0", "cassandra-ring-0", "etcd-etcd-0", "postgresql-table-0"])
+@pytest.mark.parametrize("seed", range(9))
 @pytest.mark.parametrize(("system", "form"), STORES_AND_FORMS)
 def test_a_stated_key_is_never_ignored(system, form, seed):
     generator = random.Random(f"{system} {form} {seed}")

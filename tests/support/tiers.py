@@ -1,7 +1,8 @@
 """A pytest plugin that sorts the tests into three tiers by two marks. tests/README.md says what belongs where.
 
-A mark applies to a module, a test or a single case. On a test with parameters, ``slow(after=2)`` or
-``weekly(after=10)`` leaves out that many of the first cases. A case with both marks is weekly.
+A mark applies to a module, a test or a single case. On a test with parameters, ``slow(after=2)`` spares the first two
+cases, and ``weekly(unless=["redis", "kafka"])`` the cases with these words in their id.
+A case with both marks is weekly.
 """
 
 import pytest
@@ -19,7 +20,7 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     for name, meaning in MARKS.items():
-        config.addinivalue_line("markers", f"{name}(after=0): {meaning}")
+        config.addinivalue_line("markers", f"{name}(after=0, unless=()): {meaning}")
     names_tests = config.args_source is config.ArgsSource.ARGS and all("::" in path for path in config.args)
     if not (config.getoption("all") or names_tests):
         config.option.markexpr = selection(config.option.markexpr)
@@ -38,10 +39,21 @@ def selection(expression):
 
 @pytest.hookimpl(wrapper=True)
 def pytest_pycollect_makeitem():
-    """Take a mark with ``after`` off the first cases of a test, before any selection or reordering."""
+    """Take the marks off the cases that they spare, before any selection or reordering."""
     collected = yield
-    for position, case in enumerate(collected if isinstance(collected, list) else []):
-        case.own_markers[:] = [
-            mark for mark in case.own_markers if mark.name not in MARKS or position >= mark.kwargs.get("after", 0)
-        ]
+    cases = collected if isinstance(collected, list) else []
+    for name in {name for case in cases for mark in case.own_markers for name in mark.kwargs.get("unless", ())}:
+        if not any(has_in_id(case, name) for case in cases):
+            pytest.fail(f"{cases[0].originalname} has no case {name!r}", pytrace=False)
+    for position, case in enumerate(cases):
+        case.own_markers[:] = [mark for mark in case.own_markers if not spares(mark, case, position)]
     return collected
+
+
+def spares(mark, case, position):
+    is_named = any(has_in_id(case, name) for name in mark.kwargs.get("unless", ()))
+    return mark.name in MARKS and (is_named or position < mark.kwargs.get("after", 0))
+
+
+def has_in_id(case, name):
+    return f"-{name}-" in f"-{case.callspec.id}-"

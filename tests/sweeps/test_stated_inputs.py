@@ -78,6 +78,7 @@ SUBJECTS = {
 }
 
 
+@pytest.mark.slow(after=1)
 @pytest.mark.parametrize("name", SUBJECTS)
 def test_a_sweep_resumes_after_a_corrected_default(tmp_path, correct, name):
     def results():
@@ -114,6 +115,7 @@ def test_a_changed_input_is_refused_and_named(tmp_path, correct, first, second, 
     assert "delete" not in str(refusal.value)
 
 
+@pytest.mark.slow
 def test_files_count_by_their_contents(tmp_path):
     here = tmp_path / "here"
     here.mkdir()
@@ -226,6 +228,7 @@ def test_the_method_of_an_object_without_a_pickle_or_a_repr_counts_by_its_name(t
     assert run(threading.Event().is_set, tmp_path) == run(threading.Event().is_set, tmp_path)
 
 
+@pytest.mark.slow
 def test_the_times_of_a_log_count_where_they_reorder_it(tmp_path, correct):
     def plan(times):
         return cluster(workload={"rate": 100, "trace": pd.DataFrame({"key": list("aabc"), "time": times})})
@@ -258,6 +261,7 @@ def test_pickles_find_what_has_moved():
     assert pickle.loads(b"cscalemodel._stated\nstated_keys\n.") is stated.stated_keys
 
 
+@pytest.mark.slow
 def test_another_processor_may_round_a_field_differently(tmp_path):
     design = cluster().design
     computed_at = run(dataclasses.replace(design, capacity=1e4 / 3), tmp_path)
@@ -337,6 +341,7 @@ def test_a_search_that_another_release_has_continued_is_computed_again(tmp_path)
     assert len(list(tmp_path.glob("recomputed/block-*"))) == 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("then", "now"), [(3, 6), (6, 3), (6, "3")])
 def test_another_release_may_have_counted_rf_differently(tmp_path, correct, then, now):
     plan = cluster(cluster={"nodes": 12, "regions": ["us-east-1", "eu-west-1"], "capacity": 9000})
@@ -380,6 +385,7 @@ def test_a_search_keeps_the_rows_of_caches_that_it_does_not_recommend(tmp_path, 
         assert says(result.title, snapshot("not in the table"))
 
 
+@pytest.mark.slow
 def test_an_origin_ends_with_its_object():
     identity = id(cluster().space)
     gc.collect()

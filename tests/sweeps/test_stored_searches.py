@@ -48,7 +48,7 @@ def verdict(plan, seed):
     return {"holds": plan.evaluate().holds}
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("search", [explore, optimize])
 def test_a_search_resumes_after_its_plan_was_evaluated(tmp_path, search):
     first_table = search(cluster_plan(), replicas=[3, 5], store=tmp_path).to_frame()

@@ -161,6 +161,7 @@ def test_a_change_that_states_the_capacity_replaces_the_observed_cpu():
     assert "observed.cpu is not used" in " ".join(plan.evaluate().to_know)
 
 
+@pytest.mark.slow
 def test_a_fix_that_changes_the_context_includes_the_line_for_it():
     workload = {"objects": 10**6, "hottest": "30%", "read_fraction": 0.99, "rate": 30_000}
     evaluation = plan_of(CASSANDRA, workload=workload).evaluate()
@@ -173,6 +174,7 @@ def test_a_fix_that_changes_the_context_includes_the_line_for_it():
     assert plan_of(CASSANDRA, **tables).design.capacity == pytest.approx(evaluation.model.design.capacity)
 
 
+@pytest.mark.slow
 def test_sensitivity_varies_the_measurement():
     frame = plan_of(CASSANDRA, workload={"rate": 40_000}).sensitivity().to_frame()
     assert "observed.cpu" in frame.to_string()
@@ -280,6 +282,7 @@ def test_a_pass_that_needs_the_cpu_to_fall_with_the_load_is_an_estimate():
     assert says(evaluation.verdict, snapshot("the plan fails. Measure the CPU time per request at a lower load"))
 
 
+@pytest.mark.slow
 def test_notes_say_what_was_observed_and_what_is_not_measured():
     plan = plan_of(POSTGRESQL)
     notes = " ".join(plan.evaluate().to_know)

@@ -162,6 +162,7 @@ def test_a_class_of_rds_brings_the_default_of_its_engine():
     assert mysql / postgresql == pytest.approx(9_531_392 / 12_582_880, rel=0.01)
 
 
+@pytest.mark.slow
 def test_scenarios_of_an_uncertain_load_count_the_connections():
     """The limit is reached at the median rate, so half of the scenarios pass."""
     rate = {"p5": 1_500, "p50": 2_000, "p95": 2_600}

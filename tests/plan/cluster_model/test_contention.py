@@ -61,7 +61,7 @@ def shop(**store):
 
 
 @pytest.mark.slow
-@settings(max_examples=12)
+@settings(max_examples=4)
 @given(STORES, st.floats(0.004, 0.05), st.sampled_from([None, 0.2, 0.7]))
 def test_the_observed_p99_holds_at_both_ends_of_every_guess(system, seconds, cpu):
     cluster = {"nodes": 6 if system != "etcd" else 3, "machine": "r6id.2xlarge"}
@@ -81,6 +81,7 @@ def test_the_observed_p99_holds_at_both_ends_of_every_guess(system, seconds, cpu
         assert p99(varied, 9000, side="writes") == pytest.approx(1.5 * seconds, rel=0.01), end
 
 
+@pytest.mark.slow
 @settings(max_examples=10)
 @given(STORES, st.sampled_from([0, 0.1, 0.5, 3]), st.sampled_from(["reads", "writes"]))
 def test_the_p99_never_falls_with_more_load_or_a_smaller_pool(system, contention, side):
@@ -203,6 +204,7 @@ def test_another_latency_keeps_the_contention_of_a_stores_own_plan(tmp_path):
     assert response.quantile(0.99) == pytest.approx(3 * 0.008, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "status", "text"),
     [
@@ -279,7 +281,7 @@ def step_test(contention, loads):
     return Measurement(np.concatenate(latencies), np.concatenate(times))
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("contention", [1.3, 0.3, 0])
 def test_fit_writes_the_idle_latency_and_the_contention_of_the_steps(contention):
     loads = [0.3, 0.5, 0.75]

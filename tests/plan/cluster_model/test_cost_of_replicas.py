@@ -121,6 +121,7 @@ def test_a_stated_speed_counts_only_operations_on_replicas(speed):
     assert peak(plan.replace(nodes=7)).utilisation.median == pytest.approx(peak(plan).utilisation.median)
 
 
+@pytest.mark.slow
 def test_a_write_latency_that_follows_from_observed_reads_is_a_guess():
     measurements = {"cpu": "34%", "read_p99": "5 ms"}
     plan = observed_plan("cockroachdb", 5_400, 0.95, {"nodes": 5}, measurements, targets={"write_p99": "7 ms"})
@@ -128,6 +129,7 @@ def test_a_write_latency_that_follows_from_observed_reads_is_a_guess():
     assert guessed_keys(plan.with_values({"observed.write_p99": "5 ms"})) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("level", "keys"), [(1, ["observed.write_p99"]), (2, []), ("majority", [])])
 def test_a_write_latency_that_was_observed_at_another_level_is_a_guess(level, keys):
     measurements = {"rate": 900, "cpu": "20%", "write_p99": "2.3 ms", "consistency": {"writes": level}}

@@ -129,6 +129,7 @@ def test_the_advised_hedge_gives_the_promised_p99(rate, read_fraction, level, ex
     assert peak(applied).model.recovery < math.inf
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("clients", [{"hedge": "8 ms"}, {"timeout": "15 ms", "attempts": 3}])
 def test_an_observation_includes_the_settings_of_its_clients(clients):
     plan = Plan.of(**OBSERVED, clients=clients)
@@ -136,6 +137,7 @@ def test_an_observation_includes_the_settings_of_its_clients(clients):
     assert peak(plan.with_values({f"clients.{key}": None for key in clients})).resources["CPU"] < 0.49
 
 
+@pytest.mark.slow
 def test_a_hedge_that_was_not_observed_changes_the_observed_p99():
     tables = OBSERVED | {"observed": OBSERVED["observed"] | {"cpu": "20%"}}
     answer = Plan.of(**tables).tail_latency(budget=0.15)
@@ -196,6 +198,7 @@ def test_timeouts_of_a_default_latency_are_an_estimate():
     ]
 
 
+@pytest.mark.slow
 @settings(max_examples=10)
 @given(
     system=st.sampled_from(["cassandra", "mongodb", "redis", "cockroachdb"]),

@@ -164,6 +164,7 @@ def test_the_guess_is_named_only_where_it_decides(seed):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(after=8)
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize(
     ("text", "edits"),
@@ -249,6 +250,7 @@ def test_a_cache_without_objects_is_listed_as_not_checked(read):
     assert "workload.objects" in str(plan.cold_cache())
 
 
+@pytest.mark.slow
 def test_an_unmeasured_cache_tries_a_typical_hit_ratio(read):
     assert "hit_ratio" in guesses(read(UNMEASURED).with_values({"cache.bytes": "6.5 GB"}))
     assert "hit_ratio" not in guesses(read(UNMEASURED))
@@ -334,6 +336,7 @@ def test_stated_hits_do_not_rise(read):
     assert read(SYSTEM).with_values({"items.nodes": 8}).system.parts["items"].hits == pytest.approx(0.87)
 
 
+@pytest.mark.slow
 def test_a_trace_is_replayed_with_the_remaining_memory(read, tmp_path):
     (tmp_path / "loop.txt").write_text("\n".join(f"key{number % 80}" for number in range(8000)), "utf-8")
     plan = read(SYSTEM.replace('"87%"', '{ trace = "loop.txt", objects = 100 }'))

@@ -21,6 +21,7 @@ def test_the_pool_of_an_observed_service_can_be_the_fix():
     assert "pool" in str(evaluation)
 
 
+@pytest.mark.slow
 def test_a_smaller_class_keeps_the_default_connection_limit():
     plan = plan_of("""
         system = "rds"
@@ -34,6 +35,7 @@ def test_a_smaller_class_keeps_the_default_connection_limit():
     assert "connections" in {check.target.metric.name for check in missed}
 
 
+@pytest.mark.slow
 def test_the_observed_disk_of_a_log_points_to_the_retention():
     plan = plan_of("""
         system = "kafka"

@@ -4,6 +4,8 @@ Sources have equal weights, and so have the curves of a source. A factor is the 
 inverse.
 """
 
+from functools import cache
+
 import numpy as np
 import pandas as pd
 import pytest
@@ -16,6 +18,7 @@ STEPS = pd.read_csv(DATA / "published_latency_curves.csv")
 STEPS["project"] = STEPS["source"].str.split("/").str[3]
 
 
+@cache
 def p99_by_load(step, latency_ms, contention=None, *, even_nodes=False):
     """Observe one step, and return the function that predicts the p99 of another in milliseconds."""
     even_tokens = {"replication_factor": step.replicas} if even_nodes and step.system == "cassandra" else {}
@@ -29,7 +32,7 @@ def p99_by_load(step, latency_ms, contention=None, *, even_nodes=False):
         observed=context | {"cpu": step.load, f"{step.side}_p99": f"{latency_ms} ms"},
     )
     model = Model(plan.design, plan.workload)
-    return lambda other: 1e3 * float(getattr(model.under(other.rate), f"{step.side}s").quantile(0.99))
+    return cache(lambda other: 1e3 * float(getattr(model.under(other.rate), f"{step.side}s").quantile(0.99)))
 
 
 def weighted(rows):

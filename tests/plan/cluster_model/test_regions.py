@@ -100,6 +100,7 @@ def test_leader_reads_see_the_latest_write(system):
     assert plan.evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_zone_failure_that_breaks_the_quorum_is_not_tolerated():
     """Writes on all three copies, one in each zone: without a zone there are none, however idle the nodes are."""
     targets = {"tolerate": "zone", "utilisation": "70 %"}

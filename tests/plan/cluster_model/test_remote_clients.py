@@ -26,6 +26,7 @@ def warning_of(plan: Plan) -> str:
     return "".join(note for note in plan.evaluate().to_dict()["warnings"] if "latency is judged from" in note)
 
 
+@pytest.mark.slow
 def test_the_verdict_warns_of_a_region_whose_clients_miss_the_target():
     plan = inventory().with_values(COCKROACHDB)
     assert plan.evaluate().holds
@@ -34,6 +35,7 @@ def test_the_verdict_warns_of_a_region_whose_clients_miss_the_target():
     assert not warning_of(inventory())
 
 
+@pytest.mark.slow
 def test_a_region_without_clients_gets_no_warning():
     shares = dict(zip(REGIONS, (0.5, 0.5, 0.0), strict=True))
     assert not warning_of(inventory().with_values(COCKROACHDB | {"workload.regions": shares}))
@@ -75,6 +77,7 @@ def two_regions(nodes: int, rate: float, **tables) -> Plan:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("rate", "events"), [(24_000, {}), (12_000, {"sale": 2})])
 def test_a_region_whose_load_the_others_cannot_carry_counts_in_full(rate, events):
     evaluation = two_regions(6, rate, events=events).evaluate()

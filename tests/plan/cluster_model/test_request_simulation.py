@@ -40,7 +40,8 @@ def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, 
     return (answer.utilisation.max(), *percentiles, answer.parts["write"].percentile(0.99)[1])
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(
     ("rate", "changes"),
     [

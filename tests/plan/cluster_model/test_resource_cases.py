@@ -111,6 +111,7 @@ def test_on_other_machines_data_stay_in_memory_and_redis_on_one_core(system, rat
     assert given.with_values({"cluster.machine": best.machine, "cluster.nodes": best.nodes}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_disks_of_a_given_size_are_not_filled_to_the_last_byte():
     """36 TB on 2 TB at 80% take 22.5 nodes; five nodes at 99% become six at 82.5%, which is within 85%."""
     cassandra = plan("cassandra", 5000, 0.5, 12 * 10**9, "1 kB", 21, capacity=10_000, disk="2 TB")
@@ -159,6 +160,7 @@ def test_the_best_machines_match_an_exhaustive_search():
     assert set(ranked["limited_by"]) <= {"disk operations", "disk bandwidth", "disk space"}
 
 
+@pytest.mark.slow
 def test_a_machine_whose_binding_limit_is_unknown_is_not_recommended():
     """Nobody has published how fast the disks of m8gd are."""
     given = plan("scylladb", 90_000, 1, 10**9, "1 kB", 3, "i4i.4xlarge")
@@ -210,6 +212,7 @@ def test_a_store_within_a_system_has_the_resources_that_it_has_alone():
     assert answer.change["stores.pages.nodes"] >= 26
 
 
+@pytest.mark.slow
 def test_a_store_within_a_system_keeps_its_fill_level():
     keys = {"system": "cassandra", "nodes": 6, "machine": "i4i.2xlarge", "objects": 3.2e9, "object_bytes": "1 kB"}
     assert system(100, ["orders"], stores={"orders": keys}).change == {"stores.orders.nodes": 9}
@@ -229,6 +232,7 @@ def test_kafka_as_a_queue_has_the_resources_that_it_has_as_a_cluster():
     assert "events disk" in [cell.promise for cell in answer.cells if cell.missed]
 
 
+@pytest.mark.slow
 def test_a_default_cpu_cost_that_decides_is_named_once():
     """60,000 requests/s take 31.8 vCPU by default. Three times that needs 17 nodes of 8 at 70%."""
 

@@ -34,7 +34,7 @@ def plan(system, rate=1_000, read_fraction=0.5, zones=3, capacity=10_000, replic
     return tables | ({"placement": {"replicas": replicas}} if replicas else {})
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("servers", "busy"), [(1, 0.7), (4, 0.5), (20, 0.8)])
 def test_one_node_is_an_m_m_c_queue(servers, busy):
     one = plan("postgresql", rate=busy * servers * 1_000, read_fraction=1, capacity=servers * 1_000, nodes=1, zones=1)
@@ -45,7 +45,7 @@ def test_one_node_is_an_m_m_c_queue(servers, busy):
     assert slower(result.read_p99 / 0.001) == pytest.approx(0.01, rel=0.12)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "nodes", "read", "write"),
     [  # the share of responses that come in time, from that of one member
@@ -62,7 +62,7 @@ def test_idle_members_follow_their_latency_distribution(system, nodes, read, wri
     assert write(law.cdf(result.write_p99)) == pytest.approx(0.99, abs=0.001)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("level", "cluster", "lost"),
     [
@@ -83,6 +83,7 @@ def test_a_write_of_cassandra_passes_through_its_coordinator(level, cluster, los
     assert percentiles == pytest.approx([result.write_p50, result.write_p99], rel=0.03)
 
 
+@pytest.mark.slow
 def test_a_majority_of_mongodb_waits_for_the_primary_and_then_the_faster_secondary():
     """The sum of exponential times with the means 1 and 1/2 is below t with probability (1 - exp(-t))²."""
     law = {"law": "exponential", "mean": "1 ms"}
@@ -93,7 +94,7 @@ def test_a_majority_of_mongodb_waits_for_the_primary_and_then_the_faster_seconda
     assert Model(idle.design, idle.workload).under(1).writes.quantile(0.99) == pytest.approx(expected, rel=0.01)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(("rate", "cluster"), [(2000, REGIONS), (10, REGIONS), (1, {})])
 def test_a_write_of_kafka_waits_for_the_next_fetch_of_each_follower(rate, cluster):
     tables = plan("kafka", rate=rate, nodes=3, zones=1, **cluster)
@@ -103,6 +104,7 @@ def test_a_write_of_kafka_waits_for_the_next_fetch_of_each_follower(rate, cluste
     assert percentiles == pytest.approx([result.write_p50, result.write_p99], rel=0.03)
 
 
+@pytest.mark.slow
 def test_a_write_of_five_members_waits_for_the_leader_and_two_of_four():
     result = simulate(plan("etcd", rate=1, nodes=5, read_fraction=0), requests=400_000)
     p = from_percentiles({0.5: 0.001, 0.99: 0.010}).cdf(result.write_p99)
@@ -111,6 +113,7 @@ def test_a_write_of_five_members_waits_for_the_leader_and_two_of_four():
     assert betaincinv(2, 3, others) == pytest.approx(p)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("tables", "lost", "busiest"),
     [
@@ -141,7 +144,7 @@ def test_work_of_the_busiest_node(tables, lost, busiest):
     assert simulate(tables, lost=lost, requests=0).busiest == pytest.approx(busiest, rel=0.02)
 
 
-@pytest.mark.slow(after=7)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("tables", "lost", "unanswered"),
     [
@@ -169,7 +172,7 @@ def test_the_share_of_unanswered_requests_after_a_failure(tables, lost, unanswer
     assert np.isinf(result.read_p99) == (unanswered > 0.01)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "lost", "read", "write"),
     [
@@ -198,6 +201,7 @@ def test_partitions_of_dynamodb_have_their_vendors_limits():
     assert busiest == pytest.approx(2.5 / 3, rel=0.01)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("zones", [1, 3, 5, {"a": 8, "b": 5, "c": 5}])
 @pytest.mark.parametrize(("system", "excess"), [("custom", 0.01), ("cassandra", 0.04)])
 def test_a_ring_is_even_and_spreads_copies_over_zones(zones, system, excess):
@@ -210,7 +214,8 @@ def test_a_ring_is_even_and_spreads_copies_over_zones(zones, system, excess):
     assert held == pytest.approx(even, rel=excess)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["aurora", "etcd", "mongodb"])
 @pytest.mark.parametrize("system", sorted(STORES))
 def test_counted_operations_are_those_expected(system):
     result = simulate(random_plan(system, 0), lost="node", requests=100_000)

@@ -216,7 +216,7 @@ def test_a_cache_of_a_system_takes_its_hits_from_a_trace(keys, path):
     assert "too short" in run("evaluate", plan)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [["evaluate", "--all"], ["optimize"], ["explore"], ["ask", "hot-keys", "--all"], ["ask", "cache-size", "--all"]],

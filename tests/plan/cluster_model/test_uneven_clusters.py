@@ -99,6 +99,7 @@ def test_tables_share_the_nodes():
     assert under(even(tables={"sessions": both}), 1000, "zone").without_quorum > 0.5
 
 
+@pytest.mark.slow
 def test_more_confidence_takes_more_nodes():
     """Which nodes get the hottest keys is chance: an answer says how often it holds, and what nearly always does."""
     workload = {"rate": 40_000, "peak": 2.2, "read_fraction": 0.7, "objects": 4 * 10**8, "alpha": 0.99}

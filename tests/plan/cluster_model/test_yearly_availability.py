@@ -105,6 +105,7 @@ def test_the_worst_table_decides():
     assert 1 - plan.evaluate().availability == pytest.approx(REPLICA)
 
 
+@pytest.mark.slow
 def test_the_default_downtime_is_named_if_three_nines_per_node_would_pass():
     plan = Plan.of(
         system="cassandra",
@@ -156,6 +157,7 @@ def system(component, risks):
     ).evaluate()
 
 
+@pytest.mark.slow(after=2)
 @pytest.mark.parametrize("risks", [{}, {"failovers_per_year": 3}])
 @pytest.mark.parametrize("has_own_file", [False, True])
 def test_a_store_in_a_system_has_the_availability_that_it_has_alone(risks, has_own_file, tmp_path):
@@ -182,6 +184,7 @@ def test_a_kafka_queue_has_failovers():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize("seed", range(8))
 def test_the_model_agrees_with_a_simulation_of_failures_and_failovers(seed):
     result = agreement(seed)

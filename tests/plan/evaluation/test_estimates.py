@@ -62,6 +62,7 @@ def test_advice_to_shrink_is_an_estimate_although_the_verdict_is_not():
     assert not slow.replace(nodes=evaluation.change.design.nodes).evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_stated_or_observed_speed_is_no_estimate():
     plan = primary(40_000)
     assert estimates(plan) == {"cpu": "verdict"}
@@ -103,6 +104,7 @@ def test_a_volume_without_stated_iops_may_have_only_the_included_ones():
     assert estimates(plan.replace(rate=9000)) == {}
 
 
+@pytest.mark.slow
 def test_uniform_keys_hide_hot_keys():
     workload = {"rate": 180_000, "objects": 1e6}
     plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 24, "capacity": 25_000}, targets=TARGETS)
@@ -117,6 +119,7 @@ def test_a_managed_table_is_not_asked_for_its_cpu():
     assert "observed.cpu" not in plan.evaluate().full_text()
 
 
+@pytest.mark.slow
 def test_downtime_decides_near_the_availability_target():
     plan = Plan.of(
         workload={"rate": 100}, cluster={"nodes": 3, "zones": 3, "capacity": 1000}, targets={"availability": "99.99%"}

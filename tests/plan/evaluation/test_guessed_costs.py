@@ -34,6 +34,7 @@ def test_a_guessed_cpu_sets_the_size_of_an_order(system, machine):
     )
 
 
+@pytest.mark.slow
 def test_a_plan_that_may_pass_is_not_told_of_a_cheaper_change():
     text = words(plan_at(1.5, "postgresql", "m6i.large").evaluate())
     assert says(text, snapshot("With a third of the default CPU time, the plan passes"))

@@ -216,6 +216,7 @@ def test_the_first_reason_names_the_guess(starters, system, question, key):
     assert answer.to_dict()["estimates"][0]["decides"] == "answer"
 
 
+@pytest.mark.slow
 def test_a_default_latency_is_called_an_estimate(starters):
     assert starts_with(starters["postgresql"].tail_latency().decision, snapshot("The estimated read p99 is"))
     stated = starters["postgresql"].replace(**{"latency.read": {"p50": "1 ms", "p99": "5 ms"}})
@@ -231,6 +232,7 @@ def test_an_end_is_tried_with_a_new_calibration(starters):
     assert plan.replace(alpha=0.99).evaluate().headroom < 0.8 * plan.evaluate().headroom
 
 
+@pytest.mark.slow
 def test_a_verdict_has_one_line_of_notes_and_a_forecast_has_it_too(starters):
     plan = starters["postgresql"]
     line = "Not checked: network and disk bandwidth (set workload.object_bytes). "

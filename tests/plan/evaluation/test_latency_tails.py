@@ -20,6 +20,7 @@ def redis(limit, latency=STEEP):
     return Plan.of(system="redis", **CLUSTER, latency={"read": latency}, targets={"read_p999": limit})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("limit", "holds"), [("25 ms", True), ("15 ms", False)])
 def test_the_verdict_on_an_extrapolated_percentile_is_an_estimate(limit, holds):
     """The p99.9 is extrapolated to 21 ms."""
@@ -86,8 +87,9 @@ def generated_plan(rng, place):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["0", "1"])
 @pytest.mark.parametrize("place", ["stated", "observed", "service", "cache", "store", "observed store"])
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.weekly) for seed in range(4, 20))])
+@pytest.mark.parametrize("seed", range(20))
 def test_a_narrow_pass_is_an_estimate_exactly_if_its_percentile_is_extrapolated(seed, place):
     plan_with, is_extrapolated = generated_plan(np.random.default_rng([seed, len(place)]), place)
     checks = plan_with(1.0).evaluate().checks

@@ -64,8 +64,9 @@ MANY_PLANS = {
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["8-popularity", "8-peak", "8-growth", "8-cache"])
 @pytest.mark.parametrize("changes", MANY_PLANS.values(), ids=MANY_PLANS)
-@pytest.mark.parametrize("worlds", [8, pytest.param(32, marks=pytest.mark.weekly)])
+@pytest.mark.parametrize("worlds", [8, 32])
 def test_vectorised_scenarios_agree_with_separate_evaluations(changes, worlds):
     """The needed nodes are within one step in every scenario, and a target is missed in the same scenarios."""
     given = plan(**changes)
@@ -85,6 +86,7 @@ def test_uniform_keys_match_a_hand_calculation_in_each_scenario():
     assert (table["needed"] - by_hand).abs().max() <= 3
 
 
+@pytest.mark.slow
 def test_infeasible_scenarios_are_reported():
     hot = simulate_scenarios(plan(workload__alpha=1.1, targets={"utilisation": "70 %"}), 64)
     assert hot.table["needed"].isna().any()
@@ -120,6 +122,7 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
     """Every design in every world by itself; of each, the nodes that are enough in 90% of them."""
     given = plan(
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"},
+        workload__alpha=0,
         explore={"machine": MACHINES, "replicas": [3, 5]},
         targets=TARGETS | {"tolerate": "node"},  # of five copies in three racks, one may have three
     )

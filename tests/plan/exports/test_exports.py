@@ -102,6 +102,7 @@ def test_an_alert_fires_when_the_error_budget_burns(tmp_path, slow, alerts):
     assert run.returncode == 0, run.stdout + run.stderr
 
 
+@pytest.mark.slow
 def test_every_latency_and_availability_target_has_alerts():
     alerts = [rule for rule in rules() if "alert" in rule]
     burning = {rule["labels"]["promise"] for rule in alerts if rule["alert"] == "PromiseBreaks"}

@@ -140,6 +140,7 @@ def test_an_ingest_that_the_calls_do_not_carry_is_reported():
     assert any("stores.db.ingest" in note for note in plan.notes)
 
 
+@pytest.mark.slow
 def test_a_retention_limits_the_load_of_a_system():
     """43% of the disks become 80% with 1.85 times the load, which takes 10.6 months at 100% per year."""
     plan = system_with(

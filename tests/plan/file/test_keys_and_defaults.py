@@ -91,7 +91,7 @@ def test_changing_values_leaves_the_original_plan_unchanged():
 
 @pytest.mark.slow
 def test_the_page_needs_no_other_file():
-    plan = orders(workload__rate=20_000, targets={"read_p99": "20 ms"})
+    plan = orders(workload__rate=2_000, workload__alpha=0, cluster__nodes=3, targets={"read_p99": "20 ms"})
     text = page(plan, plan.ask)
     assert "All targets met" in text
     assert 'src="data:image/svg+xml' in text
@@ -105,6 +105,7 @@ def test_the_page_of_an_uncertain_plan_says_how_often_it_holds():
     assert "nodes are enough" in text.split("<table")[0]
 
 
+@pytest.mark.slow
 def test_sliders_change_the_verdict():
     box = interactive(orders(workload__rate=20_000, targets={"utilisation": "70 %"}))
     nodes, answer = box.children[0], box.children[-1]

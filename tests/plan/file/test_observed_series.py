@@ -121,6 +121,7 @@ def test_unstated_time_zones_that_differ_draw_a_warning():
     assert "same time zone" in plan.evaluate().file_warnings[0]
 
 
+@pytest.mark.slow
 def test_the_plan_is_the_same_value_as_one_with_the_numbers(tmp_path):
     plan = observed()
     path = tmp_path / "plan.toml"

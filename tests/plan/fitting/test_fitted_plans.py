@@ -50,6 +50,7 @@ def test_the_fitted_capacity_scales_with_operations_per_node(step):
     )
 
 
+@pytest.mark.slow
 def test_the_fitted_toml_is_a_valid_plan(step, tmp_path):
     path = tmp_path / "fitted.toml"
     path.write_text(fit_plan(step).to_toml(), encoding="utf-8")
@@ -76,6 +77,7 @@ def test_the_exponent_of_a_trace_lies_in_its_interval():
     assert found.high - found.low < 0.1
 
 
+@pytest.mark.slow
 def test_keys_that_are_requested_equally_often_have_no_exponent(step):
     """Each of 100 keys in turn, as many load tests ask: popularity does not fall with the rank."""
     text = fit_plan(step, trace=Trace(np.arange(5000) % 100)).to_toml()

@@ -78,8 +78,9 @@ def test_each_dated_event_gets_a_step():
     assert answer["numbers"]["runs_out"] == "2027-06"
     assert (steps["2027-11"], steps["2028-11"]) == ((15, "Black Friday"), (21, "Black Friday 2028"))
     assert answer["numbers"]["limit"] == pytest.approx(plan.headroom().numbers["alert_rate"], rel=0.006)
-    assert plan.evaluate().to_dict()["forecast"]["steps"] == answer["steps"]
-    assert re.search(r"November 2027 +15 +Black Friday\n", str(plan.evaluate()))
+    evaluation = plan.evaluate()
+    assert evaluation.to_dict()["forecast"]["steps"] == answer["steps"]
+    assert re.search(r"November 2027 +15 +Black Friday\n", str(evaluation))
 
 
 @pytest.fixture(scope="module")
@@ -227,6 +228,7 @@ def test_the_command_warns_of_an_outdated_plan(tmp_path):
     assert "days ago" in CliRunner().invoke(main, ["ask", "forecast", str(tmp_path / "plan.toml")]).output
 
 
+@pytest.mark.slow
 def test_an_uncertain_plan_is_sized_for_the_horizon_in_each_scenario():
     growth = {"p5": 0.3, "p50": 0.6, "p95": 1.2}
     plans = [simple(DOUBLING | {"growth": growth}, explore=keys) for keys in ({}, {"horizon": 0})]

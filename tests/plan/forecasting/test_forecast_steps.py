@@ -139,6 +139,7 @@ def test_a_table_has_no_nodes():
     assert "node" not in answer.details()
 
 
+@pytest.mark.slow
 def test_steps_that_exceed_the_budget_are_still_listed():
     plan = Plan.of(
         workload={"rate": 10_000, "growth": 1.0},
@@ -218,6 +219,7 @@ def test_a_system_gives_the_reason_of_a_new_machine_rather_than_of_added_nodes()
     assert (step["month"], step["reason"][-5:]) == ("+7", "of db")  # 12 ln(8.4 / 6) / ln(1.8) is 6.9
 
 
+@pytest.mark.slow
 def test_a_pool_that_runs_out_is_enlarged():
     """Five pools of 4 are 70% busy at 2,800 calls/s of 5 ms, which 2,000 calls/s reach after 5.8 months."""
     plan = Plan.of(
@@ -263,6 +265,7 @@ def run(*arguments):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("options", [(), ("--months", 24)])
 def test_the_command_fits_one_screen(options):
     text = run("forecast", GROWING, *options).output

@@ -92,9 +92,8 @@ def test_twenty_weeks_of_steady_growth_give_both_rates():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "seed", [*range(12), *(pytest.param(seed, marks=pytest.mark.weekly) for seed in range(12, 60))]
-)
+@pytest.mark.weekly(after=5)
+@pytest.mark.parametrize("seed", range(60))
 def test_a_short_answer_has_both_rates_exactly_if_they_differ_clearly(seed):
     rng = np.random.default_rng(seed)
     plan = cluster(steady(rng.choice([13, 20, 40, 110]), rng.uniform(-0.2, 1.2), seed))

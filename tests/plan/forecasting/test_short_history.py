@@ -26,6 +26,7 @@ def cluster(history, headroom=0.17, lead_time="2 months"):
     )
 
 
+@pytest.mark.slow
 def test_the_verdict_and_the_forecast_name_the_short_history_and_what_to_state():
     plan = cluster(growing(16, 10_000))
     evaluation = plan.evaluate()
@@ -39,6 +40,7 @@ def test_the_verdict_and_the_forecast_name_the_short_history_and_what_to_state()
         assert says(text, snapshot("state workload.growth instead if you know it (+{} per year so far)"), "40%")
 
 
+@pytest.mark.slow
 def test_both_remedies_pass():
     assert cluster(growing(16, 10_000)).replace(growth="40%").evaluate().holds
     assert cluster(growing(52, 10_000)).evaluate().holds
@@ -55,12 +57,14 @@ def test_another_cause_is_not_called_a_short_history(weeks, headroom, lead_time)
     assert "workload.growth" not in finding
 
 
+@pytest.mark.slow
 def test_a_spike_is_not_called_a_short_history():
     history = growing(16, 10_000)
     history.iloc[1000] *= 2
     assert starts_with(cluster(history, headroom=1.0).evaluate().finding, snapshot("Fails: too late to order ("))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("weeks", [20, 60])
 def test_full_disks_depend_on_the_history_of_the_data(weeks):
     sizes = growing(weeks, 3.25e12).rename("bytes")

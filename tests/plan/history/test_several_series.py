@@ -107,7 +107,8 @@ def summed(frame):
     return Plan.of(workload={"history": {"file": frame, "sum": True}}, cluster={"nodes": 3, "capacity": 10**6})
 
 
-@pytest.mark.slow(after=2)
+@pytest.mark.slow
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize("seed", range(30))
 def test_a_missing_series_is_not_zero_unless_the_others_took_over(seed):
     random = np.random.default_rng(seed)

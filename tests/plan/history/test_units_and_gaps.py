@@ -312,7 +312,7 @@ def system_plan(path, **keys):
     )
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("plan_of", [cluster_plan, system_plan])
 def test_answers_say_how_the_file_was_read(tmp_path, plan_of):
     plan = plan_of(write(tmp_path, table("Requests per 5 minutes", lambda rate: rate * 300)), burst=1)

@@ -30,7 +30,10 @@ def passes(plan):
     return plan.evaluate().holds and not any(key.has_drifted for link in plan._code_links for key in link.keys)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(
+    unless=["RDS", "K8ssandra", "KafkaTopic", "Kafka", "MSK", "MemoryDB", "Deployment", "StatefulSet", "CloudNativePG"]
+)
 @pytest.mark.parametrize("name", SAMPLES)
 def test_the_advised_edit_passes(tmp_path, name):
     file = tmp_path / "code.json"

@@ -220,6 +220,7 @@ def test_the_retention_of_a_topic_fills_the_disks_unless_the_plan_states_the_dat
     assert plan.value("workload.retention") is None
 
 
+@pytest.mark.slow
 def test_an_observation_keeps_its_own_size_when_the_code_shrinks(file):
     manifests = shop()
     observed = {"rate": 1000, "nodes": 3, "vcpu": 1.5, "cpu": "30%"}

@@ -25,6 +25,7 @@ def test_code_does_not_supply_the_observed_size(tmp_path):
         cluster_plan(file, tables={"observed": {"rate": 1000, "machine": "db.r6g.xlarge", "cpu": 0.3}})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("size", "cpu"), [({}, 0.4), ({"nodes": 12}, 0.2)])
 def test_a_listing_supplies_the_observed_size(size, cpu, tmp_path):
     rows = [

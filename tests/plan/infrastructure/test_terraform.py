@@ -184,6 +184,7 @@ def test_opensearch_is_read_from_a_state_without_its_masters_and_data_sources(fi
     assert plan.design.placing.elects == election
 
 
+@pytest.mark.slow
 def test_a_fix_names_the_attribute_and_that_edit_meets_the_targets(file):
     write(file, terraform_plan(cache_group(num_node_groups=4, replicas_per_node_group=2)))
     evaluation = cluster_plan(file, rate=900_000, zones=3).evaluate()
@@ -200,7 +201,7 @@ def test_naming_another_resource_replaces_all_values_of_the_first(file):
     assert values_of(changed, "nodes", "machine", "disk_bandwidth") == (1, "db.m6g.large", None)
 
 
-@pytest.mark.slow(after=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("cluster", "tables", "drifted"),
     [

@@ -37,6 +37,7 @@ def test_the_recommended_size_is_the_cheapest_in_the_table():
     assert answer.to_frame()["cost_per_year"].min() == pytest.approx(answer.numbers["cost"])
 
 
+@pytest.mark.slow
 def test_free_nodes_need_no_cache():
     answer = a_store(
         cluster={"nodes": 24, "zones": 3, "capacity": 10_000, "price": 0, "traffic_prices": {}}
@@ -80,6 +81,7 @@ def test_a_missing_node_price_is_reported():
     assert "set cluster.price" in answer.decision
 
 
+@pytest.mark.slow
 def test_the_curve_of_an_uneven_cluster_passes_through_the_best_size():
     """New nodes go where there are fewest: the load does not fall in proportion to their number."""
     cluster = {"zones": {"a": 14, "b": 10, "c": 6}, "capacity": 10_000, "price": 1_000}

@@ -79,6 +79,7 @@ def assert_checked(plan, answer):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["zones", "event"])
 @pytest.mark.parametrize("name", [name for name in QUESTIONS if name not in ("load-tests", "forecast")])
 @pytest.mark.parametrize("text", [TWO_REGIONS, TWO_ZONES, BLACK_FRIDAY], ids=["regions", "zones", "event"])
 def test_every_answer_fixes_a_plan_that_misses_its_targets(name, text):
@@ -131,6 +132,7 @@ def test_tolerating_a_zone_failure_needs_three_zones():
     assert (answer.numbers["replicas"], answer.numbers["zones"], answer.numbers["nodes"]) == (3, 3, 3)
 
 
+@pytest.mark.slow
 def test_retries_limit_the_headroom():
     """The nodes serve 12,000 requests/s. With 3 attempts, they do not recover from 4,000 on."""
     numbers = plan_of(RETRIES).headroom().numbers
@@ -139,6 +141,7 @@ def test_retries_limit_the_headroom():
     assert numbers["headroom"] == pytest.approx(0.6, abs=0.05)
 
 
+@pytest.mark.slow
 def test_no_cache_helps_a_key_with_too_many_writes():
     plan = plan_of(HOT_PARTITION)
     answer = plan.cache_size()
@@ -169,6 +172,7 @@ def test_recovery_is_judged_during_the_largest_event():
     assert_checked(plan, answer)
 
 
+@pytest.mark.slow
 def test_a_cache_is_compared_with_the_cost_of_the_verdict():
     """Without an object size, neither side pays for traffic."""
     plan = plan_of(BLACK_FRIDAY)
@@ -178,6 +182,7 @@ def test_a_cache_is_compared_with_the_cost_of_the_verdict():
     )
 
 
+@pytest.mark.slow
 def test_a_cache_that_does_not_pay_is_removed_once_its_hits_are_measured():
     plan = plan_of(RETRIES).replace(
         object_bytes=1000, clients=None, **{"workload.objects": 10**9, "cache.bytes": "500 GB"}

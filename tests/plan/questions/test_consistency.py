@@ -50,6 +50,7 @@ def test_no_guarantee_is_weakened_by_default():
     assert says(row(answer, "LOCAL_ONE")["drawback"], snapshot("a node failure can lose acknowledged writes"))
 
 
+@pytest.mark.slow
 def test_a_stale_read_target_allows_a_faster_level():
     plan = Plan.of(**QUIET, targets={"stale_reads": "1 %", "stale_after": "10 ms"})
     answer = plan.consistency()
@@ -61,6 +62,7 @@ def test_a_stale_read_target_allows_a_faster_level():
     assert changed.consistency().change == {}
 
 
+@pytest.mark.slow
 def test_a_level_that_fails_with_a_zone_down_is_not_recommended():
     plan = Plan.of(**QUIET, consistency={"reads": "ONE", "writes": "ALL"}, targets={"tolerate": "zone"})
     answer = plan.consistency()
@@ -83,6 +85,7 @@ def test_does_not_apply_to_a_single_replica():
     assert "a single replica" in answer.decision
 
 
+@pytest.mark.slow
 def test_acks_1_is_not_recommended_for_kafka():
     """acks=1 is faster, and a message may be gone with the leader of its partition."""
     answer = Plan.of(**(QUIET | {"system": "kafka"})).consistency()
@@ -119,6 +122,7 @@ def test_a_target_missed_by_every_level_is_not_listed_as_a_drawback():
     assert not answer.to_frame()["drawback"].str.contains("recovery").any()
 
 
+@pytest.mark.slow
 def test_a_fresher_level_that_overloads_the_nodes_has_no_latency():
     """Twelve nodes serve 180,000 reads/s of one replica, and half as many of two."""
     workload = {"rate": 120_000, "read_fraction": 1.0, "objects": 1_000_000}

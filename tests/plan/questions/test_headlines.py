@@ -88,6 +88,7 @@ def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize("values", [{}, {"nodes": 30}, {"rate": 250_000}, {"rate": 40_000}, {"cache.price": 40_000}])
 def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit_ratio(values):
     answer = example("products").replace(**values).cache_size()
@@ -155,6 +156,7 @@ def test_a_single_replica_is_not_copied_again_and_a_resized_row_names_its_nodes(
 # ---------------------------------------------------------------- forecasts and comparisons
 
 
+@pytest.mark.slow
 def test_a_forecast_names_its_last_step_and_draws_the_size_that_is_already_too_small():
     answer = store(rate=22_000, growth=1.0).with_values({"targets.utilisation": 0.7}).forecast()
     assert answer.steps["months"].iloc[0] == 0

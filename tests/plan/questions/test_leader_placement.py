@@ -47,6 +47,7 @@ def test_the_best_region_agrees_with_the_placement_search(clients):
     assert answer.ranked[0].mean(0.0) == pytest.approx(found.value, abs=2e-4)
 
 
+@pytest.mark.slow
 def test_listing_a_region_first_moves_the_leader_there():
     trips = [{"between": list(pair), "seconds": trip} for pair, trip in TRIPS.items()]
     cluster = {"nodes": 9, "regions": ["eu", "us", "asia"], "round_trips": trips, "capacity": 10_000}
@@ -56,6 +57,7 @@ def test_listing_a_region_first_moves_the_leader_there():
     assert float(state.writes.quantile(0.5)) == pytest.approx(plan().leader_placement().best.seconds["eu"][1], abs=1e-4)
 
 
+@pytest.mark.slow
 def test_a_region_that_would_miss_a_target_is_not_recommended():
     """With the leader in Asia, its nearest other replica is 160 ms away."""
     clients = {"us": 0.1, "eu": 0.1, "asia": 0.8}

@@ -29,6 +29,7 @@ def answer_to(name, path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cassandra", "dynamodb", "etcd", "redis"])
 @each_question
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_command_prints_the_answer_of_the_method(name, path):
@@ -59,7 +60,7 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
     assert not re.search(r"\b(nan|inf|None|True|False)\b|  ", " ".join(said)), said
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @each_question
 def test_json_has_the_same_numbers(name):
     found = CliRunner().invoke(main, ["ask", name, str(PLANS[0]), "--json"])

@@ -109,6 +109,7 @@ def test_a_new_cache_must_save_five_percent():
     assert "cheapest" not in plan.recommend().designs
 
 
+@pytest.mark.slow
 def test_optimize_and_the_question_find_the_same_cache():
     plan = read_heavy()
     assert plan.cache_size().cost == pytest.approx(plan.optimize().cost)

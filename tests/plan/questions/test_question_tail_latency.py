@@ -19,6 +19,7 @@ def cluster(system: str, rate: float) -> Plan:
     )
 
 
+@pytest.mark.slow
 def test_more_nodes_are_not_recommended_for_an_overloaded_etcd():
     """Every member takes every write, so more members don't help."""
     found = cluster("etcd", 60_000).tail_latency()
@@ -29,6 +30,7 @@ def test_more_nodes_are_not_recommended_for_an_overloaded_etcd():
     assert "nodes (now" not in said
 
 
+@pytest.mark.slow
 def test_more_nodes_are_recommended_for_an_overloaded_cassandra():
     found = cluster("cassandra", 60_000).tail_latency()
     assert math.isinf(found.numbers["read_p99"])
@@ -60,7 +62,7 @@ def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load()
 STALLS = {"latency.read": {"p50": "0.8 ms", "p97": "2.5 ms", "p98": "12 ms", "p99": "25 ms"}, "targets.read_p99": None}
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("system", "level", "named", "unnamed"),
     [

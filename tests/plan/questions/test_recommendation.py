@@ -21,13 +21,15 @@ CHANGES = {
 }
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["dynamodb", "etcd", "redis"])
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_one_decision_for_each_store(path):
     agrees(shared_plan(path))
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["as it is", "two zones", "far too many nodes"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_one_decision_for_each_cluster(change):
     agrees(shared_plan(ROOT / "tests/data/starter/orders.toml").with_values(CHANGES[change]))
@@ -52,7 +54,7 @@ def agrees(plan):
 
 @pytest.mark.slow
 def test_the_tradeoffs_of_the_cheapest_design_are_reported():
-    plan = shared_plan(ROOT / "data" / "designs" / "session_store.toml")
+    plan = shared_plan(TEST_PLANS / "sessions.toml")
     best = optimize(plan.savings, plan.workload, plan.targets).design
     assert (best.replicas, str(best.consistency)) == (3, "LOCAL_QUORUM")  # writes at ONE are cheaper, but can be lost
     with_stale_reads = plan.with_values({"explore.consistency": [["ONE", "LOCAL_QUORUM"], "LOCAL_QUORUM"]})

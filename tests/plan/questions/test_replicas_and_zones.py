@@ -58,6 +58,7 @@ def test_the_advice_meets_the_target():
     assert small.with_values({"cluster.zones": 3}).evaluate().holds
 
 
+@pytest.mark.slow
 def test_an_unreachable_target_is_reported():
     answer = plan(targets={"availability": "99.9999999 %"}).replicas_and_zones()
     assert starts_with(answer.decision, snapshot("Reduce the failure rates"))
@@ -75,6 +76,7 @@ def test_more_replicas_may_take_more_nodes():
     assert busy.with_values(changed).evaluate().holds
 
 
+@pytest.mark.slow
 def test_more_downtime_with_more_replicas_is_explained():
     """Cassandra may put 3 of 5 replicas in one of 3 racks. A store that spreads them as 2 + 2 + 1 gains from them."""
     tables = {"workload": {"rate": 100}, "cluster": {"nodes": 12, "zones": 3, "capacity": 1000}}
@@ -133,6 +135,7 @@ def test_regions_keep_their_sizes_when_replicas_are_added():
     assert answer.numbers["nodes"] == 18
 
 
+@pytest.mark.slow
 def test_a_region_with_lower_availability_is_reported():
     """A local quorum of two replicas needs both."""
     answer = plan(
@@ -154,6 +157,7 @@ def test_the_former_name_of_the_target_column_works_but_is_not_displayed():
     assert repr(table).count("99.99 %") == 0
 
 
+@pytest.mark.slow
 def test_more_redis_replicas_lose_the_majority_of_primaries_and_not_a_quorum():
     plan = Plan.of(system="redis", workload={"rate": 120_000}, cluster={"nodes": 18, "zones": 3, "capacity": 100_000})
     reasons = " ".join(plan.replicas_and_zones().reasons)

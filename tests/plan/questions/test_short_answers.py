@@ -51,6 +51,7 @@ def test_the_full_text_and_the_json_lose_nothing(question):
     assert all((reason in notebook_text) == (reason in one_line(answer)) for reason in answer.reasons)
 
 
+@pytest.mark.slow
 def test_a_guess_that_changes_nothing_is_left_to_the_full_text():
     evaluation = cassandra(1000).evaluate()
     assert "observed.cpu" not in str(evaluation)
@@ -70,7 +71,7 @@ def test_a_caveat_says_what_to_measure():
     )
 
 
-@pytest.mark.slow(after=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(8))
 def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     generator = random.Random(seed)

@@ -21,6 +21,7 @@ def copied(folder, *more):
     return CliRunner().invoke(main, ["notebook", str(plan), "--to", str(folder / "asked"), *more])
 
 
+@pytest.mark.slow
 def test_copied_notebooks_name_the_plan_and_have_no_outputs(tmp_path):
     run = copied(tmp_path)
     assert run.exit_code == 0, run.output
@@ -64,6 +65,7 @@ def test_the_notebooks_that_apply_are_listed_and_opened_first(tmp_path, monkeypa
     assert opened == ["10_how_many_nines.ipynb"]
 
 
+@pytest.mark.slow
 def test_edited_notebooks_are_not_overwritten(tmp_path):
     copied(tmp_path)
     first = min((tmp_path / "asked").glob("*.ipynb"))
@@ -99,6 +101,7 @@ def names_in(folder):
     return sorted(path.name[:2] for path in (folder / "asked").iterdir())
 
 
+@pytest.mark.slow
 def test_only_named_notebooks_are_written_and_deleted_ones_stay_away(tmp_path):
     assert copied(tmp_path, "forecast", "4,08_cache_sizing.ipynb", "your-cluster").exit_code == 0
     assert names_in(tmp_path) == ["00", "04", "08", "17"]
@@ -126,6 +129,7 @@ def test_refresh_runs_the_notebooks_of_the_plan_that_exist(tmp_path, monkeypatch
     assert runs == [["04_tail_latency.ipynb", "budget.ipynb"], ["04_tail_latency.ipynb"]]
 
 
+@pytest.mark.slow
 def test_overrides_become_a_parameter_of_each_notebook(tmp_path):
     copied(tmp_path, "--set", "nodes=12")
     assert copied(tmp_path, "--set", "nodes=48", "--set", "as_of=2026-01-15").exit_code == 0

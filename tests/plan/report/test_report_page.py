@@ -222,6 +222,7 @@ def test_contrast_is_enough_in_light_and_in_dark(written):
             assert contrast(colours[text], colours[behind]) >= 4.5, (text, behind)
 
 
+@pytest.mark.slow
 def test_a_missing_input_affects_only_its_own_question():
     plan = shared_plan(ROOT / "data" / "designs" / "product_catalogue.toml").replace(takeover=None)
     part = question_section(QUESTIONS["failover"], plan.ask, plan.evaluate())

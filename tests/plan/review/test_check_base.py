@@ -34,6 +34,7 @@ def test_a_higher_cost_is_shown_and_can_be_limited():
     assert review("--max-cost-increase", "900%")["passed"]
 
 
+@pytest.mark.slow
 def test_weakened_targets_fail_unless_they_are_allowed():
     change(("nodes = 60", "nodes = 30"), ('"70%"', '"99 %"'), ('tolerate = "zone"', ""))
     plan = review()
@@ -70,6 +71,7 @@ def test_the_direction_of_each_kind_of_target(old, new, weakened):
     assert bool(weaker(review())) == weakened
 
 
+@pytest.mark.slow
 def test_annotations_mark_the_line_of_the_key():
     change(("nodes = 60", "nodes = 36"), ('"20 ms"', '"30 ms"'))
     lines = PLAN.read_text("utf-8").splitlines()
@@ -92,6 +94,7 @@ def test_names_stay_text_in_markdown_and_annotations():
     assert [line.partition(",")[0] for line in annotations] == [f"::{kind} file={PLAN}" for kind in ("error", "notice")]
 
 
+@pytest.mark.slow
 def test_a_folder_argument_checks_all_its_plans():
     commit({f"plans/more/{name}.toml": SMALL for name in "abcde"} | {"plans/pyproject.toml": "[project]\n"})
     change(("nodes = 60", "nodes = 36"))

@@ -56,7 +56,7 @@ def test_an_unchanged_terraform_plan_passes():
     assert plan["notes"] == ["No input has changed since main."]
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize("absolute", [False, True])
 def test_shrinking_an_instance_in_terraform_fails_against_the_prior_state(absolute):
     if absolute:
@@ -69,6 +69,7 @@ def test_shrinking_an_instance_in_terraform_fails_against_the_prior_state(absolu
     assert 'set `instance_class = "db.' in plan["verdict"]
 
 
+@pytest.mark.slow
 def test_a_stated_capacity_follows_the_instance_class():
     commit({PLAN: ORDERS.replace("[cluster]", "[cluster]\ncapacity = 80_000")})
     write(TERRAFORM, terraform_plan(*database(), prior=RUNNING))
@@ -77,6 +78,7 @@ def test_a_stated_capacity_follows_the_instance_class():
     assert not plan["passed"]
 
 
+@pytest.mark.slow
 def test_a_store_with_its_own_plan_is_compared_and_checked_for_drift():
     system = Path("plans/shop.toml")
     commit(

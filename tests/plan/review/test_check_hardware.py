@@ -77,7 +77,7 @@ def test_a_pod_with_a_quarter_of_the_cpus_is_four_times_as_busy(start):
     assert utilisation_of(review(), 0.75) == pytest.approx(2.08 * 8 / 23, rel=0.01)
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "old", "new", "utilisation"),
     [
@@ -99,6 +99,7 @@ def test_an_unchanged_measurement_is_judged_on_the_design_of_the_base(start, tex
     assert review()["passed"]
 
 
+@pytest.mark.slow
 def test_a_new_measurement_of_the_disk_does_not_renew_that_of_the_cpu(start):
     text = MEDIA.replace('cpu = "41%"', 'cpu = "41%", disk = "5 GB"')
     start(text)
@@ -119,6 +120,7 @@ def test_a_smaller_design_that_is_still_enough_passes_with_the_line_to_restore(s
     assert review()["headroom"] == pytest.approx(plan["headroom"])
 
 
+@pytest.mark.slow
 def test_a_stated_capacity_follows_stated_vcpus(start):
     text = re.sub("observed.*\n", "", RING).replace("vcpu = 8", "vcpu = 8, capacity = 4000")
     start(text)
@@ -178,7 +180,8 @@ def is_busier(new, old):
     return any(use > 1.001 * old_uses.get(key, use) for key, use in new_uses.items())
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["RDS alone", "ECK", "KafkaTopic", "OpenSearch"])
 @pytest.mark.parametrize("name", SAMPLES)
 def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
     sample = SAMPLES[name]

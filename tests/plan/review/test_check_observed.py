@@ -110,6 +110,7 @@ def against(tmp_path, old, new, *options, in_own_file=False):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["deleted", "new-cpu"])
 @pytest.mark.parametrize(
     ("text", "deleted", "in_own_file"),
     [

@@ -51,6 +51,7 @@ def test_one_command_compares_the_alternatives_of_one_file(tmp_path):
         assert_equal_to_evaluate(option, written(tmp_path, text.replace("nodes = 6,", f"nodes = {3 * regions},")))
 
 
+@pytest.mark.slow
 def test_each_column_equals_its_own_file(tmp_path):
     alternatives = {
         "cluster.nodes = 12": ("nodes = 6", "nodes = 12"),

@@ -29,6 +29,7 @@ def three_stores():
     return cassandra(alternatives={"DynamoDB": {"system": "dynamodb"}, "Aurora": aurora}).compare(sized=True)
 
 
+@pytest.mark.slow
 def test_another_store_has_the_figures_of_its_own_plan(three_stores):
     option = three_stores.options[1]
     alone = compare({"alone": Plan.of(system="dynamodb", workload=WORKLOAD, targets=TARGETS)}).options[0]

@@ -102,6 +102,7 @@ def test_the_same_table_comes_from_threads_and_from_a_store(tmp_path):
     assert here.equals(again)
 
 
+@pytest.mark.slow
 def test_where_one_key_is_too_hot_the_designs_get_a_small_cache():
     found = explore(orders().space, orders().workload, Targets(utilisation=0.7), replicas=[3])
     assert says(found.title, snapshot("No design meets all targets without a cache for the {} hottest keys"), 10)
@@ -113,6 +114,7 @@ def test_where_one_key_is_too_hot_the_designs_get_a_small_cache():
     )
 
 
+@pytest.mark.slow
 def test_the_first_row_is_the_current_cluster_with_its_cost_and_missed_targets():
     plan = orders(**SMALL, cluster__nodes=6, latency__contention=0)
     found = explore(plan.design, plan.workload, plan.targets, replicas=[3, 5], consistency=["ONE"])
@@ -144,7 +146,7 @@ def test_a_single_zone_misses_the_target_to_tolerate_a_zone_failure():
     assert "single zone" in explore(plan.design, plan.workload, plan.targets, zones=[3]).now["broken"]
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("changes", "says", "parts"),
     [

@@ -24,7 +24,7 @@ def cassandra(workload=(), cluster=(), targets=(), **tables):
     )
 
 
-@pytest.mark.slow(after=1)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("tables", "choices"),
     [
@@ -56,6 +56,7 @@ def test_the_tradeoffs_of_a_cheaper_design_are_listed():
     assert "cold cache" in cassandra().optimize(cache=[10**7]).tradeoffs[-1]
 
 
+@pytest.mark.slow
 def test_the_fewest_nodes_stay_within_the_cost_target():
     """Three large nodes cost more than the nine small ones that are needed."""
     tables = {"cluster": {"machine": "i4i.large"}, "explore": {"machine": ["i4i.large", "i4i.8xlarge"]}}
@@ -66,6 +67,7 @@ def test_the_fewest_nodes_stay_within_the_cost_target():
     assert cassandra(targets={"cost": budget / 2}, **tables).optimize().change == {}
 
 
+@pytest.mark.slow
 def test_with_uncertain_inputs_the_targets_of_the_whole_plan_count_too():
     """Two replicas need the fewest nodes for the load, but a quorum of two is down too often."""
     plan = cassandra({"rate": RATE}, targets={"availability": "99.9 %"}, explore={"replicas": [2, 3]})
@@ -74,6 +76,7 @@ def test_with_uncertain_inputs_the_targets_of_the_whole_plan_count_too():
     assert plan.replace(**best.change).evaluate().holds
 
 
+@pytest.mark.slow
 def test_a_required_confidence_applies_to_what_explore_recommends():
     plan = cassandra({"rate": RATE}, targets={"confidence": "95 %"}, explore={"replicas": [3]})
     assert plan.explore().change == plan.optimize().change
@@ -97,6 +100,7 @@ def test_a_huge_search_space_is_refused_at_once():
         cassandra().optimize(nodes=range(1, 10**12))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["explore", "optimize", "pareto"])
 def test_the_change_in_json_can_be_applied(tmp_path, command):
     path = tmp_path / "plan.toml"

@@ -71,6 +71,7 @@ def test_four_replication_factors_have_figures_in_one_table(system, nodes, survi
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("name", ["aurora_launch", "mysql_on_azure", "opensearch_logs", "rds_multi_az"])
 def test_sizing_keeps_the_replicas_and_long_machine_names_fit_one_table(name):
     plan = read_plan(TEST_PLANS / "corpus" / f"{name}.toml")
@@ -115,6 +116,7 @@ def test_a_cheaper_option_that_can_lose_writes_is_a_remark():
     assert comparison.reasons[0].startswith('"replicas 2"')
 
 
+@pytest.mark.slow
 def test_five_replicas_offer_a_second_node_failure_and_four_do_not():
     comparison = plan_of("scylladb", nodes=6, tolerate="node", availability=None).compare(replicas=[3, 4, 5])
     assert row(comparison, "node failures survived") == ["1", "1", "2"]
@@ -128,6 +130,7 @@ def test_five_replicas_in_three_racks_have_their_cause_and_are_not_rounded_to_th
     assert any("3 + 1 + 1" in note for note in comparison.notes)
 
 
+@pytest.mark.slow
 def test_a_comparison_gives_the_assumed_downtimes_even_without_a_target():
     plan = plan_of("cassandra", nodes=6, availability=None)
     regions = {"cluster.regions": [["us-east-1"], ["us-east-1", "us-west-2"]]}
@@ -250,6 +253,7 @@ def test_a_comparison_says_that_asynchronous_replicas_keep_no_write_safe(writes,
     assert ("With any of them, a node failure can lose acknowledged writes" in comparison._tradeoff) == is_named
 
 
+@pytest.mark.slow
 def test_the_decision_on_a_level_begins_with_the_recommended_option():
     answer = plan_of("mongodb", availability="99.95%", **{"consistency.writes": 3}).consistency()
     assert answer.options[0].change["placement.replicas"] == 4

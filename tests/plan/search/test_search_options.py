@@ -117,6 +117,7 @@ def test_the_rule_applies_with_smaller_sizes_to_a_plan_that_lasts():
     assert resize.cost < plan.replace(nodes=3).evaluate().cost
 
 
+@pytest.mark.slow
 def test_only_named_machines_may_be_below_the_minimum_size():
     def memory_of(patterns):
         return small_cluster(**{"explore.machine": patterns}).optimize().design.node.machine.memory

@@ -60,6 +60,7 @@ def test_where_every_option_risks_writes_a_zone_is_the_smaller_risk():
     assert ZONE_LOSS in comparison.reasons[0]
 
 
+@pytest.mark.slow
 def test_both_charts_mark_the_option_that_can_lose_writes():
     scatter = plan_from(PAYMENTS).compare(replicas=[2, 3]).plot()
     bars = plan_from(PAYMENTS).compare(min_in_sync=[1, 2]).plot()
@@ -149,6 +150,7 @@ def keeps_writes(plan, changed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cassandra", "etcd", "postgresql"])
 @pytest.mark.parametrize("system", one_of_each_kind(all_stores()))
 def test_no_recommendation_for_a_starter_loses_writes_that_a_listed_option_keeps(system):
     starter = Plan.of(**tomllib.loads(starter_plan("db", system, datetime.date(2026, 12, 1)))).replace(growth=0)

@@ -219,6 +219,7 @@ def test_a_forecast_costs_what_its_advice_on_reservations_costs():
     assert "3-year reserved" in page.cost_note
 
 
+@pytest.mark.slow
 def test_a_forecast_reserves_nothing_where_nothing_can_be_reserved():
     plan = Plan.of(system="msk", workload=GROWING, cluster={"nodes": 3, "zones": 3, "machine": "kafka.m5.2xlarge"})
     forecast = plan.forecast()

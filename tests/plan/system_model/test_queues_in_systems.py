@@ -120,6 +120,7 @@ def test_the_brokers_of_several_regions_get_larger_volumes(nodes, regions):
     assert fixed.cost == pytest.approx(evaluation.recommended.cost)
 
 
+@pytest.mark.slow
 def test_the_brokers_of_several_regions_get_faster_volumes():
     """Each broker writes its region's 100 MB/s at peak, which needs 143 MB/s at 70%."""
     plan = log("kafka", "m6i.2xlarge", 100_000, disk="4 TB", disk_bandwidth="125 MB/s", nodes=6)
@@ -145,6 +146,7 @@ def test_a_measured_capacity_grows_with_the_cores_of_another_machine():
     assert change == {"queues.log.machine": "m6i.2xlarge", "queues.log.capacity": 16_000}
 
 
+@pytest.mark.slow
 def test_a_third_replica_on_two_brokers_fills_the_zones_evenly():
     system = as_only_queue(log("kafka", "m6i.2xlarge", 10_000, disk="1 TB"), nodes=2, replicas=2, min_in_sync=2)
     change = system.evaluate().recommended.change
@@ -184,6 +186,7 @@ def test_a_note_suggests_partitions_that_divide_among_the_consumers_and_have_a_m
     assert len(first_line) < len(last_line) == len(head) <= 80
 
 
+@pytest.mark.slow
 def test_a_stretched_log_gets_volumes_for_the_only_broker_of_a_region():
     """Of 4 brokers in 3 regions, two hold a whole replica: 864 GB."""
     plan = log("kafka", "m6i.2xlarge", 20_000, disk="1 TB", nodes=4)

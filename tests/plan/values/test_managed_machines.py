@@ -226,6 +226,7 @@ def test_aurora_gets_a_larger_writer():
     assert says(text_of(evaluation), snapshot("the writer handles every write"))
 
 
+@pytest.mark.slow
 def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     evaluation = plan("rds", "m6g.xlarge", rate=1500, peak=3, objects=2e8, disk="400 GB", iops=12_000).evaluate()
     assert says(text_of(evaluation), snapshot("link of {} IOPS, not the volume of {}"), "6,000", "12,000")
@@ -234,6 +235,7 @@ def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     assert node.machine.offered
 
 
+@pytest.mark.slow
 def test_msk_gets_only_its_own_brokers():
     kafka = plan("msk", "m5.large", nodes=3, rate=60_000, reads=0.66, objects=1.7e9, alpha=0, disk="2 TB")
     families = {row["machine"].partition(".")[0] for row in optimize_machines(kafka).to_dict()["designs"]}
@@ -254,6 +256,7 @@ def test_local_disks_are_not_limited_by_the_old_volume_and_state_their_tradeoff(
     assert says(database.optimize(machine=["i4i.*"]).tradeoffs[0], snapshot("a stopped machine loses the data"))
 
 
+@pytest.mark.slow
 def test_no_search_goes_below_the_vendors_minimum():
     cassandra = plan("cassandra", "m6i.xlarge", nodes=6, rate=5000)
     designs = [choice.evaluation.model.design for choice in optimize_machines(cassandra).choices]
