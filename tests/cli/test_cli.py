@@ -311,7 +311,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
         r"::error file=(.*/)?tests/data/sessions.toml,line=\d+,title=Capacity plan::Fails .*",
         marked.output.splitlines()[0],
     )
-    assert re.fullmatch(r"::warning file=.*[0-9]%25 .*", marked.output.splitlines()[1])
+    assert re.fullmatch(r"::notice file=.*[0-9]%25 .*", marked.output.splitlines()[1])
     wrong = tmp_path / "wrong.toml"
     wrong.write_text("[target]\nread_p99 = 1\n", encoding="utf-8")
     marked = run("check", wrong, EXAMPLE, "--output-format", "github")
@@ -336,7 +336,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
 def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())
-    assert re.match(r"Sized for the next 12 months\. .*: 6 nodes, 3 replicas, consistency LOCAL_QUORUM", told)
+    assert re.match(r"Sized for the next 12 months\. .*: 6 nodes, consistency LOCAL_QUORUM", told)
     assert re.search(r"^now +\S.* 3 ", designs, re.M)
     assert says(told, snapshot("the busiest node exceeds {} utilisation"), "70%")
     best = json.loads(run("optimize", "--json", EXAMPLE).stdout)

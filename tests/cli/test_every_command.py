@@ -27,7 +27,7 @@ def starter(name, folder):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["dynamodb", "cassandra", "load_test"])
+@pytest.mark.weekly(unless=["dynamodb", "redis", "load_test"])
 @pytest.mark.parametrize("name", STARTERS)
 def test_every_command_works(name, tmp_path):
     faults = faults_of(starter(name, tmp_path))

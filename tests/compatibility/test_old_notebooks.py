@@ -2,8 +2,6 @@
 
 import ast
 import json
-import sys
-from functools import wraps
 
 import matplotlib as mpl
 import matplotlib.pyplot as plt
@@ -11,41 +9,14 @@ import pytest
 from compatibility.stored import RELEASES
 from paths import ROOT
 
-from scalemodel.plan import Lesson, Plan
-from scalemodel.plan.questions import QUESTIONS
+from scalemodel.plan import Lesson
 
 NOTEBOOKS = [path for release in RELEASES for path in sorted((release / "notebooks").glob("*.ipynb"))]
 NOTEBOOKS.sort(key=lambda path: path.name)  # the releases of one notebook find the same results in the caches
 WITH_EXAMPLES = [path for path in NOTEBOOKS if "Lesson.of(" in path.read_text(encoding="utf-8")]
-CELL = "cell"
 MINE = {"nodes": 12, "rate": 9_000, "peak": 1.8, "read_fraction": 0.8, "objects": 60_000_000, "alpha": 0.9}
 
 pytestmark = pytest.mark.slow
-
-
-@pytest.fixture(scope="module", autouse=True)
-def shared_answers():
-    """Compute an answer once for all releases whose notebooks make the same call on an equal plan."""
-
-    def shared(method):
-        answers = {}
-
-        @wraps(method)
-        def call(plan, *arguments, **options):
-            is_plain = all(isinstance(value, int | float | str | list | None) for value in options.values())
-            if arguments or not is_plain or sys._getframe(1).f_code.co_filename != CELL:
-                return method(plan, *arguments, **options)
-            key = plan, plan.title, repr(options)
-            if key not in answers:
-                answers[key] = method(plan, **options)
-            return answers[key]
-
-        return call
-
-    with pytest.MonkeyPatch.context() as patch:
-        for name in ("evaluate", "compare", "recommend", *(question.method for question in QUESTIONS.values())):
-            patch.setattr(Plan, name, shared(getattr(Plan, name)))
-        yield
 
 
 def name_of(path):
@@ -87,7 +58,7 @@ def run_cell(source, names):
     """Run a cell; return the text of the expression that it ends with, if any."""
     tree = ast.parse(source)
     last = tree.body.pop() if isinstance(tree.body[-1], ast.Expr) else None
-    exec(compile(tree, CELL, "exec"), names)
-    value = eval(compile(ast.unparse(last), CELL, "eval"), names) if last else None
+    exec(compile(tree, "cell", "exec"), names)
+    value = eval(ast.unparse(last), names) if last else None
     plt.close("all")
     return None if value is None else str(value)

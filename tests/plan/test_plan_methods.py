@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 import pytest
-from paths import ROOT, TEST_PLANS
+from paths import ROOT
 from shared_plans import shared_plan
 
 import scalemodel as sm
@@ -55,8 +55,7 @@ def test_an_unknown_or_ambiguous_key_is_refused(plan, name, said):
 
 
 @pytest.mark.slow
-def test_older_functions_take_a_plan():
-    plan = shared_plan(TEST_PLANS / "sessions.toml")
+def test_older_functions_take_a_plan(plan):
     assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
     assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
     assert optimize(plan).title == plan.optimize().title

@@ -54,11 +54,11 @@ def agrees(plan):
 
 @pytest.mark.slow
 def test_the_tradeoffs_of_the_cheapest_design_are_reported():
-    plan = shared_plan(TEST_PLANS / "sessions.toml")
+    plan = shared_plan(TEST_PLANS / "sessions.toml").replace(rate=20_000)
     best = optimize(plan.savings, plan.workload, plan.targets).design
     assert (best.replicas, str(best.consistency)) == (3, "LOCAL_QUORUM")  # writes at ONE are cheaper, but can be lost
     with_stale_reads = plan.with_values({"explore.consistency": [["ONE", "LOCAL_QUORUM"], "LOCAL_QUORUM"]})
     reason = with_stale_reads.recommend().reasons[2]  # after the guesses and the finding
     assert "can lose acknowledged writes" not in reason
     assert says(reason, snapshot("reads may be stale"))
-    assert says(reason, snapshot("could change these settings: nodes, "))
+    assert says(reason, snapshot("could change these settings: nodes and consistency"))
