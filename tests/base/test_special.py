@@ -1,6 +1,7 @@
 """The standard library's functions against scipy's."""
 
 import math
+from unittest.mock import Mock
 
 import numpy as np
 import pytest
@@ -34,13 +35,24 @@ def test_small_inputs_match_scipy(name, values):
         (lambda x: math.tanh(50 * (x - 0.3)), -1.0, 7.0),
         (lambda x: x, 0.0, 1.0),
         (lambda x: (x - 1) ** 3 + (x - 1) / 8, -3.0, 2.5),
-        (lambda x: 1 / (x - 0.7), 0.0, 1.0),
+        (lambda x: 1 / (x - 0.7) if x != 0.7 else 0.0, 0.0, 1.0),
     ],
 )
 @pytest.mark.parametrize("tolerance", [1e-13, 1e-4])
 def test_a_root_is_that_of_scipy(function, low, high, tolerance):
-    ours = _special.root(function, low, high, xtol=tolerance, rtol=tolerance)
-    assert ours.hex() == float(scipy.optimize.brentq(function, low, high, xtol=tolerance, rtol=tolerance)).hex()
+    counted = Mock(side_effect=function)
+    ours = _special.root(counted, low, high, xtol=tolerance, rtol=tolerance)
+    exact = scipy.optimize.brentq(function, low, high, xtol=1e-15)
+    assert abs(ours - exact) <= tolerance * (1 + abs(exact))
+    _, peer = scipy.optimize.brentq(function, low, high, xtol=tolerance, rtol=tolerance, full_output=True)
+    assert counted.call_count <= 2 * peer.function_calls
+
+
+@pytest.mark.parametrize("beyond", [1.0, 1e300, math.inf])
+@pytest.mark.parametrize("slope", [0.0, 1.0])
+def test_the_highest_passing_value_is_just_below_a_jump(beyond, slope):
+    value = _special.highest_passing(lambda x: slope * x - 5 if x < 3 else beyond, 0, 10, rtol=1e-3)
+    assert 3 * (1 - 1e-3) <= value < 3
 
 
 def test_a_root_needs_two_signs():

@@ -22,7 +22,7 @@ from scalemodel.placement import (
     peak_to_mean_cdf,
     restore,
 )
-from scalemodel.placement.schemes._kernels.cassandra import middle
+from scalemodel.placement.schemes.token_allocation import middles
 from scalemodel.streams import random_keys
 
 GOLDEN = GOLDEN / "cassandra_murmur3_tokens.csv"
@@ -141,7 +141,8 @@ def test_tokens_are_chosen_for_racks(racks, count, replicas, seed):
 
 @pytest.mark.parametrize(("start", "end"), [(3, 8), (-8, 3), (8, 3), (5, 5), (HIGHEST - 4, LOWEST + 1), (HIGHEST, 0)])
 def test_ranges_are_halved_around_the_end(start, end):
-    assert middle(start, end) == reference.middle(start, end)
+    tokens = sorted({start, end})
+    assert middles(np.array(tokens))[tokens.index(end)] == reference.middle(start, end)
 
 
 @pytest.mark.slow(after=4)

@@ -239,3 +239,9 @@ def test_clusters_are_checked():
         RedisSlots(3).rebalance({"n3": 2})
     with pytest.raises(ValueError, match=r"weights must be finite and positive \(got 0\)"):
         RedisSlots(3).rebalance({"n2": 0})
+
+
+@pytest.mark.parametrize(("nodes", "weight"), [(8, 0.1), (2, 41)])
+def test_equal_weights_that_round_every_share_down_move_nothing(nodes, weight):
+    cluster = RedisSlots(nodes)
+    assert cluster.rebalance(dict.fromkeys(cluster.nodes, weight), threshold=0).ranges == cluster.ranges

@@ -27,6 +27,15 @@ def wanted(pods: list[Pod], look: int, lag: int, usage: float, target: int, tole
     return len(pods) if near(ratio) else math.ceil(ratio * len(measured))
 
 
+def allows(policy: tuple[str, int, int], sizes: list[tuple[float, int]], now: int, count: int, way: str) -> bool:
+    """Whether so many pods are still short of the change that a policy allows since the start of its period."""
+    kind, value, period = policy
+    earlier = next(size for time, size in reversed(sizes) if time <= now - period)
+    if way == "up":
+        return count < (earlier + value if kind == "pods" else earlier * (1 + value / 100))
+    return count > (earlier - value if kind == "pods" else earlier * (1 - value / 100))
+
+
 def follow(
     load: list[float],
     start: int,
@@ -45,7 +54,7 @@ def follow(
     """Return all pods and those ready after each look; the load is counted in pods that it keeps busy."""
     pods = [Pod(-1000) for _ in range(start)]
     recommendations: list[tuple[int, int]] = []
-    events: dict[str, list[tuple[int, int]]] = {"up": [], "down": []}
+    sizes = [(-math.inf, start)]
     usages: list[float] = []
     line = 0.0
     history = []
@@ -62,27 +71,14 @@ def follow(
                 stable = low
             if stable > high:
                 stable = high
-            # rate: how far the policies let it go from what there was at the start of their period
+            # one pod at a time, while the policies allow it
             way = "up" if stable > current else "down"
-            limits = []
-            for kind, value, period in policies[way]:
-                added = sum(number for time, number in events["up"] if time > now - period)
-                deleted = sum(number for time, number in events["down"] if time > now - period)
-                base = current - added + deleted
-                if way == "up":
-                    limits.append(base + value if kind == "pods" else math.ceil(base * (1 + value / 100)))
-                else:
-                    limits.append(base - value if kind == "pods" else int(base * (1 - value / 100)))
-            if stable > current:
-                limit = {"max": max(limits), "min": min(limits), "disabled": current}[select["up"]]
-                stable = min(stable, most, max(limit, current))
-                events["up"].append((now, stable - current))
-                pods += [Pod(look + delay) for _ in range(stable - current)]
-            elif stable < current:
-                limit = {"max": min(limits), "min": max(limits), "disabled": current}[select["down"]]
-                stable = max(stable, least, min(limit, current))
-                events["down"].append((now, current - stable))
-                pods = sorted(pods, key=lambda pod: pod.serves_from)[:stable]
+            while len(pods) != stable and (len(pods) < most if way == "up" else len(pods) > least):
+                votes = [allows(policy, sizes, now, len(pods), way) for policy in policies[way]]
+                if not {"max": any(votes), "min": all(votes), "disabled": False}[select[way]]:
+                    break
+                pods = [*pods, Pod(look + delay)] if way == "up" else pods[:-1]
+            sizes.append((now, len(pods)))
         ready = sum(pod.serves_from <= look for pod in pods)
         history.append((len(pods), ready))
         served = min(line + asked, ready)

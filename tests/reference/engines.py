@@ -3,6 +3,8 @@
 SUPSI's engines are given one family of hash functions: murmur3's finaliser without the sign, salts mixed in before.
 """
 
+from itertools import accumulate
+
 from .hashing import M64, fmix64, splitmix64
 from .placement import jump
 
@@ -85,34 +87,21 @@ def flip(key: int, n: int) -> int:
 
 
 def binomial(key: int, n: int) -> int:
-    """BinomialHash (Coluzzi et al., arXiv:2406.19836) with the four tries of the engine."""
+    """The first of five draws that names a bucket, if it is in the upper half; else the draw for the lower half."""
     if n == 1:
         return 0
 
-    def rehash(value: int, seed: int) -> int:
-        step = (2862933555777941757 * value + 1) & M64
-        return (step * step * seed & M64) >> 32
+    def mix(x: int, span: int) -> int:
+        return (2862933555777941757 * x + 1) ** 2 * (span - 1) % 2**64 // 2**32
 
-    def relocate(bucket: int, value: int) -> int:
-        if bucket < 2:
-            return bucket
-        level = highest_bit(bucket)
-        return level + rehash(value, level - 1) % level
+    def draw(x: int, span: int) -> int:
+        level = 2 ** (x % span).bit_length() // 2
+        return level and level + mix(x, level) % level
 
-    hashed = engine_hash(key)
-    tree = power_of_two_for(n)
-    bucket = relocate(hashed % tree, hashed)
-    if bucket < n:
-        return bucket
-    value = hashed
-    for _ in range(4):
-        value = rehash(value, tree - 1)
-        bucket = relocate(value % tree, value)
-        if bucket < tree // 2:
-            break
-        if bucket < n:
-            return bucket
-    return relocate(hashed % (tree // 2), hashed)
+    span = power_of_two_for(n)
+    values = list(accumulate([span] * 4, mix, initial=engine_hash(key)))
+    bucket = next((draw(x, span) for x in values if draw(x, span) < n), 0)
+    return bucket if 2 * bucket >= span else draw(values[0], span // 2)
 
 
 def power(key: int, n: int) -> int:

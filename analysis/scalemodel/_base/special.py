@@ -1,10 +1,11 @@
 """Special functions and root finding that avoid the slow import of scipy for small inputs."""
 
 import math
+from collections import deque
 from collections.abc import Callable
 from functools import partial
 from statistics import NormalDist
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -14,6 +15,9 @@ from .lazy import scipy
 
 MIN_VALUES_FOR_SCIPY = 20_000
 """Number of values from which scipy's speed outweighs its import time."""
+
+MAX_STEPS_TO_HALVE = 4
+"""Interpolation often nears a root from one side, so that the interval shrinks only in the last of several steps."""
 
 _NORMAL = NormalDist()
 
@@ -71,60 +75,53 @@ def binomial(counts: ArrayLike, trials: int, chance: float) -> Any:
 
 
 def root(function: Callable[[float], float], low: float, high: float, xtol: float, rtol: float) -> float:
-    """Return where a function crosses zero between two points, by Brent's method: `scipy.optimize.brentq`, bit for bit.
+    """Return where a function crosses zero between two points, within ``xtol + rtol * abs(result)``.
+
+    Each step interpolates through the last three values, and keeps the part of the interval in which the sign changes.
+    It bisects instead if the estimate is outside the interval, or if the last steps have not halved the interval.
 
     Raises
     ------
     ValueError
         If it has the same sign at both.
     """
-    previous = low
-    current = high
-    f_previous = function(previous)
-    f_current = function(current)
-    if f_previous == 0:
-        return previous
-    if f_current == 0:
-        return current
-    if (f_previous < 0) == (f_current < 0):
-        raise ValueError("the function has the same sign at both ends")
-    opposite = 0.0  # the root lies between `current` and this point
-    f_opposite = 0.0
-    last_step = 0.0
-    step = 0.0
-    for _ in range(100):
-        if f_previous != 0 and (f_previous < 0) != (f_current < 0):
-            opposite = previous
-            f_opposite = f_previous
-            last_step = step = current - previous
-        if abs(f_opposite) < abs(f_current):
-            current, opposite = opposite, current
-            f_current, f_opposite = f_opposite, f_current
-            previous = opposite
-            f_previous = f_opposite
-        tolerance = (xtol + rtol * abs(current)) / 2
-        bisection_step = (opposite - current) / 2
-        if f_current == 0 or abs(bisection_step) < tolerance:
-            return current
-        trial_step = math.inf
-        if abs(last_step) > tolerance and abs(f_current) < abs(f_previous):
-            if previous == opposite:  # secant method
-                trial_step = -f_current * (current - previous) / (f_current - f_previous)
-            else:  # inverse quadratic interpolation
-                slope = (f_previous - f_current) / (previous - current)
-                opposite_slope = (f_opposite - f_current) / (opposite - current)
-                trial_step = -f_current * (f_opposite * opposite_slope - f_previous * slope)
-                trial_step /= opposite_slope * slope * (f_opposite - f_previous)
-        if 2 * abs(trial_step) < min(abs(last_step), 3 * abs(bisection_step) - tolerance):
-            last_step = step
-            step = trial_step
+    samples = [_Sample(float(x), float(function(x))) for x in (low, high)]
+    left, right = sorted(samples)
+    if min(left.y, right.y) > 0 or max(left.y, right.y) < 0:
+        raise ValueError(f"the function has the same sign at {low} and at {high}")
+    widths = deque([math.inf] * MAX_STEPS_TO_HALVE, MAX_STEPS_TO_HALVE)
+    while True:
+        best = left if abs(left.y) < abs(right.y) else right
+        margin = max((xtol + rtol * abs(best.x)) / 2, math.ulp(best.x))
+        width = right.x - left.x
+        if best.y == 0 or not width > 2 * margin:
+            return best.x
+        x = _interpolated_zero(samples[-3:])
+        if not left.x <= x <= right.x or width > widths[0] / 2:
+            x = left.x + width / 2
+        widths.append(width)
+        x = min(max(x, left.x + margin), right.x - margin)  # next to the root, this steps across it
+        samples.append(_Sample(x, float(function(x))))
+        if (samples[-1].y < 0) == (left.y < 0):
+            left = samples[-1]
         else:
-            last_step = step = bisection_step
-        previous = current
-        f_previous = f_current
-        current += step if abs(step) > tolerance else math.copysign(tolerance, bisection_step)
-        f_current = function(current)
-    return current
+            right = samples[-1]
+
+
+class _Sample(NamedTuple):
+    x: float
+    y: float
+
+
+def _interpolated_zero(samples: list[_Sample]) -> float:
+    """Return x at y = 0 on the polynomial x(y) through the samples, by Neville's rule, or NaN if there is none."""
+    if len(samples) == 1:
+        return samples[0].x
+    rise = samples[-1].y - samples[0].y
+    if rise == 0 or math.isinf(rise):
+        return math.nan
+    later = _interpolated_zero(samples[1:])
+    return later + (_interpolated_zero(samples[:-1]) - later) * (samples[-1].y / rise)
 
 
 def highest_passing(excess: Callable[[float], float], low: float, high: float, rtol: float) -> float:

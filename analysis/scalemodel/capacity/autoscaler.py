@@ -166,30 +166,19 @@ class Controller:
         return min(max(replicas, lowest), highest)
 
     def limited_replicas(self, now: float, replicas: int, desired: int) -> int:
-        """Limit the change to what the policies and the minimum and maximum number of replicas allow."""
-        if desired > replicas:
-            replica_limit = max(replicas, self._policy_limit(now, replicas, self.settings.up, 1))
-            return min(desired, self.settings.max_replicas, replica_limit)
-        if desired < replicas:
-            replica_limit = min(replicas, self._policy_limit(now, replicas, self.settings.down, -1))
-            return max(desired, self.settings.min_replicas, replica_limit)
-        return desired
-
-    def _policy_limit(self, now: float, replicas: int, rules: ScalingRules, sign: int) -> int:
-        """Return the number that the policies allow, counted from the replicas at the start of each period."""
-        if rules.select == "disabled":
+        """Limit the change to the step that the policies of its direction allow, and to the range of replicas."""
+        if desired == replicas:
             return replicas
-        policy_limits = []
+        settings = self.settings
+        sign = 1 if desired > replicas else -1
+        rules, bound = (settings.up, settings.max_replicas) if sign > 0 else (settings.down, settings.min_replicas)
+        steps = []
         for kind, value, period in rules.policies:
-            period_start_replicas = replicas - sum(_recent_values(period, now, self.changes))
-            scaled_replicas = period_start_replicas * (1 + sign * value / 100)
-            if kind == "pods":
-                policy_limits.append(period_start_replicas + sign * value)
-            elif sign > 0:
-                policy_limits.append(math.ceil(scaled_replicas))
-            else:
-                policy_limits.append(int(scaled_replicas))
-        return max(policy_limits) if (rules.select == "max") == (sign > 0) else min(policy_limits)
+            earlier = replicas - sum(_recent_values(period, now, self.changes))
+            reach = earlier + sign * value if kind == "pods" else earlier * (1 + sign * value / 100)
+            steps.append(max(math.ceil(sign * reach) - sign * replicas, 0))
+        allowed_step = 0 if rules.select == "disabled" else {"max": max, "min": min}[rules.select](steps)
+        return replicas + sign * min(allowed_step, abs(desired - replicas), sign * (bound - replicas))
 
 
 @dataclass

@@ -8,6 +8,7 @@
 """
 
 import math
+from itertools import accumulate
 from typing import Literal
 
 import numpy as np
@@ -50,29 +51,21 @@ def histogram_quantile(q: float, le: ArrayLike, counts: ArrayLike) -> float:
     bounds, bound_counts = _check.broadcast(
         le=_floats_without_nan(le, "le"), counts=_floats_without_nan(counts, "counts")
     )
-    if math.isnan(q) or not bounds.size:
+    if bounds.size and not 0 <= q <= 1:
+        return float(q * math.inf)
+    edges, edge_of = np.unique(bounds.ravel(), return_inverse=True)
+    totals = never_falling(np.bincount(edge_of, bound_counts.ravel()))
+    if not (len(edges) > 1 and edges[-1] == math.inf and totals[-1] > 0):
         return math.nan
-    if not 0 <= q <= 1:
-        return math.copysign(math.inf, q)
-    upper_bounds, bucket = np.unique(bounds, return_inverse=True)
-    if upper_bounds[-1] != math.inf or len(upper_bounds) < 2:
-        return math.nan
-    cumulative_counts = envelope(np.bincount(bucket.ravel(), bound_counts.ravel()).astype(np.float64))
-    if not cumulative_counts[-1] > 0:
-        return math.nan
-    rank = q * cumulative_counts[-1]
-    index = int(np.searchsorted(cumulative_counts[:-1], rank))
-    if index == len(cumulative_counts) - 1:
-        return float(upper_bounds[-2])
-    if index == 0 and upper_bounds[0] <= 0:
-        return float(upper_bounds[0])
-    start, count_below = (upper_bounds[index - 1], cumulative_counts[index - 1]) if index else (0.0, 0.0)
-    bucket_count = cumulative_counts[index] - count_below
-    return (
-        float(start + (upper_bounds[index] - start) * ((rank - count_below) / bucket_count))
-        if bucket_count
-        else math.nan
-    )
+    # The distribution function is a line through these corners. A bucket with an open side shrinks to its other side.
+    values = np.concatenate([[min(edges[0], 0)], edges[:-1], edges[-2:-1]])
+    ranks = np.concatenate([[0], totals])
+    rank = q * totals[-1]
+    corner = int(np.searchsorted(totals[:-1], rank))
+    start, end = values[corner : corner + 2]
+    with np.errstate(invalid="ignore", divide="ignore"):
+        fraction = (rank - ranks[corner]) / (ranks[corner + 1] - ranks[corner])
+        return float(start if start == end else start + (end - start) * fraction)
 
 
 def _floats_without_nan(values: ArrayLike, name: str) -> Floats:
@@ -82,15 +75,13 @@ def _floats_without_nan(values: ArrayLike, name: str) -> Floats:
     return array
 
 
-def envelope(counts: Floats) -> Floats:
-    """Return non-decreasing cumulative counts, ignoring rounding differences."""
-    monotonic_counts = counts.copy()
-    for i in range(1, len(monotonic_counts)):
-        if monotonic_counts[i] < monotonic_counts[i - 1] or math.isclose(
-            monotonic_counts[i], monotonic_counts[i - 1], rel_tol=COUNT_TOLERANCE
-        ):
-            monotonic_counts[i] = monotonic_counts[i - 1]
-    return monotonic_counts
+def never_falling(counts: Floats) -> Floats:
+    """Return the running maximum of cumulative counts, which ignores a rise within `COUNT_TOLERANCE`."""
+
+    def higher(level: float, count: float) -> float:
+        return level if math.isclose(level, count, rel_tol=COUNT_TOLERANCE) else max(count, level)
+
+    return np.fromiter(accumulate(counts.tolist(), higher), float)
 
 
 def native_quantile(q: float, lower: ArrayLike, upper: ArrayLike, counts: ArrayLike, compat: Compat = "3") -> float:
@@ -125,37 +116,36 @@ def native_quantile(q: float, lower: ArrayLike, upper: ArrayLike, counts: ArrayL
             "lower, upper and counts must have the same length "
             f"(got {len(starts)}, {len(ends)} and {len(bucket_counts)})"
         )
-    starts = starts[bucket_counts > 0]
-    ends = ends[bucket_counts > 0]
-    bucket_counts = bucket_counts[bucket_counts > 0]
-    if math.isnan(q) or not len(bucket_counts):
+    is_used = bucket_counts > 0
+    if not is_used.any():
         return math.nan
     if not 0 <= q <= 1:
-        return math.copysign(math.inf, q)
-    if compat == "2" or q < 0.5:
-        cumulative_counts = np.cumsum(bucket_counts)
-        index = min(int(np.searchsorted(cumulative_counts, q * cumulative_counts[-1])), len(bucket_counts) - 1)
-        share = 1 - (cumulative_counts[index] - q * cumulative_counts[-1]) / bucket_counts[index]
-    else:  # count from the top, so that a rank on the border of two buckets belongs to the upper one
-        cumulative_counts = np.cumsum(bucket_counts[::-1])
-        index_from_top = min(
-            int(np.searchsorted(cumulative_counts, (1 - q) * cumulative_counts[-1])), len(bucket_counts) - 1
-        )
-        index = len(bucket_counts) - 1 - index_from_top
-        share = (cumulative_counts[index_from_top] - (1 - q) * cumulative_counts[-1]) / bucket_counts[
-            len(bucket_counts) - 1 - index_from_top
-        ]
-    start, end = float(starts[index]), float(ends[index])
-    if start < 0 < end:  # the zero bucket ends at 0 if all other buckets are on one side of it
-        has_positive = bool((starts >= 0).any())
-        has_negative = bool((ends <= 0).any())
-        if has_positive and not has_negative:
-            start = 0.0
-        if has_negative and not has_positive:
-            end = 0.0
-    if compat == "2" or start <= 0 <= end:
-        return float(start + (end - start) * share)
-    return float(start * (end / start) ** share)
+        return float(q * math.inf)
+    starts, ends, bucket_counts = (values[is_used] for values in (starts, ends, bucket_counts))
+    has_positive = (starts >= 0).any()
+    has_negative = (ends <= 0).any()
+    if has_positive and not has_negative:  # the zero bucket has only values of the sign that all others have
+        starts = np.maximum(starts, 0)
+    if has_negative and not has_positive:
+        ends = np.minimum(ends, 0)
+    if compat == "3" and q >= 0.5:  # a rank between two buckets belongs to the upper one
+        from_top, fraction = _locate(bucket_counts[::-1], 1 - q)
+        bucket = -1 - from_top
+    else:
+        bucket, rest = _locate(bucket_counts, q)
+        fraction = 1 - rest
+    start = starts[bucket]
+    end = ends[bucket]
+    is_linear = compat == "2" or start <= 0 <= end
+    return float(start + (end - start) * fraction if is_linear else start * (end / start) ** fraction)
+
+
+def _locate(counts: Floats, share: float) -> tuple[int, float]:
+    """Return the bucket in which a share of all observations is reached, and the part of that bucket which remains."""
+    totals = counts.cumsum()
+    beyond = totals - share * totals[-1]
+    bucket = int(np.searchsorted(beyond[:-1], 0))
+    return bucket, beyond[bucket] / counts[bucket]
 
 
 def increase(times: ArrayLike, values: ArrayLike, at: float, window: float, compat: Compat = "3") -> float:
@@ -201,21 +191,20 @@ def increase(times: ArrayLike, values: ArrayLike, at: float, window: float, comp
     samples = samples[in_window]
     if len(samples) < 2:
         return math.nan
-    growth = float(samples[-1] - samples[0] + samples[:-1][np.diff(samples) < 0].sum())
-    sampled_span = float(timestamps[-1] - timestamps[0])
-    if not sampled_span > 0:
+    covered = timestamps[-1] - timestamps[0]
+    if not covered > 0:
         raise InputError("all samples in the window have the same timestamp: give increasing timestamps")
-    mean_gap = sampled_span / (len(samples) - 1)
-    to_start = float(timestamps[0] - begin)
-    to_end = float(end - timestamps[-1])
-    to_zero = sampled_span * float(samples[0]) / growth if growth > 0 and samples[0] >= 0 else math.inf
-    if compat == "2":
-        to_start = min(to_start, to_zero)
-    if to_start >= 1.1 * mean_gap:
-        to_start = mean_gap / 2
-    if to_end >= 1.1 * mean_gap:
-        to_end = mean_gap / 2
-    return growth * (sampled_span + min(to_start, to_zero if compat == "3" else math.inf) + to_end) / sampled_span
+    counted = samples[-1] - samples[0] + samples[:-1][samples[1:] < samples[:-1]].sum()
+    spacing = covered / (len(samples) - 1)
+
+    def credited(gap: float) -> float:
+        """Return the part of a gap in which the counter is assumed to run. A missing sample means that it did not."""
+        return spacing / 2 if gap >= 1.1 * spacing else gap
+
+    age = covered * samples[0] / counted if counted > 0 and samples[0] >= 0 else math.inf  # since the counter was 0
+    first_gap = timestamps[0] - begin
+    before = credited(min(first_gap, age)) if compat == "2" else min(credited(first_gap), age)
+    return float(counted * (covered + before + credited(end - timestamps[-1])) / covered)
 
 
 def rate(times: ArrayLike, values: ArrayLike, at: float, window: float, compat: Compat = "3") -> float:

@@ -8,8 +8,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import compiled_late, machine_only
-from scalemodel._base.jit import short_helper as helper
+from scalemodel._base.jit import compiled_late, helper, machine_only
 from scalemodel._base.jit import short_kernel as kernel
 
 CONSTANT, EXPONENTIAL, UNIFORM, WEIBULL, PARETO, LOGNORMAL, GAMMA = range(7)
@@ -102,7 +101,7 @@ def densities_of(t, rows, starts):
 def gamma_tails(x, a):
     """Return the regularised incomplete gamma functions P(a, x) and Q(a, x).
 
-    Series below the mean, Lentz's continued fraction above it (Numerical Recipes, third edition, section 6.2).
+    Below a + 1, P is a power series. Above it, Q is Legendre's continued fraction, which is summed as a series too.
     """
     if x <= 0:
         return 0.0, 1.0
@@ -118,21 +117,17 @@ def gamma_tails(x, a):
             total += term
         p = min(front * total, 1.0)
         return p, 1.0 - p
-    b = x + 1 - a
-    c = 1e300
-    d = 1 / b
-    h = d
-    for i in range(1, 100_000):
-        an = -i * (i - a)
-        b += 2
-        d = an * d + b
-        d = 1 / (d if abs(d) > 1e-300 else 1e-300)
-        c = b + an / c
-        c = c if abs(c) > 1e-300 else 1e-300
-        h *= d * c
-        if abs(d * c - 1) < 2e-16:
-            break
-    q = min(front * a * h, 1.0)
+    # The fraction is 1 / (b_0 + a_1 / (b_1 + a_2 / ...)), with a_k = k (a - k) and b_k = x - a + 2k + 1. Each term is
+    # the difference between two successive approximants, and `ratio` is the ratio of their denominators.
+    term = total = ratio = 1 / (x - a + 1)
+    k = 0
+    while abs(term) > 1e-17 * total:
+        k += 1
+        carried = k * (a - k) * ratio
+        ratio = 1 / (x - a + 2 * k + 1 + carried)
+        term *= -carried * ratio
+        total += term
+    q = min(a * front * total, 1.0)
     return 1.0 - q, q
 
 

@@ -95,8 +95,8 @@ class Ketama(PointRing):
         """
         if self.mode != "weighted":
             return np.full(len(self.nodes), POINTS_BY_MODE[self.mode])
-        # libmemcached: float pct = (float) weight / (float) total;
-        #               floor((float) (pct * 160 / 4 * (float) servers + 0.0000000001)) * 4
+        # libmemcached rounds each step to single precision, so the order of the factors decides the count.
+        # A digest gives four points.
         weights = self.topology.weights
         share = single_precision(weights) / np.float32(math.fsum(weights))
         digest_counts = share * np.float32(160) / np.float32(4) * np.float32(len(weights))

@@ -7,7 +7,7 @@ from typing import Any, Self
 
 import numpy as np
 
-from ..._base.arrays import ArrayData, Words
+from ..._base.arrays import ArrayData, Ints, Words
 from ..._base.check import labelled
 from ..._base.lazy import pa, pd
 from ...errors import InputError
@@ -192,53 +192,45 @@ class RedisSlots(SlotTable):
 
 
 def initial_table(n: int) -> Positions:
-    """Return the node of each slot after ``redis-cli --cluster create`` with n masters, using its float arithmetic."""
-    table = np.empty(SLOTS, np.int32)
-    slots_per_node = np.float32(SLOTS) / np.float32(n)
-    first = 0
-    cursor = np.float32(0)
-    for node in range(n):
-        last = int(float(cursor + slots_per_node - np.float32(1)) + 0.5) if node < n - 1 else SLOTS - 1
-        last = max(min(last, SLOTS - 1), first)
-        table[first : last + 1] = node
-        first = last + 1
-        cursor = cursor + slots_per_node
-    return table
+    """Return the node of each slot after ``redis-cli --cluster create`` with n masters, which rounds to float32."""
+    shares = np.cumsum(np.full(n, SLOTS / n, np.float32))
+    ends = np.floor((shares - 1).astype(np.float64) + 0.5)
+    ends[-1] = SLOTS - 1
+    nodes = np.arange(n)
+    ends = np.maximum.accumulate(ends - nodes) + nodes  # at least one slot each
+    return np.searchsorted(ends, np.arange(SLOTS)).astype(np.int32)
 
 
 def rebalanced_table(table: Positions, weights: Sequence[float], threshold: float) -> Positions:
     """Return the node of each slot after ``redis-cli --cluster rebalance``.
 
-    Receivers are paired with donors, starting with the nodes furthest from their share. Each donor gives its lowest
-    slots. Slots left over from rounding go to the receivers.
+    Each donor gives its lowest slots. These fill the vacancies of the receivers in order, where donors and receivers
+    both start with the node that is furthest from its share. Slots left over from rounding go to the receivers.
     """
-    float_weights = single_precision(weights)
-    slots_per_weight = np.float32(SLOTS) / sum(float_weights, start=np.float32(0))
-    slot_counts = np.bincount(table, minlength=len(float_weights))
-    expected_counts = (slots_per_weight * float_weights).astype(np.int64)
-    deviation_percent = np.abs(100 - 100.0 * expected_counts / np.maximum(slot_counts, 1)).astype(np.float32)
-    if threshold > 0 and not np.where(slot_counts > 0, deviation_percent > 100 * threshold, expected_counts > 1).any():
+    rounded_weights = single_precision(weights)
+    shares = (np.float32(SLOTS) / rounded_weights.cumsum()[-1] * rounded_weights).astype(np.int64)
+    counts = np.bincount(table, minlength=len(shares))
+    receivers = np.flatnonzero(counts <= shares)
+    if not receivers.size or (threshold > 0 and not _exceeds_threshold(counts, shares, threshold)):
         return table
-    excess = slot_counts - expected_counts
-    missing_slots = int(excess.sum())
-    while missing_slots > 0:
-        for node in np.flatnonzero(excess <= 0)[:missing_slots]:
-            excess[node] -= 1
-            missing_slots -= 1
+    np.add.at(shares, np.resize(receivers, max(SLOTS - shares.sum(), 0)), 1)
+    surplus = counts - shares
+    ranking = np.argsort(surplus, kind="stable")
+    vacancies = np.repeat(ranking, np.maximum(-surplus[ranking], 0))
+    slots_by_node = np.split(np.argsort(table, kind="stable"), counts.cumsum())
+    offers = [slots_by_node[node][: max(surplus[node], 0)] for node in ranking[::-1]]
+    if shares.sum() > SLOTS:  # rounding has promised too many slots, and the last receiver pays for that
+        offers.append(slots_by_node[vacancies[-1]])
+    moved = np.concatenate(offers)[: len(vacancies)]
     table = table.copy()
-    order = np.argsort(excess, kind="stable")
-    receiver_position = 0
-    donor_position = len(order) - 1
-    while receiver_position < donor_position:
-        receiver = order[receiver_position]
-        donor = order[donor_position]
-        moved_count = min(abs(excess[receiver]), abs(excess[donor]))
-        table[np.flatnonzero(table == donor)[:moved_count]] = receiver
-        excess[receiver] += moved_count
-        excess[donor] -= moved_count
-        receiver_position += int(excess[receiver] == 0)
-        donor_position -= int(excess[donor] == 0)
+    table[moved] = vacancies[: len(moved)]
     return table
+
+
+def _exceeds_threshold(counts: Ints, shares: Ints, threshold: float) -> bool:
+    """Return whether some node is further from its share than this fraction of its slots."""
+    percent = np.abs(100 - 100 * shares / np.maximum(counts, 1)).astype(np.float32)
+    return bool(np.where(counts > 0, percent > np.float32(100 * threshold), shares > 1).any())
 
 
 def table_after_join(table: Positions, weights: Sequence[float]) -> Positions:

@@ -4,15 +4,16 @@ Tokens are signed 64-bit integers. Sums and ratios are rounded as in Cassandra, 
 ring.
 """
 
+import heapq
 import math
-from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
 from fractions import Fraction
+from itertools import chain, islice
 
 import numpy as np
 
-from ..._base.arrays import Ints
+from ..._base.arrays import Floats, Ints
 from ...errors import InputError
 from ...topology import Topology
 from ._kernels import cassandra as kernels
@@ -20,12 +21,11 @@ from ._kernels import cassandra as kernels
 MIN_TOKEN = -(2**63)
 MAX_TOKEN = 2**63 - 1
 
-MIN_SPLIT_RATIO = 1 - 1 / math.sqrt(5)
-SPLIT_RATIO_RANGE = MIN_SPLIT_RATIO + 0.075 - MIN_SPLIT_RATIO
-"""The first ranges are split at a ratio between `MIN_SPLIT_RATIO` and `MIN_SPLIT_RATIO` plus this value."""
+RANDOM_SPLITS = (1 - 1 / math.sqrt(5), 1 - 1 / math.sqrt(5) + 0.075)
+"""The least and the greatest part of a range that one of the first nodes takes."""
 
-MAX_TAKEOVER_RATIO = 0.9
-"""When a range is split for balance, the new node gets between a tenth and this fraction of it."""
+BALANCING_SPLITS = (1 - 0.9, 0.9)
+"""The same for a node that evens out the others. The last bit matters, so the first is not written as 0.1."""
 
 TokensByNode = Mapping[str, Sequence[int]]
 """Tokens by node."""
@@ -88,62 +88,88 @@ def _tokens_for_new_node(
     node: int, other_tokens: Mapping[int, Sequence[int]], groups: Ints, replicas: int, count: int, first_token: int
 ) -> list[int]:
     """Return the tokens of a node that joins others."""
-    ring = sorted((token, other) for other, node_tokens in other_tokens.items() for token in node_tokens)
-    if len(set(groups[list(other_tokens)].tolist())) < replicas or count > len(ring):
-        return _tokens_by_splitting([token for token, _ in ring], count, first_token)
+    tokens = np.fromiter(chain.from_iterable(other_tokens.values()), np.int64)
+    if len(set(groups[list(other_tokens)].tolist())) < replicas or count > len(tokens):
+        return _tokens_by_splitting(tokens.tolist(), count, first_token)
+    owners = np.repeat(list(other_tokens), list(map(len, other_tokens.values())))
+    order = np.argsort(tokens, kind="stable")
     if replicas == 1:
-        return _tokens_without_replicas(ring, count)
-    tokens, owners = (np.array(column) for column in zip(*ring, strict=True))
-    return kernels.allocate(tokens, owners.astype(np.int32), groups, node, replicas, count).tolist()
+        return _tokens_without_replicas(tokens[order], owners[order], count)
+    return _tokens_with_replicas(tokens[order], owners[order], node, groups, replicas, count)
+
+
+def _tokens_with_replicas(tokens: Ints, owners: Ints, node: int, groups: Ints, replicas: int, count: int) -> list[int]:
+    """Choose among the middles of the ranges, so that nodes and tokens replicate nearly equal shares."""
+    candidates = middles(tokens)
+    slot_tokens = np.column_stack([candidates, tokens]).ravel()
+    slot_owners = np.column_stack([np.full_like(owners, node), owners]).ravel()
+    slot_groups = np.where(slot_owners == node, kernels.VACANT, groups[slot_owners])
+    counts = np.bincount(owners, minlength=len(groups))
+    counts[node] = count
+    kernels.allocate(slot_tokens, slot_owners, slot_groups, counts, int(groups[node]), replicas)
+    return candidates[slot_groups[::2] != kernels.VACANT].tolist()
+
+
+def middles(tokens: Ints) -> Ints:
+    """Return the middle of the range that ends at each sorted token. The wrapping range counts one step less."""
+    starts = np.roll(tokens, 1)
+    halfway: Ints = (starts >> 1) + (tokens >> 1) + (starts & tokens & 1)  # their sum can overflow
+    wrapping = (2**64 - 1 + int(starts[0]) + int(tokens[0])) // 2
+    halfway[0] = wrapping if wrapping <= MAX_TOKEN else MIN_TOKEN + wrapping - MAX_TOKEN
+    return halfway
 
 
 def _tokens_by_splitting(tokens: list[int], count: int, first_token: int) -> list[int]:
     """Split the largest range repeatedly, at varying ratios, so that later nodes find ranges of many sizes."""
-    tokens = sorted(tokens)
-    ratios = _java_doubles(len(tokens))
-    new_tokens = []
-    if not tokens:
-        tokens.append(first_token)
-        new_tokens.append(first_token)
-    while len(new_tokens) < count:
-        widest_range = max(range(len(tokens)), key=lambda i: _range_size(tokens[i - 1], tokens[i]))
-        token = _split_token(
-            tokens[widest_range - 1], tokens[widest_range], MIN_SPLIT_RATIO + SPLIT_RATIO_RANGE * next(ratios)
-        )
+
+    def largest_first(start: int, end: int) -> tuple[float, int, int]:
+        return -_range_size(start, end), end, start
+
+    new_tokens = [] if tokens else [first_token]
+    ends = sorted(tokens + new_tokens)
+    heap = sorted(map(largest_first, [ends[-1], *ends], ends))
+    low, high = RANDOM_SPLITS
+    for draw in islice(_java_doubles(len(tokens)), count - len(new_tokens)):
+        _, end, start = heapq.heappop(heap)
+        token = _split_token(start, end, low + (high - low) * draw)
+        heapq.heappush(heap, largest_first(start, token))
+        heapq.heappush(heap, largest_first(token, end))
         new_tokens.append(token)
-        tokens = sorted([*tokens, token])
     return new_tokens
 
 
-def _tokens_without_replicas(ring: list[tuple[int, int]], count: int) -> list[int]:
+def _tokens_without_replicas(ends: Ints, owners: Ints, count: int) -> list[int]:
     """Split the largest ranges of the nodes that own the most, until their share matches the new node's."""
-    ranges_by_owner: dict[int, list[tuple[float, int]]] = defaultdict(list)
-    for i, (token, owner) in enumerate(ring):
-        ranges_by_owner[owner].append((_range_size(ring[i - 1][0], token), i))
-    ownership = sorted(
-        ((sum(size for size, _ in ranges), owner) for owner, ranges in ranges_by_owner.items()), reverse=True
-    )
-    donors: list[tuple[float, int]] = []
-    total = average = 0.0
-    for share, owner in ownership[:count]:
-        total += share
-        if share <= total / (len(donors) + 2):
-            break
-        donors.append((share, owner))
-        average = total / (len(donors) + 1)
-    # The target share falls from slightly above the average for the first donor to slightly below it for the last.
-    share_range = average * min(1.0, (count + 1.0) / (len(ownership) + 1.0)) * 2.0 / (2 * count + 1)
-    target_share = average + share_range / 2
+    starts = np.roll(ends, 1)
+    sizes = (ends - starts) * 2.0**-64
+    sizes[sizes <= 0] += 1
+    owned = np.bincount(owners, sizes)
+    ranking = np.argsort(owned, kind="stable")[::-1][: np.count_nonzero(owned)]
+    remaining_shares = _remaining_shares(owned[ranking], count)
+    split_counts = np.bincount(np.arange(count) % len(remaining_shares))
+    low, high = BALANCING_SPLITS
     new_tokens = []
-    for k, (share, owner) in enumerate(donors):
-        ranges = sorted(ranges_by_owner[owner], reverse=True)[: count // len(donors) + (k < count % len(donors))]
-        size = sum(size for size, _ in ranges)
-        ratio = min(max((share - target_share) / size, 1 - MAX_TAKEOVER_RATIO), MAX_TAKEOVER_RATIO)
-        new_tokens += [_split_token(ring[i - 1][0], ring[i][0], ratio) for _, i in ranges]
-        target_share -= share_range / len(donors)
-    if len(new_tokens) < count:  # the donors have fewer tokens than the new node
-        new_tokens += _tokens_by_splitting([token for token, _ in ring] + new_tokens, count - len(new_tokens), 0)
+    for node, remaining, split_count in zip(ranking, remaining_shares, split_counts, strict=False):
+        ranges = np.flatnonzero(owners == node)
+        largest = ranges[np.argsort(sizes[ranges], kind="stable")[::-1][:split_count]]
+        ratio = min(max(float((owned[node] - remaining) / sizes[largest].cumsum()[-1]), low), high)
+        new_tokens += [_split_token(int(starts[index]), int(ends[index]), ratio) for index in largest]
+    if missing := count - len(new_tokens):  # some nodes have too few ranges
+        new_tokens += _tokens_by_splitting(ends.tolist() + new_tokens, missing, first_token=0)
     return new_tokens
+
+
+def _remaining_shares(owned: Floats, count: int) -> Floats:
+    """Return the share that each donor keeps, from the shares of all nodes in descending order.
+
+    The donors are the first nodes that own more than the mean of the donors and the new node. They keep slightly
+    different shares around that mean, so that the next node finds donors again.
+    """
+    means = owned.cumsum() / np.arange(2, len(owned) + 2)
+    donors = int(np.logical_and.accumulate(owned > means)[:count].sum())
+    mean = means[donors - 1]
+    width = mean * min(1, (count + 1) / (len(owned) + 1)) * 2 / (2 * count + 1)
+    return np.cumsum([mean + width / 2, *[-width / donors] * (donors - 1)])
 
 
 def _range_size(start: int, end: int) -> float:

@@ -10,7 +10,7 @@ from ...display import format_time
 from ...errors import InputError
 from ...latency import Histogram, from_histogram
 from ...measured.prometheus_server import PrometheusServer, Series
-from ...measured.promql import envelope
+from ...measured.promql import never_falling
 from ...stores.exporter import ServerLatency
 from .metrics import NATIVE, Metrics
 from .selectors import name_of
@@ -122,7 +122,7 @@ class RangeQueries:
         edges = np.array(sorted(edge for edge in totals if edge > 0))
         if len(edges) < 2 or not max(totals.values()) > 0:
             return None
-        counts = envelope(np.array([totals[edge] for edge in edges]))
+        counts = never_falling(np.array([totals[edge] for edge in edges]))
         seconds = np.array([float(f"{edge * self.metrics.histogram.unit:.12g}") for edge in edges])
         return from_histogram(seconds, counts, cumulative=True)
 

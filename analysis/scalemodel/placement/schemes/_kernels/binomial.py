@@ -1,4 +1,8 @@
-"""BinomialHash: a position in a binary tree of buckets, with a few retries if that bucket does not exist."""
+"""BinomialHash: the buckets are the nodes of a binary tree, of which only the last level can be incomplete.
+
+A key draws from the complete tree until it hits a bucket that exists. It stays there only if that bucket is in the last
+level, and otherwise goes where it would go without that level. The arithmetic gives the buckets of SUPSI's engine.
+"""
 
 import numpy as np
 
@@ -8,47 +12,44 @@ from .engines import hash1
 from .hashes import highest_bit
 from .jump import lcg
 
-ONE = np.uint64(1)
-HALF = np.uint64(32)
-TRIES = 4
+U64 = np.uint64
+MAX_REDRAWS = 4
 
 
 @inlined
-def rehash(value, seed):
-    """Mix a hash once more: square a step of the generator, keep the high half."""
-    step = lcg(value)
-    return (step * step * seed) >> HALF
+def scrambled(bits, span):
+    """Return further random bits, which differ for each power of two `span`."""
+    state = lcg(bits)
+    return state * state * (span - U64(1)) >> U64(32)
 
 
 @inlined
-def relocate(bucket, value):
-    """Return a random bucket on the tree level of `bucket`."""
-    if bucket < np.uint64(2):
-        return bucket
-    level = highest_bit(bucket)
-    return level + (rehash(value, level - ONE) & (level - ONE))
+def bucket_in_tree(bits, span):
+    """Return a uniform bucket below a power of two. The position within a level does not depend on that power."""
+    low_bits = bits & (span - U64(1))
+    if not low_bits:
+        return low_bits
+    level = highest_bit(low_bits)
+    return level | (scrambled(bits, level) & (level - U64(1)))
 
 
 @kernel
 def lookup(hashes, n):
-    """Return the bucket below `n` of each hashed key."""
-    found = np.zeros(len(hashes), np.int32)
-    size = np.uint64(n)
+    """Return the bucket of each hashed key, out of n."""
+    buckets = np.zeros(len(hashes), np.int32)
     if n == 1:
-        return found
-    enclosing = (highest_bit(size - ONE) << ONE) - ONE  # masks: the smallest tree that holds n, and half of it
-    minor = enclosing >> ONE
-    for i in range(len(hashes)):
-        value = hash1(hashes[i])
-        bucket = relocate(value & enclosing, value)
-        if bucket >= size:
-            again = value
-            for _ in range(TRIES):
-                again = rehash(again, enclosing)
-                bucket = relocate(again & enclosing, again)
-                if bucket < size:
-                    break
-            if bucket >= size or bucket <= minor:
-                bucket = relocate(value & minor, value)
-        found[i] = np.int32(bucket)
-    return found
+        return buckets
+    last_level = highest_bit(U64(n - 1))
+    span = last_level + last_level
+    for key in range(len(hashes)):
+        first_bits = bits = hash1(hashes[key])
+        bucket = bucket_in_tree(bits, span)
+        redraws = 0
+        while bucket >= U64(n) and redraws < MAX_REDRAWS:
+            bits = scrambled(bits, span)
+            bucket = bucket_in_tree(bits, span)
+            redraws += 1
+        if redraws and not last_level <= bucket < U64(n):  # a first draw in a lower level is that bucket already
+            bucket = bucket_in_tree(first_bits, last_level)
+        buckets[key] = bucket
+    return buckets
