@@ -4,10 +4,12 @@ import re
 import sys
 from types import SimpleNamespace
 
+import numba
 import numpy as np
 import pytest
 from paths import ROOT
 
+from scalemodel._base import jit
 from scalemodel._base.jit import compiled_late, kernel, short_kernel
 
 
@@ -93,3 +95,15 @@ def test_an_undocumented_option_is_used_only_if_numba_has_it(monkeypatch, is_kno
     double = kernel(lambda x: 2 * x, cache=False, _nrt=False)
     assert double(21) == 42
     assert ("_nrt" in double.targetoptions) == is_known
+
+
+@jit.bare
+def doubled(number):
+    return 2 * number
+
+
+def test_python_can_call_a_helper_and_kernels_compile_it_once():
+    assert doubled(4) == 8
+    assert numba.njit(lambda number: doubled(1) + doubled(2) + doubled(number))(3) == 12
+    assert len(doubled.signatures) == 1
+    assert doubled(4) == 8

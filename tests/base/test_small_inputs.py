@@ -61,13 +61,6 @@ CASES = {
         (mixed.ids, mixed.objects) for mixed in (irm_trace(Zipf(900, 0.8), 5000), loop_trace(70, 333), Trace([5]))
     ],
     "replicas": [(INTEGERS, *RING, DOMAINS, n) for n in (1, 2, 3)],
-    "_add": [(ROWS[0], ROWS[1], 0.3, ROWS[2])],
-    "_write": [(ROWS[0], ROWS[1], 0.3, ROWS[2])],
-    "_answers_of_kind": [
-        (np.zeros((3, 15)), np.zeros((2, 3, 15)), ROWS[:, 0], ROWS, ROWS[:3] / 7, handed_over, fresh)
-        for handed_over in (False, True)
-        for fresh in (False, True)
-    ],
 }
 
 

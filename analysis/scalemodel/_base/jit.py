@@ -144,7 +144,27 @@ class Compiled:
         return str(self.__qualname__)
 
 
-class MachineOnly(Compiled):
+class Helper(Compiled):
+    """A kernel for other kernels. Its machine code has no entry from Python, and so compiles faster."""
+
+    def __init__(self, function: Callable[..., Any], **options: Any) -> None:
+        super().__init__(function, no_cpython_wrapper=True, **options)
+
+    @cached_property
+    def _compiled(self) -> Any:
+        """Compile once for all integers. numba would compile again for each constant that a caller passes."""
+        compiled = super()._compiled
+        if template_for := _private(compiled, "get_call_template"):
+            widen = _numba().types.unliteral
+            compiled.get_call_template = lambda types, keywords: template_for(tuple(map(widen, types)), keywords)
+        return compiled
+
+    def __call__(self, *arguments: Any) -> Any:
+        """Run as Python, because a call of the machine code would crash the process."""
+        return (self._twin or self.py_func)(*arguments)
+
+
+class MachineOnly(Helper):
     """A helper whose results differ in the last bits in Python, so that its callers are always compiled."""
 
     def __call__(self, *arguments: Any) -> Any:
@@ -251,15 +271,12 @@ kernel = Compiled
 compiled_late = partial(Compiled, short=True, late=True)
 """A kernel that often gets only a few values. Python runs it uncompiled until that has used up `PATIENCE`."""
 
-helper = partial(Compiled, no_cpython_wrapper=True)
-"""A kernel that only other kernels call: without an entry from Python it compiles faster."""
+helper = Helper
 
 short_kernel = partial(kernel, short=True)
-short_helper = partial(helper, short=True)
-"""The same for formulas over floats that are soon computed. Where numba is not installed, they run as Python."""
+"""A kernel for formulas over floats that are soon computed. Where numba is not installed, it runs as Python."""
 
-machine_only = partial(MachineOnly, no_cpython_wrapper=True, short=True)
-"""A helper whose results differ in the last bits in Python."""
+machine_only = MachineOnly
 
 bare = partial(helper, _nrt=False)
 """A helper that allocates no arrays and so skips reference counting, which makes small helpers four times as fast."""

@@ -8,7 +8,7 @@ from binascii import crc_hqx
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, instructions, kernel
+from scalemodel._base.jit import helper, inlined, instructions, kernel
 from scalemodel._base.lazy import ir, types
 
 U32 = np.uint32
@@ -198,7 +198,7 @@ def xxh64_u64(x, seed):
     return xx_avalanche(rotate64(h, 27) * XX1 + XX4)
 
 
-@kernel
+@helper
 def xxh64_bytes(data, start, stop, seed):
     """XXH64 of ``data[start:stop]``."""
     i = start
@@ -268,7 +268,7 @@ def last_bytes(data, start, stop, signed):
     return word
 
 
-@kernel
+@helper
 def murmur3_32_bytes(data, start, stop, seed):
     """MurmurHash3_x86_32 of ``data[start:stop]``, in the low half of a uint64."""
     h = U32(seed)
@@ -294,7 +294,7 @@ def murmur128_scramble2(word):
     return rotate64(word * M2, 33) * M1
 
 
-@kernel
+@helper
 def murmur3_128_bytes(data, start, stop, seed, signed=False):
     """First half of MurmurHash3_x64_128 of ``data[start:stop]``; `signed` treats the tail bytes as Cassandra does."""
     a = seed
@@ -313,7 +313,7 @@ def murmur3_128_bytes(data, start, stop, seed, signed=False):
     return fmix64(a) + fmix64(b)
 
 
-@kernel
+@helper
 def murmur3_cassandra_bytes(data, start, stop):
     """Token of Cassandra's Murmur3Partitioner for ``data[start:stop]``, as the uint64 of the same bits."""
     token = murmur3_128_bytes(data, start, stop, U64(0), True)
@@ -329,7 +329,7 @@ murmur3_cassandra_keys = of_texts(murmur3_cassandra_bytes)
 # --- byte by byte: FNV-1a and CRC16 -----------------------------------------------------------------------------------
 
 
-@kernel
+@helper
 def fnv1a_64_bytes(data, start, stop):
     """64-bit FNV-1a of ``data[start:stop]``."""
     h = U64(0xCBF29CE484222325)
@@ -345,7 +345,7 @@ CRC16 = np.array([crc_hqx(bytes([byte]), 0) for byte in range(256)], np.uint64)
 """CRC of each byte."""
 
 
-@kernel
+@helper
 def crc16_bytes(data, start, stop):
     """CRC16-XMODEM of ``data[start:stop]``."""
     crc = U64(0)
@@ -379,7 +379,7 @@ def md5_mix(turn, b, c, d):
     return c ^ (b | ~d)
 
 
-@kernel
+@helper
 def md5_steps(state, words):
     """Run the MD5 steps of one block (uint32[16, LANES]) on the state (uint32[4, LANES]), without the final sum."""
     a, b, c, d = state[0], state[1], state[2], state[3]

@@ -8,7 +8,7 @@ acknowledged by s is never stale, and given s, whether the others are stale and 
     H_i(s + t, v) = P(R_i + S_i <= v, W_i > s + t + R_i) = ∫_0^v P(S_i <= v - x) P(W_i > s + t + x) dF_R(x)
 
 `stale_answer_by` computes H from `not_arrived_probability`, the factor with W_i, and `read_weights`. `Setting`
-combines the replicas by counting if they are identical, and one at a time in the kernel if they differ.
+combines the replicas by counting if they are identical, and one at a time if they differ.
 
 References
 ----------
@@ -23,11 +23,11 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Bools, Floats
+from .._base.arrays import Floats
 from .._base.lazy import scipy
 from ..latency import Constant, Latency
-from ._kernels import staleness as kernels
 from .quadrature import GAUSS_NODES, Grid, grid_of, read_weights
+from .unequal_replicas import Events, agreeing
 
 MAX_ATOMS = 64
 """Maximum number of point masses of a round trip in the exact integrals."""
@@ -161,7 +161,7 @@ class Setting:
             @ p_others_later
         )
 
-    def _events(self, t: float, node_count: int) -> "Events":
+    def _events(self, t: float, node_count: int) -> Events:
         """Return each replica's event probabilities for a write, and for a read `t` seconds after its commit."""
         commit_grid = commit_times(self.up, t, node_count)
         response_grid = grid_of(self._response_times, node_count) if self.read_targets is None else None
@@ -191,19 +191,10 @@ class Setting:
         handed_over = np.array([legs is not None and legs.handoff is not None for legs in self.legs])
         return Events(acks=acks, answers=answers, stale=stale_answers, handed_over=handed_over)
 
-    def _agreement_probability(self, events: "Events", fresh: bool) -> float:
+    def _agreement_probability(self, events: Events, fresh: bool) -> float:
         """Return the probability that the first r responses are all fresh or all stale."""
-        total = kernels.agreeing(*events, fresh, self.read_targets is None, self.w, self.r)
+        total = agreeing(events, self.w, self.r, fresh=fresh, timed=self.read_targets is None)
         return float(total / scipy.special.comb(len(self.up), self.r) if isinstance(self.read_targets, int) else total)
-
-
-class Events(NamedTuple):
-    """The acknowledgement and response probabilities of each replica, in the kernel's layout."""
-
-    acks: Floats
-    answers: Floats
-    stale: Floats
-    handed_over: Bools
 
 
 class StaleAnswer(NamedTuple):

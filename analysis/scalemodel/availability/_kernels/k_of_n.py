@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._base.jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, helper, kernel
 from scalemodel.latency._kernels.order import kth_tails
 
 BLOCK = 256
@@ -82,7 +82,7 @@ def fewer_alike(k, n, ways, down, answers):
     return -1
 
 
-@kernel
+@helper
 def _binomial(n, p, pmf):
     for j in range(n + 1):
         pmf[j] = 0.0

@@ -6,7 +6,7 @@ node's load is its number of jobs. Nodes are compared by their load with one mor
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 from scalemodel._kernels.hashing import high_product, splitmix64
 
 U64 = np.uint64
@@ -28,7 +28,7 @@ def by_weight(number, ends):
     return low
 
 
-@kernel
+@helper
 def least_of(number, d, loads, weights, ends):
     """Return the least loaded of d nodes, sampled by weight with replacement. Ties go to the first sample."""
     best = by_weight(splitmix64(number), ends)
@@ -40,7 +40,7 @@ def least_of(number, d, loads, weights, ends):
     return best
 
 
-@kernel
+@helper
 def least_of_all(number, loads, weights):
     """Return the least loaded node, and break ties at random."""
     best = 0

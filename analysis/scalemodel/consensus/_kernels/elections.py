@@ -11,7 +11,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import bare, kernel
 from scalemodel._kernels.hashing import splitmix64
 
 CELLS = 4096
@@ -34,14 +34,14 @@ _STEP = U64(0x9E3779B97F4A7C15)
 _NEVER = 1e300
 
 
-@kernel
+@bare
 def uniform(state, kind, member, count):
     """Return the numbered random value in [0, 1). Members must be below 64."""
     number = U64(kind + 8 * (member + 64 * count))
     return np.float64(splitmix64(state + number * _STEP) >> U64(11)) * 2.0**-53
 
 
-@kernel
+@bare
 def drawn(table, law, u):
     """Return the quantile of a distribution at `u`."""
     at = law * ROW
@@ -55,7 +55,7 @@ def drawn(table, law, u):
     return low + (x - cell) * (table[at + cell + 1] - low)
 
 
-@kernel
+@bare
 def after(since, timeout, tick, phase):
     """Return when a timer that was set at `since` fires. A timer in ticks counts the next ticks of its own clock."""
     if tick == 0.0:
@@ -63,7 +63,7 @@ def after(since, timeout, tick, phase):
     return tick * (math.floor(since / tick - phase) + phase + timeout)
 
 
-@kernel
+@bare
 def timeout_of(state, member, count, low, high, tick):
     """Draw a timeout from a range, or a whole number of ticks with both ends included."""
     u = uniform(state, TIMEOUT, member, count)
@@ -72,7 +72,7 @@ def timeout_of(state, member, count, low, high, tick):
     return low[member] + math.floor(u * (high[member] - low[member] + 1.0))
 
 
-@kernel
+@bare
 def set_timer(state, v, since, deadline, timers, low, high, tick, phase):
     """Set a member's timer, and increment its timer count."""
     timeout = timeout_of(state, v, timers[v], low, high, tick)
@@ -80,7 +80,7 @@ def set_timer(state, v, since, deadline, timers, low, high, tick, phase):
     timers[v] += 1
 
 
-@kernel
+@bare
 def post(times, mail, waiting, number, time, kind, sender, to, term, campaign):
     """Queue a message for delivery and return how many are queued; a full queue drops it."""
     if waiting == len(times):
@@ -91,7 +91,7 @@ def post(times, mail, waiting, number, time, kind, sender, to, term, campaign):
     return waiting + 1
 
 
-@kernel
+@bare
 def insert(ordered, count, value):
     """Insert a value in order among the first `count` values, and return the new count."""
     k = count
@@ -102,7 +102,7 @@ def insert(ordered, count, value):
     return count + 1
 
 
-@kernel
+@bare
 def fast(state, alive, quorum, willing, base, table, hold, pre_vote, deadline, lease, least, votes):
     """Return when the first candidate wins and who it is, or -1 if another member may have interfered.
 
@@ -144,7 +144,7 @@ def fast(state, alive, quorum, willing, base, table, hold, pre_vote, deadline, l
     return won, c
 
 
-@kernel
+@bare
 def follow(state, alive, quorum, base, table, rules, limit, deadline, lease, phase, members, times, mail):
     """Follow one election event by event; return its end (-1 if past `limit`), its winner and its campaigns."""
     willing, low, high, tick, hold, pre_vote, stride, resets_by_term = rules
@@ -229,7 +229,7 @@ def follow(state, alive, quorum, base, table, rules, limit, deadline, lease, pha
             asked += 1
 
 
-@kernel
+@bare
 def first_commit(state, alive, quorum, base, table, leader, asked, votes):
     """Return how long the new leader's first entry takes to reach the disks of a quorum that includes the leader."""
     got = ZERO

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import helper, kernel
 
 
 @kernel
@@ -24,7 +24,7 @@ def combinations(m, n, total):
     return out
 
 
-@kernel
+@helper
 def kth_smallest(row, members, k, best):
     """Return the k-th smallest of ``row[members]``; `best` has room for k numbers."""
     found = 0
@@ -41,7 +41,7 @@ def kth_smallest(row, members, k, best):
     return best[k - 1]
 
 
-@kernel
+@helper
 def rising(values, order):
     """Fill `order` with the indices that sort the values in ascending order."""
     for i in range(len(values)):
@@ -52,7 +52,7 @@ def rising(values, order):
         order[at] = i
 
 
-@kernel
+@helper
 def percentile(first, first_order, shift, first_share, second, second_order, second_share, weights, p):
     """Return the `p` quantile of the union of ``first + shift`` and `second`, scanning from the largest value.
 

@@ -2,10 +2,10 @@
 
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import compiled_late
 
 
-@kernel
+@compiled_late
 def kth_tails(below, above, index, k):
     """Return P(T <= t) and P(T > t) for the k-th of n parts. Part i has row ``index[i]`` of `below` and `above`.
 
@@ -39,7 +39,7 @@ def kth_tails(below, above, index, k):
     return (rest, count[need]) if slow else (count[need], rest)
 
 
-@kernel
+@compiled_late
 def kth_density(below, above, density, index, k):
     """Return the density of the k-th of n parts: one part responds now, and k - 1 others have already responded."""
     n, m = len(index), below.shape[1]

@@ -10,8 +10,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import SAME_BITS, compiled_late
-from scalemodel._base.jit import short_helper as helper
+from scalemodel._base.jit import SAME_BITS, bare, compiled_late
 from scalemodel._base.jit import short_kernel as kernel
 
 DEGREE = 15
@@ -43,7 +42,7 @@ GAUSS, GAUSS_WEIGHTS = np.polynomial.legendre.leggauss(NODES)
 _YES, _NO = np.array([True, False])
 
 
-@helper
+@bare
 def _series_at(law, i, first, v):
     """Return the Chebyshev series that begins in column `first`, by Clenshaw's recursion."""
     b1 = b2 = 0.0
@@ -52,7 +51,7 @@ def _series_at(law, i, first, v):
     return v * b1 - b2 + law[i, first]
 
 
-@helper
+@bare
 def _variable(law, i, t):
     if law[i, CURVED]:
         v = math.log((t - law[i, ORIGIN]) / law[i, MIDDLE]) * law[i, PER] - 1.0
@@ -61,13 +60,13 @@ def _variable(law, i, t):
     return min(max(v, -1.0), 1.0)
 
 
-@helper
+@bare
 def _small_tail(law, i, t):
     """Return the tail that panel i stores."""
     return max(_series_at(law, i, VALUE, _variable(law, i, t)), 0.0)
 
 
-@helper
+@bare
 def _density(law, i, t):
     f = _series_at(law, i, SLOPE, _variable(law, i, t)) * law[i, PER]
     if law[i, CURVED]:
@@ -75,7 +74,7 @@ def _density(law, i, t):
     return max(-f if law[i, DEEP] else f, 0.0)
 
 
-@helper
+@bare
 def _panel_of(law, t, left):
     """Return the panel that contains t. A panel includes its start or, with `left`, its end.
 
@@ -92,7 +91,7 @@ def _panel_of(law, t, left):
     return low - 1
 
 
-@helper
+@bare
 def _beyond(law, t):
     """Return P(X > t) after the last edge."""
     last = len(law) - 1
@@ -103,7 +102,7 @@ def _beyond(law, t):
     return _small_tail(law, last - 1, end) * (t / end) ** -power
 
 
-@helper
+@bare
 def _tails_at(law, t, left):
     i = _panel_of(law, t, left)
     if i < 0:
@@ -162,7 +161,7 @@ if SAME_BITS:
     tails.for_few(2**15)(_tails_of_few)
 
 
-@helper
+@bare
 def _density_at(law, t):
     i = _panel_of(law, t, _NO)
     if 0 <= i < len(law) - 1:
@@ -225,7 +224,7 @@ def quantiles(law, p, q):
     return out
 
 
-@helper
+@bare
 def _missing(law, i, t, deep, goal):
     """Return the remaining distance to the target probability in panel i, which is at most 0 once it is reached."""
     small = _small_tail(law, i, t)
@@ -256,7 +255,7 @@ def sum_tails(x_law, y_law, t):
     return below, above
 
 
-@helper
+@bare
 def _half(x_law, y_law, t, sums, work):
     """Add to `sums` the integrals of P(Y <= t - x) and P(Y > t - x) over the distribution of X up to x = t / 2."""
     half = 0.5 * t
@@ -288,7 +287,7 @@ def _half(x_law, y_law, t, sums, work):
                 j -= 1
 
 
-@helper
+@bare
 def _stretch(x_law, i, y_law, j, t, a, b, sums, work):
     """Add the integral over [a, b], which is in panel i of X and in panel j of Y."""
     at, chance, tail, v, spare = work[0], work[1], work[2], work[3], work[4]
@@ -322,7 +321,7 @@ def _stretch(x_law, i, y_law, j, t, a, b, sums, work):
     sums[0 if deep else 1] += mass - small
 
 
-@helper
+@bare
 def _variables(law, i, t, v):
     if law[i, CURVED]:
         for k in range(NODES):
@@ -332,7 +331,7 @@ def _variables(law, i, t, v):
             v[k] = (t[k] - law[i, MIDDLE]) * law[i, PER]
 
 
-@helper
+@bare
 def _series(coefficients, v, out, spare):
     """Write the Chebyshev series at v: Clenshaw's recursion, two steps at a time for all nodes at once."""
     for k in range(NODES):

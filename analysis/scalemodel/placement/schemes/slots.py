@@ -53,6 +53,8 @@ class SlotTable(Placement):
 
     def _preference_lists(self, n: int, domains: Ints) -> Positions:
         """Return the preference list of each slot, ``int32[slots, n]``."""
+        if n == 1:
+            return self.table[:, None]
         order = np.argsort(hash_keys(np.arange(self._slot_count()), "splitmix64"))
         replica_lists = np.empty((len(order), n), np.int32)
         replica_lists[order] = following(self.table[order, None], domains, n)

@@ -14,7 +14,7 @@ decision depends on floating-point rounding.
 
 import numpy as np
 
-from scalemodel._base.jit import helper, kernel
+from scalemodel._base.jit import bare, kernel
 
 NO_BREAKER = np.zeros(1)
 
@@ -47,7 +47,7 @@ CALLS, FAILED, SLOW = 19, 20, 21
 RING = 22
 
 
-@helper
+@bare
 def allow(state, now):
     """Return whether a call may begin now."""
     kind = state[KIND]
@@ -67,7 +67,7 @@ def allow(state, now):
     return state[STATE] == CLOSED
 
 
-@helper
+@bare
 def record(state, now, duration, ok):
     """Record an allowed call that ends now, and open or close the breaker if necessary."""
     kind = state[KIND]
@@ -95,7 +95,7 @@ def record(state, now, duration, ok):
         in_a_row(state, now, ok)
 
 
-@helper
+@bare
 def rates(state, now):
     """Return the percentages of failed and of slow calls in the window, -1 where the breaker has none."""
     now = np.rint(1e6 * now)
@@ -105,7 +105,7 @@ def rates(state, now):
     return np.float32(state[SNAPSHOT]), np.float32(-1)
 
 
-@helper
+@bare
 def percentages(state):
     """Return the shares of failed and of slow calls as resilience4j computes them, in single precision."""
     if state[CALLS] < state[NEEDED]:
@@ -114,7 +114,7 @@ def percentages(state):
     return np.float32(state[FAILED]) * hundred / calls, np.float32(state[SLOW]) * hundred / calls
 
 
-@helper
+@bare
 def in_a_row(state, now, ok):
     """Count consecutive failures or, when half open, consecutive successes. Trial calls run one at a time."""
     if state[STATE] == OPEN:
@@ -132,7 +132,7 @@ def in_a_row(state, now, ok):
             trip(state, now)
 
 
-@helper
+@bare
 def trip(state, now):
     """Open the breaker. Each reopening without a close multiplies the wait by its factor, in whole milliseconds."""
     if state[STATE] == CLOSED:
@@ -145,14 +145,14 @@ def trip(state, now):
         state[CALLS] = 0
 
 
-@helper
+@bare
 def close(state, now):
     """Close the breaker and clear its history."""
     state[STATE] = CLOSED
     new_window(state, now, state[SIZE], state[WIDTH])
 
 
-@helper
+@bare
 def new_window(state, now, buckets, width):
     """Begin an empty window."""
     state[BUCKETS] = buckets
@@ -165,7 +165,7 @@ def new_window(state, now, buckets, width):
         state[NEEDED] = min(state[MINIMUM], buckets) if width == 0 else state[MINIMUM]
 
 
-@helper
+@bare
 def count(state, now, failed, slow):
     """Add a call to the window."""
     if state[BUCKET_WIDTH]:
@@ -179,7 +179,7 @@ def count(state, now, failed, slow):
         state[first + 2] += slow
 
 
-@helper
+@bare
 def move_window(state, now):
     """Advance a time window to now. Hystrix evaluates the completed buckets whenever one completes, and may open."""
     if state[BUCKET_WIDTH] == 0:
@@ -194,7 +194,7 @@ def move_window(state, now):
             next_bucket(state)
 
 
-@helper
+@bare
 def look(state):
     """Evaluate the window at the end of its latest bucket. Hystrix truncates percentages to integers."""
     enough = state[CALLS] >= state[MINIMUM]
@@ -203,7 +203,7 @@ def look(state):
         trip(state, (state[LATEST] + 1) * state[BUCKET_WIDTH])
 
 
-@helper
+@bare
 def next_bucket(state):
     """Replace the oldest bucket with an empty one."""
     state[LATEST] += 1

@@ -1,9 +1,9 @@
 """The event queue: a heap of times, each with the number of its owner."""
 
-from scalemodel._base.jit import helper
+from scalemodel._base.jit import bare
 
 
-@helper
+@bare
 def push(times, whom, size, time, one):
     """Add an event to a heap of `size` events."""
     at = size
@@ -13,7 +13,7 @@ def push(times, whom, size, time, one):
     times[at], whom[at] = time, one
 
 
-@helper
+@bare
 def pop(times, whom, size):
     """Remove the earliest of `size` events."""
     last = size - 1

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from scalemodel._base.jit import helper
+from scalemodel._base.jit import bare
 
 AT_ONCE, FIXED, EXPONENTIAL, FULL, EQUAL, DECORRELATED = range(6)
 
@@ -28,7 +28,7 @@ class Budget(NamedTuple):
     """The seconds until deposits and withdrawals expire, or infinity."""
 
 
-@helper
+@bare
 def pause_before_retry(rules, retry, before, share):
     """Return the backoff in seconds before a retry, counted from 0. `before` is the previous backoff."""
     kind, base, cap = rules.pause, rules.base, rules.cap
@@ -42,7 +42,7 @@ def pause_before_retry(rules, retry, before, share):
     return 0.5 * (1 + share) * ceiling if kind == EQUAL else ceiling
 
 
-@helper
+@bare
 def earn(budget, saved, now, amount):
     """Add to the balance, or withdraw from it if it stays non-negative. Return whether the balance was changed.
 

@@ -9,7 +9,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 from scalemodel._kernels.hashing import fmix64
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
@@ -29,7 +29,7 @@ def caps(balls, weights, factor):
     return np.ceil(balls * weights / weights.sum() * factor).astype(np.int64)
 
 
-@kernel
+@helper
 def has_room(node, ball, loads, allowed, weights, total, factor, growing):
     """Return whether a node can take the ball. The cap is based on all balls, or on the balls up to this one."""
     if growing:
@@ -37,7 +37,7 @@ def has_room(node, ball, loads, allowed, weights, total, factor, growing):
     return loads[node] < allowed[node]
 
 
-@kernel
+@helper
 def clock(ball, node, node_hashes, weights):
     return -math.log(as_uniform(fmix64(ball ^ node_hashes[node]))) / weights[node]
 

@@ -17,7 +17,7 @@ devices : int64[devices, 2]
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, instructions, kernel
+from scalemodel._base.jit import helper, inlined, instructions, kernel
 from scalemodel._base.lazy import types
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
@@ -104,7 +104,7 @@ def straw2(x, r, bucket, tables, words):
     return np.int64(np.int32(items[start + winner]))
 
 
-@kernel
+@helper
 def descend(x, r, item, kind, tables, words):
     """Go down from a bucket to the first item of a type (0: a device)."""
     buckets = tables[0]

@@ -5,7 +5,7 @@ As in `scalemodel._kernels.hashing`, a key is ``data[start:stop]``; a batch is c
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 from scalemodel._kernels.hashing import last_bytes, leading_zeros, of_texts, rotate64, word64
 
 U32 = np.uint32
@@ -72,7 +72,7 @@ def siphash_keys(data, offsets, key0, key1):
 MURMUR2 = U64(0xC6A4A7935BD1E995)
 
 
-@kernel
+@helper
 def murmur2_bytes(data, start, stop, seed):
     """MurmurHash64A of ``data[start:stop]``."""
     h = seed ^ (U64(stop - start) * MURMUR2)
@@ -90,7 +90,7 @@ def murmur2_bytes(data, start, stop, seed):
 # --- Jenkins' one-at-a-time -------------------------------------------------------------------------------------------
 
 
-@kernel
+@helper
 def one_at_a_time_bytes(data, start, stop):
     """Jenkins' one-at-a-time of ``data[start:stop]``, in the low half of a uint64."""
     h = U32(0)

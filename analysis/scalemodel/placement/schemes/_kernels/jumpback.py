@@ -7,7 +7,7 @@ the last bucket draws again until it falls into that range or before it.
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, kernel
+from scalemodel._base.jit import helper, inlined, kernel
 from scalemodel._kernels.hashing import bit_count, splitmix64
 
 from .hashes import highest_bit
@@ -32,7 +32,7 @@ def last_range(ranges):
     return highest_bit(ranges | ONE)
 
 
-@kernel
+@helper
 def draw_again(key, draw, ranges, n, xorshift):
     """Return the bucket of a key whose first draw led beyond the last of `n` buckets."""
     state = key

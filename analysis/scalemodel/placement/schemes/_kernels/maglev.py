@@ -22,7 +22,10 @@ def fill(offsets, skips, weights, size):
     taken = np.zeros((size >> WORD) + ONE, np.uint64)
     at = offsets.copy()
     goals = np.zeros(len(weights))
-    heaviest = weights.max()
+    heaviest = 0.0
+    for weight in weights:  # numba compiles a loop much faster than an array's max()
+        if weight > heaviest:
+            heaviest = weight
     free = size
     turn = 0
     while free > NONE:

@@ -6,7 +6,7 @@ A probe finds the first point strictly after it, clockwise. Ties go to the earli
 
 import numpy as np
 
-from scalemodel._base.jit import inlined, kernel
+from scalemodel._base.jit import helper, inlined
 from scalemodel._kernels.hashing import splitmix64
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
@@ -26,7 +26,7 @@ def first_after(probe, points, starts, shift):
     return k if k < last else U64(0)
 
 
-@kernel
+@helper
 def nearest(first, step, mixed, probes, points, starts, shift):
     """Return the position of the point nearest to any probe ``first + i step``. The probes are optionally mixed."""
     best = FARTHEST

@@ -6,7 +6,7 @@ if no other part of the row is in the node's domain.
 
 import numpy as np
 
-from scalemodel._base.jit import compiled_late, kernel
+from scalemodel._base.jit import compiled_late, helper, kernel
 from scalemodel._kernels.hashing import high_product
 
 FAR = 1 << 62
@@ -74,7 +74,7 @@ def following(table, domains, n):
     return lists
 
 
-@kernel
+@helper
 def free(row, position, domain, domains):
     """Return whether no other part of the row is in the domain."""
     others = 0
@@ -83,13 +83,13 @@ def free(row, position, domain, domains):
     return others == 0
 
 
-@kernel
+@helper
 def fits(row, position, node, domains):
     """Return whether the node may take this position of the row."""
     return free(row, position, domains[node], domains)
 
 
-@kernel
+@helper
 def holds(row, node):
     """Return whether a row holds a node."""
     found = 0
@@ -224,7 +224,7 @@ def push(table, home, choices, anywhere, domains, surplus, room, distance, order
     return any_found
 
 
-@kernel
+@helper
 def chosen(row, position, choices, home, domains, distance, length, link, place):
     """Return a usable node of `choices` that can take the position and has the given distance, or -1."""
     for node in choices:
@@ -235,7 +235,7 @@ def chosen(row, position, choices, home, domains, distance, length, link, place)
     return np.int64(-1)
 
 
-@kernel
+@helper
 def anyone(row, position, domains, ordered, lengths, length, link):
     """Return any usable node that can take the position and has the given distance, or -1."""
     at = following_use(link, np.searchsorted(lengths, length))
@@ -248,7 +248,7 @@ def anyone(row, position, domains, ordered, lengths, length, link):
     return np.int64(-1)
 
 
-@kernel
+@helper
 def following_use(link, at):
     """Return the first usable position at or after this one, with path compression."""
     while link[at] != at:

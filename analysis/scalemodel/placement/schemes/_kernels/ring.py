@@ -6,6 +6,8 @@ point, the scan's branch is nearly always predicted. A sentinel point at 2^64 - 
 the wrap-around.
 """
 
+from functools import partial
+
 import numpy as np
 
 from scalemodel._base.jit import helper, inlined, kernel
@@ -39,7 +41,7 @@ def count_up(text, start, end):
     return end + 1
 
 
-@kernel
+@partial(kernel, compile_time=4)
 def name_points(names, offsets, counts, seed, murmur2):
     """Hash "name_i" for every i below each node's count, node by node. These are Envoy's points."""
     longest = 0  # by loops here and below: numba takes seconds to compile np.diff, and slices that are assigned

@@ -7,10 +7,10 @@ new tablet and the number of its parent.
 
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import helper, kernel
 
 
-@kernel
+@helper
 def most_used(sums, lo, hi):
     """Return the resource that keys lo to hi - 1 use most, and their demand for it."""
     worst, used = 0, sums[0, hi] - sums[0, lo]
@@ -21,7 +21,7 @@ def most_used(sums, lo, hi):
     return worst, used
 
 
-@kernel
+@helper
 def _longer(values):
     """Return a copy of the array with twice the length."""
     longer = np.empty(2 * len(values), values.dtype)
