@@ -343,22 +343,14 @@ def node_loads(cluster: Cluster, operations: Work, requests: Requests, hot_shard
     The operations have a row for each kind of shard.
     """
     hot_kinds = cluster._kinds_of_shards[1].take(hot_shards)
-    holders = cluster.shards.members.take(hot_shards, axis=0)  # several times as fast as indexing
+    cells = cluster.shards.members.take(hot_shards, axis=0)  # several times as fast as indexing
     loads = _other_key_loads(cluster, operations, requests, len(hot_shards))
-    reads, writes = (
-        member_work[:1] if _rows_equal(member_work) else member_work.take(hot_kinds, axis=0)
-        for member_work in (operations.hot_reads, operations.writes)
-    )
-    hot_key_loads = np.broadcast_to(reads * requests.hot[0][:, None] + writes * requests.hot[1][:, None], holders.shape)
-    cells = holders + len(cluster.nodes) * np.arange(len(hot_shards))[:, None, None]
+    reads, writes = requests.hot[:, :, None, None]
+    by_key_and_kind = (reads * operations.hot_reads + writes * operations.writes).reshape(-1, cells.shape[2])
+    hot_key_loads = by_key_and_kind.take(hot_kinds + len(operations.writes) * np.arange(len(reads)), axis=0)
+    cells += len(cluster.nodes) * np.arange(len(hot_shards))[:, None, None]
     loads += np.bincount(cells.ravel(), hot_key_loads.ravel(), loads.size).reshape(loads.shape)
     return loads, hot_key_loads
-
-
-def _rows_equal(table: Floats) -> bool:
-    cells = table.ravel()
-    width = table.shape[1]
-    return bool((cells[width:] == cells[:-width]).all())
 
 
 def band_of(busiest: Floats) -> Band:

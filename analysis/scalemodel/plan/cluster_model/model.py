@@ -23,6 +23,7 @@ from .checks.targets import Targets
 from .design.connections import CONNECTIONS, POOL
 from .design.design import Design, evenly
 from .design.machine_choice import adds_undersized_nodes
+from .hot_key_screen import without_hopeless
 from .moves.caches import cheaper_caches
 from .moves.changes import lost_guarantees, size_moves, size_with_guarantees
 from .moves.connection_remedies import connection_remedies, new_poolers
@@ -249,10 +250,8 @@ class ClusterModel(MeasuredCluster):
         for check in missed_by_distance(self):
             if not any(self._shortens(check, edit) for edit in design_remedies):
                 return iter(())
-        return map(
-            self.remedy_of,
-            chain(raised_throughput(self), connection_remedies(self), larger_nodes(self), design_remedies),
-        )
+        edits = chain(raised_throughput(self), connection_remedies(self), larger_nodes(self))
+        return map(self.remedy_of, chain(edits, without_hopeless(self, design_remedies)))
 
     def _shortens(self, missed: Check, edit: Remedy[Design]) -> bool:
         """Return whether an edit meets a latency check, or comes so much closer that it may do so with others."""

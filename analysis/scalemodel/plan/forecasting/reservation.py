@@ -50,8 +50,12 @@ def best_reservation(
     on_demand_cost = 0.0
     for start in range(0, len(sizes), MONTHS_PER_DECISION):
         months = range(start, min(start + MONTHS_PER_DECISION, len(sizes)))
-        known_sizes = [size for month in months for size in (median_sizes[month], sizes[month])]
-        candidates, choices = schedule.least_sizes(months, known_sizes)
+        if schedule.is_certain:  # each month needs what was ordered for it
+            candidates = sizes
+            choices = np.array([months])
+        else:
+            known_sizes = [size for month in months for size in (median_sizes[month], sizes[month])]
+            candidates, choices = schedule.least_sizes(months, known_sizes)
         for name in schedule.model.prices:
             needed_nodes = np.array([size.model.nodes[name] for size in candidates])[choices]
             for column, month in enumerate(months):

@@ -255,13 +255,9 @@ class Schedule:
     def least_sizes(self, months: range, known_sizes: Iterable[Size]) -> tuple[list[Size], Ints]:
         """Return some sizes, and for each path and each of some months the index of the least that is enough.
 
-        Further sizes are found by adding nodes to the known ones. With one path, the known sizes are those needed.
+        Further sizes are found by adding nodes to the known ones.
         """
         sizes = list(dict.fromkeys(known_sizes))
-        if self.is_certain:
-            shortages = [self.first_shortage(size, months.start, 1.0) for size in sizes[:-1]]
-            outgrown = [[sum(shortage is not None and shortage <= month for shortage in shortages) for month in months]]
-            return sizes, np.array(outgrown)
         demand = self.paths.highest[:, :, months]
         cases = demand.reshape(len(demand), -1)
         case_months = np.tile(np.array(months), demand.shape[1])

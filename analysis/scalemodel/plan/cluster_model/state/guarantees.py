@@ -13,7 +13,7 @@ from ....cluster.survival import domain_sizes, failures_survived
 from ....cluster.tables import Cluster, Route
 from ....stores import store_of
 from ...values.text import counted, listed
-from ..design.design import Design
+from ..design.design import Design, even_tables, member_tables
 from .consistency import always_fresh, quorums_overlap
 from .key_availability import has_manual_region_failover
 
@@ -177,7 +177,8 @@ def coordinator_survives(sites: int) -> int:
 def _without_operator(design: Design) -> Cluster:
     """Return the cluster with only the failovers that are automatic."""
     is_manual = len(design.regions) > 1 and has_manual_region_failover(design)
-    return replace(design.tables, leaders_keep_region=True) if is_manual else design.tables
+    cluster = member_tables(design)
+    return replace(cluster, leaders_keep_region=True) if is_manual else cluster
 
 
 def _nodes_survived(cluster: Cluster, routes: Sequence[Route]) -> int:
@@ -201,7 +202,7 @@ def write_copies(design: Design) -> int:
     placing = design.placing
     if placing.storage is not None:
         return placing.storage.need
-    in_sync = min(design.tables.promotable or design.replicas, design.replicas)
+    in_sync = min(even_tables(design).promotable or design.replicas, design.replicas)
     return min(sum(design.needed("writes", region).values()) for region in design.held) or in_sync
 
 
@@ -213,7 +214,7 @@ def _durable_levels(design: Design, copies: int) -> int:
         return 3
     if (storage := design.placing.storage) is not None:
         return 2 if copies > math.ceil(storage.copies / storage.zones) else 1
-    cluster = design.tables
+    cluster = member_tables(design)
     may_acknowledge = cluster.there & (np.arange(cluster.there.shape[1]) < max(cluster.promotable or math.inf, copies))
     sizes = domain_sizes(cluster.nodes.zone[cluster.shards.members], may_acknowledge)
     return 2 if copies > sizes.max() else 1
@@ -226,7 +227,8 @@ def unreplicated_time(design: Design, region: str) -> float:
     if has_one_writing_region and region != design.regions[0]:
         return 0.0
     acks_by_place = design.needed("writes", region)
-    waits_for_all = acks_by_place.get("any") == 0 and not design.tables.promotable  # a standby is near its primary
+    # A standby is near its primary.
+    waits_for_all = acks_by_place.get("any") == 0 and not even_tables(design).promotable
     waits_for_other_region = any(count for place, count in acks_by_place.items() if place not in ("any", region))
     if waits_for_all or waits_for_other_region or acks_by_place.get("any", 0) > design.held[region]:
         return 0.0
@@ -244,7 +246,7 @@ def freshness_of(design: Design) -> int:
 
 def zone_split(design: Design) -> list[int]:
     """Return the replicas by zone of the key that has most in one zone, within the region of that zone."""
-    cluster = design.tables
+    cluster = member_tables(design)
     sizes = domain_sizes(cluster.nodes.zone[cluster.shards.members], cluster.there)
     shard, member = np.unravel_index(sizes.argmax(), sizes.shape)
     is_in_region = cluster.region[shard] == cluster.region[shard, member]

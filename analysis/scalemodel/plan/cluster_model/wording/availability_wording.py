@@ -10,7 +10,7 @@ from ...values.text import joined, listed
 from ..checks.measurements import MeasuredCluster
 from ..checks.targets import availability_text
 from ..design.clients import client_timeout
-from ..design.design import Design
+from ..design.design import Design, even_tables
 from ..state.key_availability import counted_failovers, has_failovers, needs_region_failover, sla_of, worst_quorum_loss
 from ..state.state import Model
 
@@ -74,9 +74,9 @@ def replica_setting_cause(design: Design) -> str:
     """Name the setting because of which one failure stops requests despite their replicas; empty if there is none."""
     if design.replicas == 1:
         return ""
-    if design.tables.promotable == 1:
+    if even_tables(design).promotable == 1:
         return "The provider fails over only to a standby, and an operator must promote a read replica."
-    if design.tables.writes.least == design.replicas:
+    if even_tables(design).writes.least == design.replicas:
         return f"A write needs all {design.replicas} replicas in sync (placement.min_in_sync)."
     if design.placing.ships_after_flush and sum(design.needed("writes").values()) == design.replicas:
         return "Commits wait while a synchronous standby is down, because no other standby can replace it."
@@ -132,4 +132,4 @@ def _worst_region(model: Model) -> str:
     """Return the region of the clients with the most downtime, unless it is the first region that has clients."""
     design = model.design
     client = worst_quorum_loss(design, can_leave=model.clients_can_leave()).client
-    return design.regions[client] if design.tables.clients[:client].any() else ""
+    return design.regions[client] if even_tables(design).clients[:client].any() else ""

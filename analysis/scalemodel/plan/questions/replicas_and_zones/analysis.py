@@ -7,7 +7,7 @@ from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import NODES, REPLICAS, ZONES, KeyChange
 from ....units import minutes, years
-from ...cluster_model.design.design import Design
+from ...cluster_model.design.design import Design, even_tables
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import OTHER_ZONES, replicas_move
 from ...cluster_model.state.key_availability import (
@@ -207,8 +207,8 @@ class LayoutAnalysis(SubjectAnalysis):
 
     def gains_by_single_copy_writes(self, layout: Layout) -> bool:
         """Return whether a layout has less downtime than the plan's, and needs only one replica for a write."""
-        min_copies = layout.design.tables.writes.least
-        min_copies_now = self.current.design.tables.writes.least
+        min_copies = even_tables(layout.design).writes.least
+        min_copies_now = even_tables(self.current.design).writes.least
         return min_copies == 1 and min_copies_now > 1 and layout.down < self.current.down
 
     def newly_fails_with_zone(self, layout: Layout) -> bool:

@@ -8,7 +8,7 @@ from typing import Any
 
 from ....stores.placing import Consistency
 from ....workload import Workload
-from ...cluster_model.design.design import Design, evenly
+from ...cluster_model.design.design import Design, even_tables, evenly
 from ...cluster_model.moves.layouts import MAX_ZONES, majority_spans_regions
 from ...cluster_model.state.key_availability import yearly_unavailability
 from ...cluster_model.state.state import Model
@@ -70,7 +70,7 @@ class Layout:
         has_several_regions = len(self.design.held) > 1
         is_unsharded = self.design.placing.everywhere
         if _has_standbys(self.design) and self.replicas > 1 and not has_several_regions:
-            standbys = (self.design.tables.promotable or self.replicas) - 1
+            standbys = (even_tables(self.design).promotable or self.replicas) - 1
             roles = {
                 "standby" if is_unsharded else "replica": standbys,
                 "read replica": self.replicas - 1 - standbys,

@@ -4,6 +4,7 @@ from ...._base.lazy import pd
 from ....display import format_share, format_time
 from ....units import years
 from ...cluster_model.checks import targets
+from ...cluster_model.design.design import even_tables
 from ...cluster_model.wording.availability_wording import downtime_inputs_text, replica_setting_cause
 from ...values.shape import Essential
 from ...values.text import counted, digits_near, joined, sentence
@@ -114,7 +115,7 @@ def _surprise_text(analysis: LayoutAnalysis) -> str:
     if not analysis.newly_fails_with_zone(layout):
         return ""
     cause = "they would lose their quorum when a single zone fails"
-    if layout.design.tables.majority == "leaders":
+    if even_tables(layout.design).majority == "leaders":
         cause = "one zone would hold at least half of the primaries, and a failover needs a majority"
     return f"With {layout}, some keys would have more downtime, because {cause}."
 

@@ -2,7 +2,7 @@
 
 import math
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -42,19 +42,20 @@ NOW_LABEL = "now"
 """The label of the current cluster's row."""
 
 
-def figures(design: Design, workload: Workload, targets: Targets) -> dict[str, float]:
-    """Return the figures of a design; nan where a figure is unknown."""
+def figures(design: Design, workload: Workload, targets: Targets, names: Collection[str] = FIGURES) -> dict[str, float]:
+    """Return the figures of a design; nan where a figure is unknown, or is not among `names`."""
     model = Model(design, workload)
     peak = model.under(workload.load.peak())
-    p99 = [None if latency is None else float(latency.quantile(0.99)) for latency in (peak.reads, peak.writes)]
-    values = (
-        model.cost,
-        peak.utilisation.median,
-        *p99,
-        peak.stale_reads(targets.stale_after),
-        model.yearly_unavailability,
-    )
-    return {name: math.nan if value is None else value for name, value in zip(FIGURES, values, strict=True)}
+    measures: dict[str, Callable[[], float | None]] = {
+        "cost": lambda: model.cost,
+        "utilisation": lambda: peak.utilisation.median,
+        "read_p99": lambda: None if peak.reads is None else float(peak.reads.quantile(0.99)),
+        "write_p99": lambda: None if peak.writes is None else float(peak.writes.quantile(0.99)),
+        "stale_reads": lambda: peak.stale_reads(targets.stale_after),
+        "unavailability": lambda: model.yearly_unavailability,
+    }
+    values = {name: measures[name]() if name in names else None for name in FIGURES}
+    return {name: math.nan if value is None else value for name, value in values.items()}
 
 
 def node_columns(design: Design) -> dict[str, Any]:
