@@ -4,7 +4,8 @@
     python analysis/benchmarks/compare_checkout.py ../earlier [ROW...]
 
 Both versions run at once on one core, so that the speed of a shared machine affects them alike. Times exclude imports,
-and a run that compiled a kernel is repeated. Each row has a target against one release, and is judged only if the
+and a run that compiled a kernel is repeated. A row named cold-... is a new user's first run instead: it starts without
+compiled kernels, and includes the imports. Each row has a target against one release, and is judged only if the
 checkout has that version. The exit status is 1 if a target is missed.
 """
 
@@ -23,7 +24,7 @@ from typing import NamedTuple
 import inputs
 from page import ROOT, Table, against_limit
 
-MAX_MEMORY_RATIOS = {"0.4.0": 1.1, "0.6.0": 1.0}
+MAX_MEMORY_RATIOS = {"0.4.0": 1.1, "0.6.0": 1.0, "0.7.0": 1.02}
 """The releases against which the memory of every row is judged."""
 
 SLOW_RANDOM_PLAN = 188
@@ -54,6 +55,18 @@ elif sys.argv[1] == "slider":
     plan = scalemodel.read_plan(sys.argv[2])
     for rate in (50_000, 70_000, 80_000, 100_000):
         str(plan.with_values({"workload.rate": rate}).evaluate())
+elif sys.argv[1] == "cells":
+    import os, pathlib
+    from IPython.core.interactiveshell import InteractiveShell
+
+    os.environ["MPLBACKEND"] = "module://matplotlib_inline.backend_inline"
+    os.chdir(pathlib.Path(scalemodel.__file__).parents[2] / "notebooks")
+    shell = InteractiveShell.instance()
+    shell.enable_gui = lambda gui: None
+    with contextlib.redirect_stdout(io.StringIO()):
+        for cell in json.loads(pathlib.Path(sys.argv[2]).read_bytes())["cells"]:
+            if cell["cell_type"] == "code":
+                shell.run_cell("".join(cell["source"])).raise_error()
 else:
     try:
         with contextlib.redirect_stdout(io.StringIO()):
@@ -68,7 +81,7 @@ print(json.dumps([seconds - import_seconds, seconds, megabytes]))
 
 
 class Work(NamedTuple):
-    """Commands on a plan, and the most time that they may take together, as a multiple of a release's."""
+    """Commands on a plan or a notebook, and the most time that they may take, as a multiple of a release's."""
 
     plan: str
     commands: list[str]
@@ -85,6 +98,7 @@ class Cost(NamedTuple):
 
 
 REPORT = f"report --output {os.devnull}"
+NOTEBOOK = "cells"
 SIZED_COMPARISON = "compare --vary replicas=1,2,3,5 --sized"
 DAILY_COMMANDS = ["evaluate", "check", "forecast", SIZED_COMPARISON]
 
@@ -121,6 +135,19 @@ ROWS = {
     "evaluate-redis": Work("redis_cache", ["evaluate"], "0.6.0", 0.9),
     "compare-kafka": Work("meters", ["compare --vary replicas=2,3,4 --vary min_in_sync=1,2"], "0.6.0", 0.25),
     "evaluate-system": Work("web_shop", ["evaluate"], "0.6.0", 1.05),
+    "evaluate-256-tokens": Work("many_tokens", ["evaluate"], "0.7.0", 0.5),
+    "pareto-volumes": Work("on_volumes", ["pareto"], "0.7.0", 0.5),
+    "cold-01": Work("01_load_balance", [NOTEBOOK], "0.7.0", 1.0),
+    "cold-04": Work("04_tail_latency", [NOTEBOOK], "0.7.0", 1.0),
+    "cold-05": Work("05_consistency_or_latency", [NOTEBOOK], "0.7.0", 0.7),
+    "cold-08": Work("08_cache_sizing", [NOTEBOOK], "0.7.0", 1.0),
+    "cold-10": Work("10_how_many_nines", [NOTEBOOK], "0.7.0", 0.7),
+    "cold-18": Work("18_replicas_and_regions", [NOTEBOOK], "0.7.0", 1.0),
+    "cold-report": Work("orders", [f"{REPORT} --set nodes=30"], "0.7.0", 0.75),
+    "cold-sized": Work("one_zone", ["compare --vary replicas=2,3,5 --sized"], "0.7.0", 0.85),
+    "cold-forecast": Work("session_store", ["forecast"], "0.7.0", 0.9),
+    "cold-redis": Work("redis_cache", ["evaluate"], "0.7.0", 1.1),
+    "cold-system": Work("web_shop", ["evaluate"], "0.7.0", 1.1),
 }
 
 
@@ -166,6 +193,7 @@ def write_plans(folder: Path) -> None:
     shutil.copy(ROOT / "tests" / "data" / "corpus" / "postgresql_connections.toml", folder)
     shutil.copy(Path(__file__).with_name("plans") / "three_regions.toml", folder)
     shutil.copy(ROOT / "notebooks" / "orders.toml", folder)
+    shutil.copy(ROOT / "data" / "designs" / "session_store.toml", folder)
     inputs.SYSTEMS["rate-500"](folder / "services.toml", 30)
     inputs.write_cluster(folder / "large.toml", 3_600)
     output_of(start(ROOT, "-m", "scalemodel", "init", "--system", "cassandra", str(folder / "starter.toml")))
@@ -180,16 +208,21 @@ def write_plans(folder: Path) -> None:
 def measure_row(name: str, checkout: Path, version: str, folder: Path) -> list[str]:
     """Return the cells of a row."""
     work = ROWS[name]
-    kernels = folder / name if name == FIRST_RUN else Path(os.environ.get("NUMBA_CACHE_DIR", folder / "kernels"))
+    is_cold = name.startswith("cold-")
+    starts_empty = is_cold or name == FIRST_RUN
+    kernels = folder / name if starts_empty else Path(os.environ.get("NUMBA_CACHE_DIR", folder / "kernels"))
     runs = []
     for command in work.commands:
-        arguments = [*command.split(), str(folder / f"{work.plan}.toml")]
+        path = f"{work.plan}.ipynb" if command == NOTEBOOK else folder / f"{work.plan}.toml"
+        arguments = [*command.split(), str(path)]
         kernels_before = compiled_kernels(kernels)
         costs = run_both(checkout, arguments, kernels)
-        if name != FIRST_RUN and compiled_kernels(kernels) != kernels_before:
+        if not starts_empty and compiled_kernels(kernels) != kernels_before:
             costs = run_both(checkout, arguments, kernels)
         runs.append(costs)
     old, new = map(total, zip(*runs, strict=True))
+    if is_cold:
+        old, new = (cost._replace(seconds=cost.seconds_with_imports) for cost in (old, new))
     max_ratio = work.max_ratio if version == work.release else math.inf
     target = f"{max_ratio:.2f}" if math.isfinite(max_ratio) else ""
     if name == FIRST_RUN:

@@ -1,12 +1,10 @@
-"""Write build/report/index.html: a gallery of the notebooks, and the reports of the example plans."""
+"""Write build/report/index.html: a gallery of the notebooks, and the report of the README's plan."""
 
 import re
 import tomllib
 from base64 import b64encode
-from concurrent.futures import ProcessPoolExecutor
 from html import escape, unescape
 from io import BytesIO
-from multiprocessing import get_context
 from pathlib import Path
 
 import jinja2
@@ -19,7 +17,7 @@ from scalemodel.plan import read_plan
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
 BUILD = NOTEBOOKS.parent / "build" / "report"
 SUMMARIES = Path(__file__).with_name("notebook_summaries.toml")
-PLANS = [NOTEBOOKS / "orders.toml", *sorted((NOTEBOOKS.parent / "data" / "designs").glob("*.toml"))]
+PLAN = NOTEBOOKS / "orders.toml"
 
 STYLE = """
 body { font: 16px/1.55 system-ui, sans-serif; color: #1a1a1a; max-width: 62rem; margin: 2rem auto; padding: 0 1rem }
@@ -66,7 +64,7 @@ INDEX = """<!doctype html><html lang="en"><meta charset="utf-8">
 <style>{{ style | safe }}</style>
 <h1>scalemodel: a scale model of your cluster</h1>
 <p>The notebooks teach trade-offs, and then apply them to a plan. These pages show the stored outputs, and
-<code>./dev lab</code> opens the notebooks themselves. See also the <a href="#reports">reports of example plans</a>.</p>
+<code>./dev lab</code> opens the notebooks themselves. See also an <a href="#reports">example of a report</a>.</p>
 {% for heading, cards in sections.items() %}
 <h2>{{ heading }}</h2>
 <div class="gallery">
@@ -76,9 +74,9 @@ INDEX = """<!doctype html><html lang="en"><meta charset="utf-8">
 {% endfor %}
 </div>
 {% endfor %}
-<h2 id="reports">Reports of example plans</h2>
+<h2 id="reports">Report of an example plan</h2>
 <p><code>scalemodel report PLAN</code> writes such a page for your own plan.</p>
-<ul>{% for name, title in reports.items() %}<li><a href="{{ name }}.html">{{ title }}</a></li>{% endfor %}</ul>
+<p><a href="{{ report }}.html">{{ title }}</a></p>
 <h2>Manual</h2>
 <p><code>./dev docs</code> writes the manual, with the API reference, to <code>build/docs/index.html</code>.</p>
 </html>
@@ -103,16 +101,15 @@ def with_report_links(body: str) -> str:
 
 
 def report() -> Path:
-    """Write a page for each example plan and each notebook, and the index; return the index."""
+    """Write a page for the example plan and each notebook, and the index; return the index."""
     BUILD.mkdir(parents=True, exist_ok=True)
     for old in BUILD.glob("*.html"):
         old.unlink()
-    with ProcessPoolExecutor(len(PLANS), get_context("spawn")) as executor:
-        titles = executor.map(write_plan_report, PLANS)
-        write_notebook_pages()
-        reports = {path.stem: title for path, title in zip(PLANS, titles, strict=True)}
+    write_notebook_pages()
+    plan = read_plan(PLAN)
+    plan.report(BUILD / f"{PLAN.stem}.html")
     index = BUILD / "index.html"
-    index.write_text(render(INDEX, sections=gallery(), reports=reports), encoding="utf-8")
+    index.write_text(render(INDEX, sections=gallery(), report=PLAN.stem, title=plan.title), encoding="utf-8")
     return index
 
 
@@ -136,13 +133,6 @@ def write_notebook_pages() -> None:
         body = with_report_links(body)
         text = render(PAGE, title=title_of(book), body=body)
         (BUILD / f"{path.stem}.html").write_text(text, encoding="utf-8")
-
-
-def write_plan_report(path: Path) -> str:
-    """Write the report of a plan, and return its title."""
-    plan = read_plan(path)
-    plan.report(BUILD / f"{path.stem}.html")
-    return plan.title
 
 
 def title_of(book: nbformat.NotebookNode) -> str:
