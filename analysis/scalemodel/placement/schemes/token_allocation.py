@@ -106,7 +106,8 @@ def _tokens_with_replicas(tokens: Ints, owners: Ints, node: int, groups: Ints, r
     slot_groups = np.where(slot_owners == node, kernels.VACANT, groups[slot_owners])
     counts = np.bincount(owners, minlength=len(groups))
     counts[node] = count
-    kernels.allocate(slot_tokens, slot_owners, slot_groups, counts, int(groups[node]), replicas)
+    work = kernels.workspace(len(slot_tokens), len(counts), replicas)
+    kernels.allocate(slot_tokens, slot_owners, slot_groups, counts, int(groups[node]), work)
     return candidates[slot_groups[::2] != kernels.VACANT].tolist()
 
 

@@ -13,7 +13,7 @@ from functools import partial
 
 import numpy as np
 
-from scalemodel._base.jit import bare, kernel
+from scalemodel._base.jit import SAME_BITS, bare, kernel
 
 VACANT = -1
 FORWARD = 1
@@ -122,24 +122,26 @@ def update_share(slot, ring, owned, met):
     shares[slot] = share
 
 
-@partial(kernel, late=True, compile_time=2)
-def allocate(tokens, owners, groups, counts, group, replicas):
-    """Give the chosen candidates the joining node's `group`, in `groups`.
+def workspace(slots, nodes, replicas):
+    """Return the arrays in which `allocate` works."""
+    floats = (np.zeros(size) for size in (slots, slots, nodes, replicas))
+    return *floats, *(np.zeros(size, np.int64) for size in (slots // 2, replicas, replicas))
+
+
+@partial(kernel, compile_time=6)
+def allocate(tokens, owners, groups, counts, group, work):
+    """Give the chosen candidates the joining node's `group`, in `groups`, and return that array.
 
     `tokens`, `owners` and `groups` are by slot. `counts` has the tokens of each node after the join. All are int64.
     """
+    shares, gains, owned, changes, heap, followers, met = work
     joining = owners[0]
-    candidates = len(tokens) // 2
+    candidates = len(heap)
+    replicas = len(followers)
     ideal = replicas / (candidates + counts[joining])
-    shares = np.zeros(len(tokens), np.float64)
-    gains = np.zeros(len(tokens), np.float64)
-    owned = np.zeros(len(counts), np.float64)
-    heap = np.zeros(candidates, np.int64)
-    followers = np.zeros(replicas, np.int64)
-    met = np.zeros(replicas, np.int64)
     ring = tokens, owners, groups, shares
     nodes = counts, owned
-    scratch = followers, met, np.zeros(replicas, np.float64)
+    scratch = followers, met, changes
 
     for slot in range(1, len(tokens), 2):
         update_share(slot, ring, owned, met)
@@ -164,3 +166,14 @@ def allocate(tokens, owners, groups, counts, group, replicas):
             gains[slot] = -np.inf
             sink(heap, gains, TOP)
             chosen += 1
+    return groups
+
+
+@allocate.for_few(2**15)
+def _allocate_by_python(tokens, owners, groups, counts, group, work):
+    """Run on lists, which Python reads faster than arrays. The tokens stay int64, whose differences wrap around."""
+    if not SAME_BITS:
+        return NotImplemented
+    lists = [array.tolist() for array in work]
+    groups[:] = allocate.as_written(list(tokens), owners.tolist(), groups.tolist(), counts.tolist(), group, lists)
+    return groups
