@@ -24,8 +24,6 @@ if "NUMBA_CACHE_DIR" not in os.environ:  # ./dev sets it; this serves a bare `py
     digest = hashlib.sha256(b"".join(p.read_bytes() for p in sources)).hexdigest()[:12]
     os.environ["NUMBA_CACHE_DIR"] = str(ROOT / ".cache" / "numba" / digest)
 
-gc.set_threshold(50_000, 20, 20)  # numba and matplotlib make millions of objects, which the default scans too often
-
 os.environ["NO_PROXY"] = os.environ["no_proxy"] = "127.0.0.1,localhost"  # servers of tests are asked directly
 
 # Every run tries the same examples, however busy the machine is; --hypothesis-profile=search looks for new ones.

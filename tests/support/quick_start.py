@@ -1,9 +1,12 @@
 """A pytest plugin that shortens the time to the first test. `-p` loads it before the installed plugins."""
 
+import gc
 import sys
 from contextlib import suppress
 
 import pytest
+
+gc.set_threshold(50_000, 20, 20)  # numba and matplotlib make millions of objects, which the default scans too often
 
 # nbval imports jsonschema, which would build a parser of IRIs. That takes seconds, and no test uses it.
 sys.modules["rfc3987_syntax"] = None

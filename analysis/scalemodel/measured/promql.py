@@ -54,7 +54,7 @@ def histogram_quantile(q: float, le: ArrayLike, counts: ArrayLike) -> float:
     if bounds.size and not 0 <= q <= 1:
         return float(q * math.inf)
     edges, edge_of = np.unique(bounds.ravel(), return_inverse=True)
-    totals = never_falling(np.bincount(edge_of, bound_counts.ravel()))
+    totals = never_falling(np.bincount(edge_of, bound_counts.ravel()).astype(float))
     if not (len(edges) > 1 and edges[-1] == math.inf and totals[-1] > 0):
         return math.nan
     # The distribution function is a line through these corners. A bucket with an open side shrinks to its other side.

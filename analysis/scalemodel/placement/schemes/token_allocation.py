@@ -144,7 +144,7 @@ def _tokens_without_replicas(ends: Ints, owners: Ints, count: int) -> list[int]:
     starts = np.roll(ends, 1)
     sizes = (ends - starts) * 2.0**-64
     sizes[sizes <= 0] += 1
-    owned = np.bincount(owners, sizes)
+    owned = np.bincount(owners, sizes).astype(float)
     ranking = np.argsort(owned, kind="stable")[::-1][: np.count_nonzero(owned)]
     remaining_shares = _remaining_shares(owned[ranking], count)
     split_counts = np.bincount(np.arange(count) % len(remaining_shares))

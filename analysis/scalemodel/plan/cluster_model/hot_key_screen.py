@@ -30,10 +30,9 @@ def without_hopeless(cluster: MeasuredCluster, remedies: Iterable[Remedy[Design]
     if heat <= 1 or check_that_no_size_meets(cluster) is not None:
         yield from remedies
         return
-    sample_heat = _heat_of_sample(cluster, design)
     for remedy in remedies:
         try:
-            factor = _heat_of_sample(cluster, remedy.apply(design)) / sample_heat
+            factor = _heat_of_sample(cluster, remedy.apply(design)) / _heat_of_sample(cluster, design)
         except InputError:  # the search decides whether the design can exist at another size
             factor = 0.0
         if heat * factor <= 1 + MAX_SAMPLE_ERROR or factor <= 1 - MIN_RELIEF:

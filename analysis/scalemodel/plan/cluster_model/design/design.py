@@ -586,12 +586,6 @@ def even_tables(design: Design) -> Cluster:
     )
 
 
-def member_tables(design: Design) -> Cluster:
-    """Return tables with the members and routes of a design, but not its shares, which can need a token allocator."""
-    has_other_members = design.listing is not None or design.placing.has_even_shares
-    return design.tables if has_other_members else even_tables(design)
-
-
 @lru_cache(maxsize=64)
 def _election_time(election: "RaftElection") -> float:
     from ....consensus import election_downtime

@@ -13,7 +13,7 @@ from ....cluster.survival import domain_sizes, failures_survived
 from ....cluster.tables import Cluster, Route
 from ....stores import store_of
 from ...values.text import counted, listed
-from ..design.design import Design, even_tables, member_tables
+from ..design.design import Design, even_tables
 from .consistency import always_fresh, quorums_overlap
 from .key_availability import has_manual_region_failover
 
@@ -174,10 +174,16 @@ def coordinator_survives(sites: int) -> int:
     return max((sites - 1) // 2, 1)
 
 
+def _member_tables(design: Design) -> Cluster:
+    """Return tables with the members and routes of a design, but not its shares, which can need a token allocator."""
+    has_other_members = design.listing is not None or design.placing.has_even_shares
+    return design.tables if has_other_members else even_tables(design)
+
+
 def _without_operator(design: Design) -> Cluster:
     """Return the cluster with only the failovers that are automatic."""
     is_manual = len(design.regions) > 1 and has_manual_region_failover(design)
-    cluster = member_tables(design)
+    cluster = _member_tables(design)
     return replace(cluster, leaders_keep_region=True) if is_manual else cluster
 
 
@@ -214,7 +220,7 @@ def _durable_levels(design: Design, copies: int) -> int:
         return 3
     if (storage := design.placing.storage) is not None:
         return 2 if copies > math.ceil(storage.copies / storage.zones) else 1
-    cluster = member_tables(design)
+    cluster = _member_tables(design)
     may_acknowledge = cluster.there & (np.arange(cluster.there.shape[1]) < max(cluster.promotable or math.inf, copies))
     sizes = domain_sizes(cluster.nodes.zone[cluster.shards.members], may_acknowledge)
     return 2 if copies > sizes.max() else 1
@@ -246,7 +252,7 @@ def freshness_of(design: Design) -> int:
 
 def zone_split(design: Design) -> list[int]:
     """Return the replicas by zone of the key that has most in one zone, within the region of that zone."""
-    cluster = member_tables(design)
+    cluster = _member_tables(design)
     sizes = domain_sizes(cluster.nodes.zone[cluster.shards.members], cluster.there)
     shard, member = np.unravel_index(sizes.argmax(), sizes.shape)
     is_in_region = cluster.region[shard] == cluster.region[shard, member]
