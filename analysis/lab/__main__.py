@@ -49,6 +49,7 @@ EXPERIMENTS = (
     "cassandra_ring",
     "cassandra_held_out",
     "cassandra_failures",
+    "cassandra_replicas",
     "kafka_acks",
     "kafka_partitions",
     "kafka_held_out",

@@ -6,11 +6,12 @@ cluster has neither the proxy nor the rules for slow storage, because both cost 
 
 import contextlib
 import math
+import os
 import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from statistics import NormalDist
@@ -76,8 +77,9 @@ ENDRULE
 class CassandraCluster:
     """The nodes of one cluster, numbered from 1."""
 
-    def __init__(self, servers: Servers, nodes: int, *, direct: bool = False) -> None:
+    def __init__(self, servers: Servers, nodes: int, *, direct: bool = False, settings: Mapping[str, str] = {}) -> None:
         self.servers = servers
+        self._settings = settings
         self._is_direct = direct
         self.folder = Path(tempfile.mkdtemp(dir=servers.folder))
         self.jars = java.jars(SERVER)
@@ -188,6 +190,14 @@ class CassandraCluster:
                     seconds[thread.name] = int((thread / "schedstat").read_text("utf-8").split()[0]) / 1e9
         return seconds
 
+    def total_cpu_seconds(self) -> float:
+        """Return the CPU time of all nodes, with all their threads."""
+        ticks = 0
+        for process in self.processes.values():
+            user_ticks, system_ticks = Path(f"/proc/{process.pid}/stat").read_text("utf-8").split()[13:15]
+            ticks += int(user_ticks) + int(system_ticks)
+        return ticks / os.sysconf("SC_CLK_TCK")
+
     def kill(self) -> None:
         """End all nodes without draining them."""
         for process in self.processes.values():
@@ -228,6 +238,7 @@ class CassandraCluster:
             "seed_provider": [seeds | {"parameters": [{"seeds": self.address(1)}]}],
             "stream_throughput_outbound": f"{STREAM_BYTES_PER_SECOND}B/s",
             "entire_sstable_stream_throughput_outbound": f"{STREAM_BYTES_PER_SECOND}B/s",
+            **self._settings,
         }
         if self._is_direct:  # a burst on a small machine can take longer than the default timeouts
             settings |= dict.fromkeys(("read_request_timeout", "write_request_timeout"), "10s")

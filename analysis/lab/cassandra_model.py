@@ -23,10 +23,12 @@ STREAM_BYTES_PER_SECOND = 2**19
 
 RING_NODES = 6
 RING_REPLICAS = (1, 2, 3, 5)
+WRITE_REPLICAS = (1, 3, 5)
 JOIN_ROWS = 1000
 JOIN_ROW_BYTES = 80_000
 
 OWNERSHIP = "ownership of the fullest node: replication factor {}"
+WRITE_COST = "CPU of a write: replication factor {}, as a multiple of 3"
 HOT_KEY = "hot key: QUORUM reads on its busiest replica"
 FROZEN_NODE = "frozen node: requests served at {}"
 JOIN = "join of a seventh node: duration"
@@ -125,6 +127,23 @@ def failure_predictions() -> dict[str, tuple[float, str]]:
             ratio = healthy.model.under(1000, "zone").utilisation.median / healthy.utilisation.median
             ratios[FAILURE_RATIO.format(load.name, "rack down", "CPU")] = ratio
     return {quantity: (ratio, "") for quantity, ratio in ratios.items()} | {HINT_REPLAY: (_replay_seconds(), "s")}
+
+
+def write_cost_ratios() -> dict[int, float]:
+    """Return the CPU time of a write on all nodes with other replication factors, as a multiple of that with three."""
+    nodes = max(WRITE_REPLICAS)
+    observed = Plan.of(
+        system="cassandra",
+        workload={"rate": 1000, "read_fraction": 0},
+        cluster={"nodes": nodes, "zones": 3},
+        observed={"rate": 1000, "nodes": nodes, "replicas": 3, "cpu": 0.4},
+    )
+
+    def cost(replicas: int) -> float:
+        plan = observed.replace(replicas=replicas)
+        return float(Model(plan.design, plan.workload).under(1000).loaded.profile.loads[0].sum())
+
+    return {replicas: cost(replicas) / cost(3) for replicas in WRITE_REPLICAS if replicas != 3}
 
 
 def _replay_seconds() -> float:
