@@ -2,12 +2,14 @@
 
 `python analysis/benchmarks/forecast.py accuracy FOLDER` reads the `*_daily.csv.gz` and `*_hourly.csv.gz` of a folder.
 `orders FOLDER` prints how often an order falls short in the held-out series, and by how much it exceeds the peak.
+It also follows the provisional steps.
 `tuning FOLDER` prints the same for the other series. Use only these to choose the constants of the forecast.
 """
 
 import sys
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from statistics import NormalDist
 
@@ -15,6 +17,8 @@ import numpy as np
 import pandas as pd
 
 from scalemodel._base.arrays import Floats
+from scalemodel.plan.forecasting.outlook import MIN_FIRM_MONTHS
+from scalemodel.plan.forecasting.schedule import PROVISIONAL_CONFIDENCE
 from scalemodel.plan.history.history import History, HistorySource, read_history
 from scalemodel.plan.history.months import EPOCH, first_day
 from scalemodel.plan.history.trend import Trend, trials
@@ -88,11 +92,15 @@ def row(name: str, forecasts: int, ratio: float, misses: Floats) -> str:
     return f"| {name} | {forecasts} | {len(misses)} | {figures} |"
 
 
+def recent(history: History, origin: int, weeks: int) -> History:
+    """Return a history from some weeks before a month on."""
+    is_kept = history.days >= (first_day(origin) - EPOCH).days - 7 * weeks
+    return replace(history, days=history.days[is_kept], peaks=history.peaks[is_kept], means=history.means[is_kept])
+
+
 def order_trials(history: History, origin: int, weeks: int) -> Iterator[dict[str, float]]:
     """Yield the orders of a forecast from the last weeks before a month, each as a multiple of the peak that came."""
-    is_kept = history.days >= (first_day(origin) - EPOCH).days - 7 * weeks
-    cut = replace(history, days=history.days[is_kept], peaks=history.peaks[is_kept], means=history.means[is_kept])
-    tried = list(trials(cut, [origin], LAST_HORIZON))
+    tried = list(trials(recent(history, origin, weeks), [origin], LAST_HORIZON))
     for months in ORDER_MONTHS:
         covered = [trial for trial in tried if trial.month < origin + months]
         highest_paths = np.max([trial.paths for trial in covered], axis=0)
@@ -120,11 +128,42 @@ def order_outcomes(series: Iterable[tuple[str, History]], lengths: Sequence[int]
 
 
 def order_cells(outcomes: pd.DataFrame) -> Iterator[str]:
-    """Yield the shortages, pooled and as a mean over the series, and the median surplus, for each period."""
+    """Yield the shortages, pooled and as a mean over the series, and the surplus, for each period."""
     for _, period in outcomes.groupby("months"):
         is_short = period["ratio"] < 1
         yield f"{is_short.mean():.0%} ({is_short.groupby(period['series']).mean().mean():.0%})"
-        yield f"{period['ratio'].median() - 1:+.0%}"
+        yield f"{period['ratio'].median() - 1:+.0%} ({period['ratio'].quantile(0.9) - 1:+.0%})"
+
+
+def last_steps(history: History, months: int, weeks: int = 52) -> Iterator[dict[str, float]]:
+    """Yield the last step of each forecast, the peak that came, and what the firm orders of monthly forecasts buy."""
+
+    @cache
+    def highest_paths(origin: int) -> Floats:
+        paths = Trend(recent(history, origin, weeks).before(origin)).paths(origin, months)
+        return np.maximum.accumulate(paths.peak, axis=1)
+
+    @cache
+    def firm_order(origin: int) -> float:
+        return float(np.quantile(highest_paths(origin)[:, MIN_FIRM_MONTHS - 1], DEFAULT_CONFIDENCE))
+
+    for origin in range(history.usable_months[0] + FIRST_ORIGIN, history.usable_months[-1] - months + 2):
+        yield {
+            "step": max(firm_order(origin), float(np.quantile(highest_paths(origin)[:, -1], PROVISIONAL_CONFIDENCE))),
+            "peak": history.peaks[np.isin(history.months, range(origin, origin + months))].max(),
+            "bought": max(map(firm_order, range(origin, origin + months - MIN_FIRM_MONTHS + 1))),
+        }
+
+
+def print_last_steps(series: Sequence[tuple[str, History]]) -> None:
+    print("\n| months | forecasts | too small | lowest tenth | median | highest tenth | against monthly forecasts |")
+    print("|" + "---:|" * 7)
+    for months in (12, 24):
+        steps = pd.DataFrame(step for _, history in series for step in last_steps(history, months))
+        surplus = steps["step"] / steps["peak"] - 1
+        figures = [*surplus.quantile([0.1, 0.5, 0.9]), (steps["step"] / steps["bought"]).median() - 1]
+        cells = " | ".join(f"{figure:+.0%}" for figure in figures)
+        print(f"| {months} | {len(steps)} | {(surplus < 0).mean():.0%} | {cells} |")
 
 
 def orders(folder: Path, *, held_out: bool) -> None:
@@ -144,6 +183,7 @@ def orders(folder: Path, *, held_out: bool) -> None:
     print(f"\n| confidence | {heading} |\n{rule}")
     for confidence, group in outcomes.groupby("confidence"):
         print(f"| {confidence:.0%} | {' | '.join(order_cells(group))} |")
+    print_last_steps(series)
 
 
 if __name__ == "__main__":

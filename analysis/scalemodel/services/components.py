@@ -409,6 +409,8 @@ class System:
     once: Mapping[str, float] = field(default_factory=dict)
     survive_during: Mapping[str, tuple[Level, ...]] = field(default_factory=dict)
     disk: float | None = None
+    _billed_share: float = field(default=1.0, repr=False)
+    """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
 
     def __post_init__(self) -> None:
         for name in ("parts", "events", "down", "once", "survive_during"):

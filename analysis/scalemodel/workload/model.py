@@ -75,6 +75,8 @@ class Workload(Shown):
     """The multiple of the data that a year of writes adds at today's rate, if every write adds to the data."""
     _is_size_from_retention: bool = field(default=False, repr=False)
     """Whether the objects follow from the retention. Otherwise the size of the data was stated or observed."""
+    _billed_share: float = field(default=1.0, repr=False)
+    """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.rate, Load):

@@ -24,6 +24,9 @@ HISTORY_COLOUR = "0.25"
 
 MAX_PAST_MONTHS = 24
 
+MAX_LINEAR_RANGE = 5
+"""An axis that reaches beyond this multiple of the history's highest peak is logarithmic."""
+
 MIN_LABEL_DISTANCE = 0.1
 """Minimum distance between the labels of two steps, as a share of the highest limit."""
 
@@ -43,11 +46,27 @@ def draw(outlook: Outlook, title: str, ax: "Axes | None" = None, height: float =
             _draw_data(outlook, panels[1])
         _draw_load(outlook, panels[0])
         for panel in panels:
-            panel.set_ylim(0, (1.3 if panel is panels[0] else 1.05) * panel.get_ylim()[1])  # room for the legend
+            _scale_values(panel, 1.3 if panel is panels[0] else 1.05)  # room for the legend
             _label_months(outlook, panel)
         panels[0].set_title(plot_text(title))
         panels[0].legend(loc="upper left", ncols=3, fontsize="small", columnspacing=1.2, borderaxespad=0.2)
     return panels[0]
+
+
+def _scale_values(ax: "Axes", margin: float) -> None:
+    """Start the axis at 0, or make it logarithmic if the band would flatten the history."""
+    from matplotlib.ticker import LogLocator  # lazy import: matplotlib is slow to load
+
+    top = ax.get_ylim()[1]
+    history = next((np.asarray(line.get_ydata()) for line in ax.lines if line.get_label() == "history"), None)
+    if history is None or top <= MAX_LINEAR_RANGE * np.nanmax(history):
+        ax.set_ylim(0, margin * top)
+        return
+    formatter = ax.yaxis.get_major_formatter()
+    bottom = np.nanmin(history) / 1.5
+    ax.set(yscale="log", ylim=(bottom, bottom * (top / bottom) ** margin), ylabel=f"{ax.get_ylabel()}, log scale")
+    ax.yaxis.set(major_locator=LogLocator(subs=(1, 3)), major_formatter=formatter)
+    ax.minorticks_off()
 
 
 def _months_shown(outlook: Outlook) -> int:
@@ -72,6 +91,8 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
     _draw_staircase(ax, limits, color=LIMIT_COLOUR, label="capacity")
     _label_sizes(outlook, ax, limits)
     _draw_todays_limit(outlook, ax)
+    if outlook.steps and outlook.schedule.is_provisional(outlook.steps[-1].month):
+        ax.axvline(outlook.schedule.firm_months or 0, ymax=0.8, color="0.4", linestyle=":", label="end of firm orders")
     for kind, group in enumerate(paths.events, FIRST_EVENT):
         loads = rate * np.median(group.load[:, :months], axis=0)
         is_first_group = kind == FIRST_EVENT

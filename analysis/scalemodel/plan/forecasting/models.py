@@ -96,6 +96,9 @@ class GrowingModel(CapacityModel, Protocol):
         By default, the multiple of the retained bytes is that of the load.
         """
 
+    def billed_at(self, share: float) -> Self:
+        """Return the model with a bill for the traffic and the requests of only a share of its load."""
+
     def sized_like(self, other: Self) -> Self:
         """Return the model with the sizes of another, and with its own demand."""
 
@@ -188,6 +191,10 @@ class GrowingCluster(ClusterModel):
         if not self.design.splits or holds(cluster, without_cost(cluster)):
             return cluster
         return cluster.having(split_further(self.design))
+
+    def billed_at(self, share: float) -> Self:
+        """Return the cluster with a bill for a share of its load."""
+        return self.of(self.design, replace(self.workload, _billed_share=share), self.stated_targets)
 
     def sized_like(self, other: Self) -> Self:
         """Return the cluster with the nodes of another."""

@@ -26,7 +26,7 @@ from ..values.quantity import Quantiles
 from .adapters import growing as growing
 from .calendar import Calendar, Deadline, duration
 from .causes import RunOutCause, cause_of
-from .demand import PEAK, RETAINED, DemandPaths, event_loads, paths_of, quantile
+from .demand import DATA, PEAK, RETAINED, DemandPaths, event_loads, paths_of, quantile
 from .models import GrowingModel
 from .reservation import Reservation, best_reservation
 from .route import UpgradePath, leads_to
@@ -35,6 +35,8 @@ from .schedule import Schedule, Size
 from .steps import ScaleDown, Step
 
 DEFAULT_MONTHS = 12
+
+MIN_FIRM_MONTHS = 3
 
 MAX_MONTHS_FROM_HISTORY = 36
 """How many months a history is extrapolated to find the month in which a plan runs out."""
@@ -88,7 +90,7 @@ class Outlook:
     growth : Quantiles, optional
         The growth per year, where it is uncertain.
     confidence : float
-        The share of the paths in which the orders must be enough.
+        The share of the paths in which the firm orders must be enough.
     asked_months : int, optional
         The months to order for. By default 12, or up to the last dated event or the end of the lead time.
     adviser : Adviser, optional
@@ -171,8 +173,11 @@ class Outlook:
 
     @cached_property
     def schedule(self) -> Schedule:
-        """The sizes and their limits."""
-        return Schedule(self.model, self.paths, self.months)
+        """The sizes and their limits. Later sizes are provisional if only a history makes them uncertain."""
+        timeline = self.timeline
+        is_revised = (timeline.load or timeline.data) and timeline.confidence is None and self.growth is None
+        firm_months = max(MIN_FIRM_MONTHS, self.calendar.row((timeline.lead_time or 0.0) + MONTH) + 1)
+        return Schedule(self.model, self.paths, self.months, firm_months=firm_months if is_revised else None)
 
     @cached_property
     def _route(self) -> UpgradePath:
@@ -188,12 +193,15 @@ class Outlook:
             search = self.adviser.search()
         else:
             months = min(self._route.last_months[period] + 1, self.paths.peak.shape[1])
-            horizon = Lookahead[Any](months, lambda model, months: self.in_month(model, months - 1, self.confidence))
+            horizon = Lookahead[Any](months, self._for_months)
             rebuild = self._route.rebuild
             rebuild_start = rebuild and (lambda change: rebuild({**start.change, **change}))
             choice = ALL_MOVES if self.adviser is None else self.adviser.choice
             search = find_fixes(start.model, choice, rebuild_start, horizon)
         return search.over_budget or search.recommended
+
+    def _for_months(self, model: M, months: int) -> M:
+        return cast(M, self.schedule.at(growing(model), self._levels_until(months - 1), months - 1))
 
     @cached_property
     def sizes(self) -> list[Size]:
@@ -495,7 +503,7 @@ class Outlook:
         if self.timeline.load is None:
             return self._highest_mean(last_time)
         month = self._month_of(last_time)
-        return max(float(quantile(self._paths_until(month).highest[RETAINED, :, month], self.confidence)), 1.0)
+        return max(float(self._levels_until(month)[RETAINED]), 1.0)
 
     def _month_of(self, seconds: float) -> int:
         """Return the month that ends some time ahead, or that of a lasting event until then if it is later."""
@@ -505,11 +513,14 @@ class Outlook:
     def _paths_until(self, month: int) -> DemandPaths:
         return self.paths if month < self.paths.peak.shape[1] else self._paths(None, month + 1)
 
+    def _levels_until(self, month: int) -> Floats:
+        return replace(self.schedule, paths=self._paths_until(month)).required_levels(month, self.confidence)
+
     def demand_until(self, seconds: float) -> tuple[float, float, dict[str, float]]:
         """Return the highest load, data and events until some time, as multiples of today's mean and today's data.
 
         Every dated event counts, with the data of its time. A growth rate is followed exactly. The demand of a history
-        is that which `confidence` of its paths stay below.
+        is that which its orders serve.
         """
         demand = self.model.demand
         timeline = self.timeline
@@ -521,22 +532,26 @@ class Outlook:
             month = self._month_of(seconds)
             last_month = self._month_of(last_time)
             paths = self._paths_until(last_month)
-            data = float(quantile(paths.data[:, last_month], self.confidence))
+            data = float(self._levels_until(last_month)[DATA])
             if timeline.load:
-                levels = quantile(paths.highest[:, :, month], self.confidence, axis=1)
+                levels = self._levels_until(month)
                 load = max(float(levels[PEAK]) / demand.peak, 1.0)
                 events |= {name: max(events[name], level) for name, level in event_loads(paths, levels, month).items()}
         if self.model.accumulation:
             paths = self._paths(None, self.calendar.row(last_time) + 2)
-            levels = quantile(paths.data, self.confidence)
+            levels = quantile(paths.data, self.schedule.required_share(self._month_of(last_time), self.confidence))
             data = float(np.interp(last_time / years, [0, *self.calendar.ends(len(levels))], [1, *levels]))
         return load, self.retained_until(seconds) if self.model.data_follows_load else data, events
 
     def ahead(self, model: GrowingModel, seconds: float) -> GrowingModel:
-        """Return a model of this plan under the highest demand until some time."""
+        """Return a model of this plan under the highest demand until some time, with the bill of the median load."""
         load, data, events = self.demand_until(seconds)
         retained = self.retained_until(seconds) if self.model.retained else None
-        return model.at(load, data, {name: level / load for name, level in events.items()}, retained)
+        later_model = model.at(load, data, {name: level / load for name, level in events.items()}, retained)
+        if self.timeline.load is None:
+            return later_model
+        month = self._month_of(seconds)
+        return later_model.billed_at(float(np.median(self._paths_until(month).mean[:, month])) / load)
 
     def at_horizon(self, model: M) -> M:
         """Return a design of this plan under the demand that a search sizes it for. Without growth, that is today's."""

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from ..._base.arrays import Ints
 from ..._base.mapping import FrozenMapping
 from .demand import quantile
 from .schedule import Schedule, Size
@@ -41,9 +42,18 @@ def best_reservation(
     billed_sizes: Sequence[Size],
     price_ratio: float,
 ) -> Reservation:
-    """Return the reservations with the least expected cost, given the ordered and the billed size of each month.
+    """Return the reservations with the least expected cost.
 
-    One more reserved node pays if it is needed more than 1 / `price_ratio` of the time: the newsvendor's rule.
+    Parameters
+    ----------
+    schedule : Schedule
+    sizes : sequence of Size
+        What is ordered for each month.
+    median_sizes : sequence of Size
+        What the median forecast needs. The sizes of the single paths are searched from these and from `sizes`.
+    billed_sizes : sequence of Size
+        `sizes`, without the capacity that is given back after an event.
+    price_ratio : float
     """
     by_month: list[dict[str, int]] = [{} for _ in sizes]
     cost = 0.0
@@ -61,15 +71,14 @@ def best_reservation(
             for column, month in enumerate(months):
                 if billed_sizes[month] is not sizes[month]:
                     needed_nodes[:, column] = needed_nodes[:, column].clip(max=billed_sizes[month].model.nodes[name])
-            best_nodes = int(quantile(needed_nodes.ravel(), 1 - 1 / price_ratio))
-            for month, month_nodes in zip(months, needed_nodes.T, strict=True):
-                model = billed_sizes[month].model
-                if name not in model.prices:
+            earlier_nodes = by_month[start - 1].get(name, 0) if start else 0
+            billed_nodes = [billed_sizes[month].model.nodes[name] for month in months]
+            reserved_nodes = _nodes_to_reserve(needed_nodes, billed_nodes, earlier_nodes, price_ratio)
+            for month, nodes, month_nodes in zip(months, reserved_nodes, needed_nodes.T, strict=True):
+                prices = billed_sizes[month].model.prices
+                if name not in prices:
                     continue
-                earlier_nodes = by_month[month - 1].get(name, 0) if month else 0
-                lasting_nodes = min(size.model.nodes[name] for size in billed_sizes[month : months.stop])
-                nodes = min(max(best_nodes, earlier_nodes), lasting_nodes)
-                monthly_price = (model.prices[name].reserved or math.nan) / 12
+                monthly_price = (prices[name].reserved or math.nan) / 12
                 by_month[month][name] = nodes
                 cost += monthly_price * (nodes + price_ratio * float(np.maximum(month_nodes - nodes, 0).mean()))
                 on_demand_cost += monthly_price * price_ratio * float(month_nodes.mean())
@@ -81,3 +90,14 @@ def best_reservation(
         by_month=tuple(map(FrozenMapping, by_month)),
         price_ratio=price_ratio,
     )
+
+
+def _nodes_to_reserve(needed_nodes: Ints, billed_nodes: list[int], earlier_nodes: int, price_ratio: float) -> list[int]:
+    """Return the reserved nodes of one component in each month of a year, given its need in each path and month.
+
+    One more reserved node pays if it is needed more than 1 / `price_ratio` of the time: the newsvendor's rule.
+    A node is reserved only if it stays for the rest of the year.
+    """
+    best_nodes = int(quantile(needed_nodes.ravel().astype(float), 1 - 1 / price_ratio))
+    wanted_nodes = max(best_nodes, min(earlier_nodes, *billed_nodes))
+    return [min(wanted_nodes, *billed_nodes[month:]) for month in range(len(billed_nodes))]

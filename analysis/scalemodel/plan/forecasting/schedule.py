@@ -28,6 +28,9 @@ MIN_SHARE_PER_SIZE = 0.05
 NEAR_LIMIT_SHARE = 0.85
 """Share of a limit from which an interpolation is not exact enough."""
 
+PROVISIONAL_CONFIDENCE = 0.8
+"""The share of the paths that a step serves if a newer forecast can still correct it."""
+
 UNLIMITED = 1e300
 """Stands for no limit, as infinity cannot be interpolated."""
 
@@ -64,7 +67,10 @@ class Size:
 
 @dataclass(frozen=True, eq=False)
 class Schedule:
-    """A plan, the paths of its demand, and the number of months to order for."""
+    """A plan, the paths of its demand, and the number of months to order for.
+
+    With `firm_months`, the sizes of later months are provisional, and serve a smaller share of the paths.
+    """
 
     model: GrowingModel
     paths: DemandPaths
@@ -74,6 +80,7 @@ class Schedule:
         default_factory=dict, repr=False
     )
     _over_budget: dict[Size, Any] = field(default_factory=dict, repr=False)
+    firm_months: int | None = None
 
     @property
     def is_certain(self) -> bool:
@@ -110,6 +117,20 @@ class Schedule:
         """Return the level that each kind of demand stays below until a month, with some probability."""
         return quantile(self.paths.highest[:, :, month], confidence, axis=1)
 
+    def is_provisional(self, month: int) -> bool:
+        """Return whether a newer forecast can still correct the size of a month."""
+        return self.firm_months is not None and month >= self.firm_months
+
+    def required_share(self, month: int, confidence: float) -> float:
+        """Return the share of the paths that the size of a month must serve."""
+        return min(confidence, PROVISIONAL_CONFIDENCE) if self.is_provisional(month) else confidence
+
+    def required_levels(self, month: int, confidence: float) -> Floats:
+        """Return the demand that the size of a month must serve, which includes that of the firm months."""
+        firm_month = month if self.firm_months is None else min(month, self.firm_months - 1)
+        levels = self.levels(month, self.required_share(month, confidence))
+        return levels if firm_month == month else np.maximum(levels, self.levels(firm_month, confidence))
+
     def data_in(self, month: int) -> float:
         """Return the median data of a month, as a multiple of today's."""
         return float(np.median(self.paths.highest[DATA, :, month]))
@@ -129,7 +150,8 @@ class Schedule:
             assert size is not None
             previous_size = size
             if month == next_shortage:
-                size = self._covering_size(size, route, self.paths.highest[:, :, month], np.array([month]), confidence)
+                share = self.required_share(month, confidence)
+                size = self._covering_size(size, route, self.paths.highest[:, :, month], np.array([month]), share)
                 if size is None:
                     return
             size = self._within_budget(size, route, month, confidence)
@@ -142,8 +164,9 @@ class Schedule:
         size = sizes[month]
         if not self.paths.dated[:, :month].any():
             return size
-        levels = self.levels(month, confidence)
-        event_levels = [quantile(group.load[:, month], confidence) for group in self.paths.events]
+        levels = self.required_levels(month, confidence)
+        share = self.required_share(month, confidence)
+        event_levels = [quantile(group.load[:, month], share) for group in self.paths.events]
         if (levels[FIRST_EVENT:] <= np.maximum(event_levels, levels[PEAK])).all():
             return size
         levels[FIRST_EVENT:] = event_levels
@@ -170,9 +193,10 @@ class Schedule:
         if self.is_certain:
             model = self.at(size.model, self.levels(month, confidence), month)
             return holds(model, without_cost(model))
+        share = self.required_share(month, confidence)
         if size is not self.today:
-            self._refine(size, month, confidence)
-        return self._served_share(size, self.paths.highest[:, :, month], np.array([month])) >= confidence - 1e-9
+            self._refine(size, month, share)
+        return self._served_share(size, self.paths.highest[:, :, month], np.array([month])) >= share - 1e-9
 
     def _served_share(self, size: Size, demand: Floats, months: Ints) -> float:
         return float(np.mean((demand <= size.limits[:, months] * (1 + 1e-9)).all(axis=0)))

@@ -149,5 +149,7 @@ def shown_step_columns(outlook: Outlook, steps: list[Step], *, with_costs: bool 
         for name, cells in step_columns(outlook, steps).items()
         if with_costs or name not in COST_LABELS
     }
+    if any(outlook.schedule.is_provisional(step.month) for step in steps):
+        columns["firm"] = ["", *("no" if outlook.schedule.is_provisional(step.month) else "yes" for step in steps)]
     has_figures_today = any(cells[0] for name, cells in columns.items() if name != "needed by")
     return columns if has_figures_today else {name: cells[1:] for name, cells in columns.items()}

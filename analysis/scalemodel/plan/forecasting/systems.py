@@ -128,6 +128,10 @@ class GrowingSystem(SystemModel):
                 parts[name] = replace(part, rules=replace(part.rules, retained_ratio=retained / load))
         return self.having(replace(system, requests=requests, parts=parts, events=events, growth=0.0, once={}))
 
+    def billed_at(self, share: float) -> Self:
+        """Return the system with a bill for a share of its load."""
+        return self.having(replace(self.system, _billed_share=share))
+
     def sized_like(self, other: Self) -> Self:
         """Return the system with the nodes and partitions of another."""
         return self.having(with_sizes(self.system, changed_sizes(self.system, other.system)))

@@ -15,7 +15,7 @@ from ..cluster_model.wording.bill_wording import basis_text, parts_text, with_ca
 from ..history import notes as history
 from ..history.months import first_day, month_name
 from ..history.trend import Backtest, Trend
-from ..values.shape import Detail, paragraph
+from ..values.shape import Detail, brief, paragraph
 from ..values.text import joined, listed, money, per_year, sentence
 from ..values.tradeoffs import tradeoffs
 from .budget import DEFAULT_ON_DEMAND_RATIO, budget, is_reserved
@@ -32,6 +32,7 @@ from .outlook import (
     Step,
 )
 from .reservation import Reservation
+from .schedule import PROVISIONAL_CONFIDENCE
 from .step_wording import changes, nodes, order, order_subject, reason, result
 
 
@@ -162,12 +163,36 @@ def decision(outlook: Outlook) -> str:
         step = outlook.steps[0]
         cause = runs_out(outlook, briefly=True)
         if _orders_for_risk(outlook):
-            risk = f"{100 * (1 - outlook.confidence):g}% {outlook.calendar.when(step.month)}"
+            share = outlook.schedule.required_share(step.month, outlook.confidence)
+            risk = f"{100 * (1 - share):g}% {outlook.calendar.when(step.month)}"
             cause = joined(f"the risk of running out exceeds {risk}", _short_history_clause(outlook))
-        return ". ".join(filter(None, [f"{order(step)}: {cause}", _last_step(outlook)]))
+        return ". ".join(filter(None, [f"{_first_order(outlook)}: {cause}", _last_step(outlook)]))
     if outlook.dead_end is not None or outlook.over_budget is not None:
         return f"No change was found that helps: {runs_out(outlook, briefly=True)}"
     return f"No order is needed for {duration(outlook.months)}: {runs_out(outlook, briefly=True)}"
+
+
+def _first_order(outlook: Outlook) -> str:
+    step = outlook.steps[0]
+    return joined(order(step), "(provisional)" if outlook.schedule.is_provisional(step.month) else "")
+
+
+def revision(outlook: Outlook) -> str:
+    """Say which months are provisional, and when to forecast again. Empty if all are firm."""
+    month = outlook.schedule.firm_months
+    if month is None or month >= outlook.months:
+        return ""
+    deadline = outlook.calendar.deadline(month, outlook.timeline.lead_time or 0.0)
+    return paragraph(
+        f"Sizes from {outlook.calendar.name(month)} are provisional, so forecast again {deadline.text}.",
+        Detail(f"They are enough in {PROVISIONAL_CONFIDENCE:.0%} of the simulated futures."),
+    )
+
+
+def revision_advice(outlook: Outlook) -> str:
+    """Add to `revision` how to make all orders firm."""
+    text = revision(outlook)
+    return text and paragraph(text, f'To order only once, set targets.confidence = "{outlook.confidence:.0%}".')
 
 
 def _last_step(outlook: Outlook) -> str:
@@ -223,15 +248,16 @@ def _tradeoffs(outlook: Outlook) -> str:
 
 def orders(outlook: Outlook) -> str:
     """Say what to order first and where the steps end, as the advice of an evaluation."""
-    steps = (f"{text}." for text in (order(outlook.steps[0]), _last_step(outlook)) if text)
-    return joined(*steps, _end_of_steps(outlook), _tradeoffs(outlook))
+    steps = (f"{text}." for text in (_first_order(outlook), _last_step(outlook)) if text)
+    return joined(*steps, brief(revision(outlook)), _end_of_steps(outlook), _tradeoffs(outlook))
 
 
 def summary(outlook: Outlook, named: LoadLimit | None = None) -> str:
     """Say when the plan runs out, and which limit it reaches unless that is the one just named."""
     if outlook.fails_today:
         return ""
-    caveats = joined(_slower_load_growth(outlook), _slower_data_growth(outlook), _unconfirmed_odds(outlook))
+    data_caveat = _slower_data_growth(outlook) or _constant_data(outlook)
+    caveats = joined(_slower_load_growth(outlook), data_caveat, _unconfirmed_odds(outlook))
     if advice := _short_history_advice(outlook):
         return joined(advice, sentence(runs_out(outlook)), caveats)
     cause = outlook.cause if outlook.runs_out(EARLY_PROBABILITY) is not None else None
@@ -248,6 +274,13 @@ def _slower_load_growth(outlook: Outlook) -> str:
 def _slower_data_growth(outlook: Outlook) -> str:
     trend = outlook.timeline.data
     return "" if trend is None or outlook.timeline.data_per_year else history.slower_growth(trend, "data")
+
+
+def _constant_data(outlook: Outlook) -> str:
+    """Say that a history of the load leaves the data as it is. Empty if the data grows, or has no known size."""
+    model = outlook.model
+    data_grows = outlook.timeline.data or model.accumulation or model.data_follows_load
+    return "Data is assumed not to grow." if outlook.timeline.load and outlook.stored and not data_grows else ""
 
 
 def _unconfirmed_odds(outlook: Outlook) -> str:
@@ -275,7 +308,7 @@ def lead_time(outlook: Outlook) -> str:
 
 
 def cost(outlook: Outlook, reservation: Reservation | None) -> str:
-    """Say what the months cost with a reservation. Empty without prices."""
+    """Say what the months cost with a reservation, and what the median forecast needs."""
     sentences = []
     for months in dict.fromkeys((min(DEFAULT_MONTHS, outlook.months), outlook.months)):
         ordered_bill = budget(outlook, reservation, months)
@@ -286,13 +319,24 @@ def cost(outlook: Outlook, reservation: Reservation | None) -> str:
             amount = with_caveats(cost_text(outlook, ordered_bill.total), ordered_bill)
             cost_clause = f"the cost for the next {duration(months)} is {amount}"
             if costs_differ:
-                sentences.append(f"For the p{100 * outlook.confidence:g} forecast, {cost_clause}.")
-                sentences.append(Detail(f"For the median forecast, it is {cost_text(outlook, median_cost)}."))
+                need = _median_need(outlook, months)
+                sentences.append(f"With these orders, {cost_clause}.")
+                sentences.append(f"The median forecast {need}, and costs {cost_text(outlook, median_cost)}.")
             else:
                 sentences.append(sentence(cost_clause))
     if sentences and outlook._billed_sizes != outlook.sizes:
         sentences.append("Capacity for an event is counted only in its month.")
+    if not sentences and len(outlook.median_sizes) == outlook.months and outlook.median_sizes != outlook.sizes:
+        sentences.append(f"The median forecast {_median_need(outlook, outlook.months)}.")
     return paragraph(*sentences)
+
+
+def _median_need(outlook: Outlook, months: int) -> str:
+    size = outlook.median_sizes[months - 1]
+    if size is outlook.schedule.today:
+        return "needs no order"
+    only_adds_nodes = size.fix.only_resizes and outlook.model.counts_nodes(outlook.model.nodes)
+    return f"needs {nodes(size.nodes) if only_adds_nodes else size.fix.label}"
 
 
 def cost_parts(outlook: Outlook, reservation: Reservation | None) -> str:
@@ -378,12 +422,8 @@ def _data_basis(outlook: Outlook) -> str:
         return f"The data size follows its own history ({history.growth_text(timeline.data, timeline.data.growth)})."
     if outlook.model.accumulation:
         return "Ingest without a retention is assumed to add to the data."
-    is_constant = timeline.load and outlook.stored and not outlook.model.data_follows_load
     has_retained_data = outlook.model.data_follows_load or outlook.model.retained
-    return joined(
-        "Data is assumed not to grow." if is_constant else "",
-        "Retained data grows with the mean load." if has_retained_data else "",
-    )
+    return joined(_constant_data(outlook), "Retained data grows with the mean load." if has_retained_data else "")
 
 
 def history_notes(outlook: Outlook, backtest: Backtest | None) -> list[str]:
@@ -476,6 +516,7 @@ def step_rows(outlook: Outlook) -> list[dict[str, Any]]:
             "label": ", ".join(changes(step)),
             "reason": reason(outlook, step) or None,
             "tradeoffs": tradeoffs(step._increment),
+            "provisional": outlook.schedule.is_provisional(step.month),
         }
         for step in outlook.steps
     ]

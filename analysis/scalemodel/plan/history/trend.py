@@ -20,6 +20,7 @@ from ..._base.arrays import Floats, Ints
 from ...streams import stream
 from ...units import days, years
 from .history import History
+from .months import date_of, month_of
 
 PATHS = 2000
 
@@ -47,8 +48,12 @@ GRID = np.array(
 SPREAD = 1.5
 """The factor on each level's distance from the mean path. It allows for level shifts and changes of growth."""
 
+SHORT_SPREAD = 1.1
+SHORT_WEEKS = (12, 26)
+"""Between these lengths, the factor rises from `SHORT_SPREAD` to `SPREAD`. A short history has a wide band anyway."""
+
 RECORD_SCALE = 1.5
-"""The mean step by which a month beats the highest past excess, as a multiple of the median excess."""
+"""The mean step by which a month beats the highest past excess, as a multiple of how much the excess varies."""
 
 MIN_TRAINING_MONTHS = 6
 MIN_TESTED_MONTHS = 3
@@ -189,7 +194,8 @@ class Trend:
         levels = future_levels.reshape(PATHS, months)
         if widened:
             mean_path = levels.mean(axis=0)
-            levels = mean_path + SPREAD * (levels - mean_path)
+            widening = np.interp(self.history.span / (7 * days), SHORT_WEEKS, (SHORT_SPREAD, SPREAD))
+            levels = mean_path + widening * (levels - mean_path)
         excess = self._excess(future_months, seed, RECORD_SCALE if widened else 0.0)
         mean_to_level = np.median((mean - level)[-12:])
         return TrendPaths(np.exp(levels + excess), np.exp(levels + mean_to_level))
@@ -202,12 +208,20 @@ class Trend:
         """
         level, peak, _ = self._monthly
         yearly = self.yearly_excess
-        residuals = peak - level - yearly[self.months % 12]
+        residuals = self._for_whole_months(peak - level - yearly[self.months % 12])
+        variation = min(np.std(residuals), np.median(peak - level))  # a single spike inflates the first
         shape = (len(future_months), PATHS)
         drawn_months = (stream(seed, 1).random(shape).T * len(residuals)).astype(int)
         is_record = drawn_months == residuals.round(9).argmax()  # the last bits must not decide a tie
-        record_steps = record_scale * np.median(peak - level) * stream(seed, 2).standard_exponential(shape).T
+        record_steps = record_scale * variation * stream(seed, 2).standard_exponential(shape).T
         return yearly[future_months % 12] + residuals[drawn_months] + is_record * record_steps
+
+    def _for_whole_months(self, excess: Floats) -> Floats:
+        """Raise the excess of a partial first or last month to the lowest of the others. It may lack its busy day."""
+        history = self.history
+        outside_days = [history.days[0] - 1, history.days[0] + round(history.span / days)]
+        is_whole = ~np.isin(self.months, [month_of(date_of(day)) for day in outside_days])
+        return np.maximum(excess, excess[is_whole].min()) if is_whole.sum() >= 2 else excess
 
     @cached_property
     def growth(self) -> float:

@@ -11,7 +11,7 @@ from ..._base import check as _check
 from ..._base.arrays import Floats
 from ..._base.lazy import Axes, pd
 from ..._base.terminal import bullet, table_text, wrap
-from ...display import Shown, format_bytes
+from ...display import Answer, Shown, format_bytes
 from ...errors import InputError
 from ..cluster_model.state.bill import Bill
 from ..evaluation.estimates.estimates import Estimate
@@ -35,7 +35,7 @@ from .base_result import Result
 from .figure import Figure, from_analysis
 from .result import DoesNotApply, question
 from .subject_search import shared_evaluation
-from .tables import TitledTable, displayed_columns, plain
+from .tables import TitledTable, displayed_columns, markdown_table, plain
 
 MAX_LINES = 38
 """Lines of the summary. With the command's warning about an outdated plan, it fits a screen of 40."""
@@ -55,7 +55,7 @@ STEP_TYPES: dict[str, Any] = {
     "added": int,
     "cost": float,
 }
-STEP_COLUMNS = [*STEP_TYPES, "label", "reason", "event", "change", "tradeoffs"]
+STEP_COLUMNS = [*STEP_TYPES, "label", "reason", "event", "change", "tradeoffs", "provisional"]
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -86,6 +86,15 @@ class ForecastAnalysis(Analysis):
         return self.outlook._billed_steps
 
     @cached_property
+    def firm_outlook(self) -> Outlook:
+        """The forecast with the confidence of the firm orders in every month."""
+        outlook = self.outlook
+        if not outlook.schedule.is_provisional(outlook.months - 1):
+            return outlook
+        firm_plan = self.plan.with_values({"targets.confidence": outlook.confidence})
+        return replace(shared_evaluation(firm_plan).outlook, asked_months=outlook.months)
+
+    @cached_property
     def reservation(self) -> Reservation | None:
         """The nodes that are worth reserving."""
         return self.outlook.reservation(self.on_demand)
@@ -112,7 +121,8 @@ def _findings(analysis: ForecastAnalysis) -> tuple[str, ...]:
     )
     no_step_fixes_today = outlook.fails_today and outlook.dead_end == 0
     advice = analysis.evaluation.advice if no_step_fixes_today else ""
-    return tuple(filter(None, (paragraph(wording.limits(outlook), advice), cost, wording.basis(outlook))))
+    limits = paragraph(wording.limits(outlook), advice)
+    return tuple(filter(None, (limits, cost, wording.basis(outlook), wording.revision_advice(outlook))))
 
 
 def _gist(analysis: ForecastAnalysis) -> Gist:
@@ -291,7 +301,7 @@ class Forecast(ForecastFigures, inherits_names=False):
         is_uncertain = not outlook.is_certain
         has_data = outlook.timeline.data is not None or outlook.model.data_follows_load or outlook.model.retained
 
-        def cells(name: str, formatter: Any) -> list[str]:
+        def cells(name: str, formatter: Any, rows: list[dict[str, Any]] = rows) -> list[str]:
             return ["" if row[name] is None else formatter(row[name]) for row in rows]
 
         columns = {"month": cells("month", str), "peak (requests/s)": cells("peak_p50", number)}
@@ -304,8 +314,11 @@ class Forecast(ForecastFigures, inherits_names=False):
         else:
             columns["out of capacity"] = cells("probability", lambda runs_out: "yes" if runs_out else "no")
         if outlook.has_nodes and is_uncertain:
-            columns[f"nodes needed (p{100 * outlook.confidence:g})"] = cells("nodes", "{:,}".format)
+            firm_rows = wording.rows(self._analysis.firm_outlook)
+            columns[f"nodes needed (p{100 * outlook.confidence:g})"] = cells("nodes", "{:,}".format, firm_rows)
             columns["nodes needed (p50)"] = cells("nodes_p50", "{:,}".format)
+            if self._analysis.firm_outlook is not outlook:
+                columns["nodes ordered"] = cells("nodes", "{:,}".format)
         elif outlook.has_nodes:
             columns["nodes"] = cells("nodes", "{:,}".format)
         return columns
@@ -350,6 +363,17 @@ class Forecast(ForecastFigures, inherits_names=False):
         if self._analysis.backtest is not None and self._analysis.backtest.inside >= MIN_GOOD_COVERAGE:
             notes.remove(backtest_note(self._analysis.backtest))
         return notes
+
+    def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:
+        steps = self._analysis.steps
+        reasons = map(brief, [*self._reasons, self._estimate_text()])
+        bullets = (f"- {text}" for text in (*reasons, *self._summary_notes, *self.caveats) if text)
+        blocks = [
+            Answer(f"**{self.decision}.**")._repr_markdown_(),
+            markdown_table(shown_step_columns(self._outlook, steps)) if steps else "",
+            Answer("\n".join(bullets))._repr_markdown_(),
+        ]
+        return {"text/markdown": "\n\n".join(filter(None, blocks)), "text/plain": str(self)}
 
     def __str__(self) -> str:
         """Return a summary for one screen. To fit, drop notes on the history, then steps, then other notes."""

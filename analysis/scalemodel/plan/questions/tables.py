@@ -5,13 +5,13 @@ Column and row names are stable identifiers in frames and JSON. The labels here 
 
 import math
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..._base.lazy import Axes, pd
 from ...availability.loss_causes import DISKS, SIMULTANEOUS_FAILURES
-from ...display import MOST_ROWS, Shown, format_count, format_share, html_table, significant
+from ...display import MOST_ROWS, Answer, Shown, format_count, format_share, html_table, significant
 from ..cluster_model.design.clients import MAX_RECOVERY_TIME
 from ..values.text import counted
 from .table_layout import compact_text
@@ -289,3 +289,14 @@ def _cell(value: Any, column: str) -> str:
     if column.endswith("_percent"):
         return format_share(value / 100).removesuffix("%")
     return significant(value, 2 if column.endswith("_ms") and value < 100 else 3)
+
+
+def markdown_table(columns: Mapping[str, Sequence[str]]) -> str:
+    """Write formatted cells as a table for a notebook. The cells stay text."""
+
+    def escaped(cell: str) -> str:
+        text = re.sub(r"[\\`*_\[\]|<&]", lambda match: f"&#{ord(match[0])};", cell)
+        return Answer(text)._repr_markdown_().removeprefix("> ").replace("\n", " ")
+
+    rows = [list(columns), [":--"] * len(columns), *zip(*columns.values(), strict=True)]
+    return "\n".join(f"| {' | '.join(map(escaped, row))} |" for row in rows)

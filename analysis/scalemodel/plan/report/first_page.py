@@ -205,12 +205,15 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
             if name in demand.events
         ]
         assumptions.append(f"Events: {history.first_few(events)}.")
-    order_note = f"The orders are enough in {100 * outlook.confidence:g}% of the simulated futures."
-    order_notes = [] if outlook.is_certain else [order_note]
+    revision = wording.revision(outlook)
+    order_note = (
+        f"{'Firm' if revision else 'The'} orders are enough in {100 * outlook.confidence:g}% of the simulated futures."
+    )
+    order_notes = [] if outlook.is_certain else [order_note, revision]
     lead_time_note = (
         f"The lead time is {wording.lead_time(outlook)}." if timeline.lead_time else "No lead time is assumed."
     )
-    assumptions.append(" ".join([*order_notes, lead_time_note]))
+    assumptions.append(" ".join(filter(None, [*order_notes, lead_time_note])))
     if timeline.load is not None:
         assumptions += [history.backtest_note(backtest(timeline.load.history)), *history.blind_spots(timeline.load)]
     return assumptions

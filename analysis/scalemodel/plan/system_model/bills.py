@@ -128,7 +128,11 @@ def bills_of(system: System) -> dict[str, Bill]:
         if isinstance(part.rules, StoreRules):
             rate = load_shape(load["rate"], system.peak)
             workload = replace(
-                part.rules.workload, rate=rate, read_fraction=load["read_fraction"], events=system.events
+                part.rules.workload,
+                rate=rate,
+                read_fraction=load["read_fraction"],
+                events=system.events,
+                _billed_share=system._billed_share,
             )
             bills[name] = bill_of(Model(part.rules.design, workload))
         elif isinstance(part.rules, PricedQueue):
@@ -163,6 +167,7 @@ def _queue_bill(rules: PricedQueue, message_rate: float, system: System) -> Bill
         popularity=None if messages is None else Uniform(math.ceil(messages / rules.clusters)),
         object_size=queue.message if rules.has_message_size else None,
         events=system.events,
+        _billed_share=system._billed_share,
     )
     nodes_per_cluster, larger_clusters = divmod(queue.nodes, rules.clusters)
     bill = bill_of(Model(_broker_design(rules, queue, nodes_per_cluster), workload))

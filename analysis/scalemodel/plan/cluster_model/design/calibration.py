@@ -31,12 +31,15 @@ class SampledValue(float):
     warning : str
     week : SampledWeek, optional
         The samples, if they have times.
+    fixed_share : float
+        The share of a number of connections that does not follow the rate.
     """
 
     source: str
     text: str
     warning: str
     week: "SampledWeek | None"
+    fixed_share = 0.0
 
     def __new__(
         cls, value: float, source: str = "", text: str = "", warning: str = "", week: "SampledWeek | None" = None
@@ -183,6 +186,8 @@ class Calibration:
     _has_idle_fetches : bool
         Whether the observed writes are too fast to wait for the next fetch of Kafka's followers.
     _imbalances : tuple of GuessedImbalance
+    _uncertain_keys : tuple of str
+        The keys for which `plan_tables` has the median of a range.
     """
 
     design: ObservedDesign
@@ -201,6 +206,7 @@ class Calibration:
     _task_scale: float | None = field(default=None, repr=False)
     _has_idle_fetches: bool = field(default=False, repr=False)
     _imbalances: tuple[GuessedImbalance, ...] = field(default=(), repr=False)
+    _uncertain_keys: tuple[str, ...] = field(default=(), compare=False, repr=False)
 
     @property
     def _hits_in_force(self) -> ObservedHits | None:

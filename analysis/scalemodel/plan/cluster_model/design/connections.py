@@ -19,15 +19,20 @@ MAX_CONNECTIONS = 1_000_000
 
 
 class ObservedConnections(NamedTuple):
-    """The open connections of the busiest node, the calls per second that it received meanwhile, and its memory."""
+    """The open connections of the busiest node, the calls per second that it received meanwhile, and its memory.
+
+    Samples can show that a `fixed_share` of the connections stays open at any load.
+    """
 
     connections: float
     node_rate: float
     memory: float | None = None
+    fixed_share: float = 0.0
 
     def at(self, node_rate: float) -> float:
         """Return the connections of a node that receives another number of calls per second."""
-        return self.connections * node_rate / self.node_rate if self.node_rate else self.connections
+        load = node_rate / self.node_rate if self.node_rate else 1.0
+        return self.connections * (self.fixed_share + (1 - self.fixed_share) * load)
 
 
 @dataclass(frozen=True)
@@ -45,7 +50,7 @@ class Connections:
     in_flight : Pools, optional
         The concurrent calls of the client processes, to all nodes together. They open no connections.
     observed : ObservedConnections, optional
-        Without pools, the connections grow from this measurement in proportion to the node's load.
+        Without pools, the connections grow from this measurement with the node's load.
     """
 
     limit: int | None = None

@@ -8,7 +8,7 @@ from ....cluster import fullest
 from ....cluster.resources import ResourceDemand
 from ....errors import InputError
 from ....latency import Latency
-from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance
+from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance, SampledValue
 from ..design.connections import ObservedConnections
 from ..design.design import Design, Latencies
 from ..design.failures import Lost
@@ -65,7 +65,9 @@ def calibrated(design: Design, calibration: Calibration) -> Design:
     connections = design.connections
     if (count_correction := calibration.of("connections")) is not None:
         node_rate = count_correction.observed / count_correction.amount
-        observed = ObservedConnections(count_correction.observed, node_rate, calibration.design.memory)
+        count = calibration.observation.get("connections")
+        fixed_share = count.fixed_share if isinstance(count, SampledValue) else 0.0
+        observed = ObservedConnections(count_correction.observed, node_rate, calibration.design.memory, fixed_share)
         connections = replace(connections, observed=observed)
     node = replace(design.node, calibration=calibration)
     capacity = design.capacity * node.speed_over(design.node, design.placing, design.item_bytes)

@@ -71,6 +71,10 @@ def itemised_costs(design: Design, workload: Workload, hits: CheResult | None) -
     return {name: value for name, value in cost_by_item.items() if value}
 
 
+def _yearly_requests(workload: Workload) -> float:
+    return workload.load.mean() * workload._billed_share * years
+
+
 def _cache_cost(design: Design, workload: Workload) -> float:
     """Return the stated price, or that of the memory of each region's cache; 0 if its size in bytes is unknown."""
     cache = design.cache
@@ -185,7 +189,7 @@ def io_costs(design: Design, workload: Workload, hits: CheResult | None) -> tupl
     """
     if "io" not in design.unit_prices:
         return 0.0, math.inf
-    charge = workload.load.mean() * years * (io_operations(design, workload, hits) or 0.0) * design.unit_prices["io"]
+    charge = _yearly_requests(workload) * (io_operations(design, workload, hits) or 0.0) * design.unit_prices["io"]
     factors = service_terms(design).io_optimized_price_factors
     if factors is None or not has_list_unit_prices(design):
         return charge, math.inf
@@ -197,7 +201,7 @@ def io_costs(design: Design, workload: Workload, hits: CheResult | None) -> tupl
 def _write_cost(design: Design, workload: Workload) -> float:
     """Return what a provider charges for the bytes that are written."""
     size = sent_bytes(design, workload) or 0.0
-    yearly_bytes_written = workload.load.mean() * years * (1 - overall_read_fraction(design, workload)) * size
+    yearly_bytes_written = _yearly_requests(workload) * (1 - overall_read_fraction(design, workload)) * size
     price = engine_write_price(design.machine_system)
     if price is not None and has_list_unit_prices(design):
         return max(yearly_bytes_written - MONTHS_PER_YEAR * price.free_bytes_per_month, 0.0) * price.per_byte
@@ -213,7 +217,7 @@ def traffic_cost(design: Design, workload: Workload, miss_ratio: float) -> float
         share * _traffic_price(table, workload.read_fraction if reads is None else reads, miss_ratio)
         for share, table, reads in design.parts
     )
-    return workload.load.mean() * years * size * price
+    return _yearly_requests(workload) * size * price
 
 
 def _traffic_price(design: Design, read_fraction: float, miss_ratio: float) -> float:
@@ -257,10 +261,10 @@ def _unit_costs(design: Design, workload: Workload, miss_ratio: float) -> dict[s
     units = {"read": reads / float(design.tables.clients.max()), "write": writes * max(len(design.regions), 1)}
     if billed_on_demand(design):
         price_unit = "request"
-        billed_quantity = workload.load.mean() * years
+        billed_quantity = _yearly_requests(workload)
     else:
         price_unit = "unit"
-        billed_quantity = math.ceil(round(workload.load.peak(), 6)) * HOURS_PER_YEAR
+        billed_quantity = math.ceil(round(workload.load.peak() * workload._billed_share, 6)) * HOURS_PER_YEAR
     costs = {
         f"{side} units": billed_quantity * n * design.unit_prices.get(f"{side}_{price_unit}", 0.0)
         for side, n in units.items()

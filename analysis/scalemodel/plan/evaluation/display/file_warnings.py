@@ -40,7 +40,7 @@ def file_warnings(
         )
     for component, planned_rate in highest_rates:
         warnings += [value.warning for value in component.sampled.values() if value.warning]
-        if (rate := component.calibration.design.rate) > MAX_OBSERVED_OVER_PLANNED * planned_rate:
+        if (rate := _highest_observed_rate(component)) > MAX_OBSERVED_OVER_PLANNED * planned_rate:
             warnings.append(
                 f"Warning: the highest planned load{component.of_name} is {format_count(planned_rate)} requests/s, but "
                 f"{format_count(rate)} were observed. Unless that was a load test, plan for a higher peak."
@@ -70,3 +70,10 @@ def file_warnings(
     headroom = math.inf if missed else limit().factor
     load_warning = reading.implausible_load_warning(headroom if math.isfinite(headroom) else None, utilisation)
     return [*warnings, load_warning] if load_warning else warnings
+
+
+def _highest_observed_rate(component: CalibratedComponent) -> float:
+    """Return the rate of the reading, or that of a busier day in its samples, such as a monthly run."""
+    sampled_rate = component.sampled.get("rate")
+    factor = sampled_rate.week.long_peak / sampled_rate if sampled_rate and sampled_rate.week else 1.0
+    return component.calibration.design.rate * max(factor, 1.0)

@@ -1,4 +1,4 @@
-"""The chart of a measurement over its last week, beside the plan's model of it."""
+"""The chart of a measurement over its last weeks, beside the plan's model of it."""
 
 import math
 from collections.abc import Sequence
@@ -21,6 +21,9 @@ MAX_MARKED_SAMPLES = 400
 MAX_LIMIT_OVER_SAMPLES = 3.0
 """A limit beyond this multiple of the highest sample is left out, because it would flatten the samples."""
 
+MAX_LABELLED_DAYS = 10
+"""In a longer chart, only Mondays have a label."""
+
 MAX_BRIDGED_STEPS = 3.5
 """The line is interrupted between samples that are further apart."""
 
@@ -42,27 +45,31 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
 
     ax = axes(ax)
     week = check.week
-    values = week.samples[check.key]
+    measured = week.measured[week.days_of(week.measured) < check.days_covered]
+    values = measured[check.key]
     marker_size = 1.5 if len(values) > MAX_MARKED_SAMPLES else 4
     if check.key in week.per_request:
-        modelled = _with_breaks(week.samples["rate"] * week.reading(check.key) / week.reading("rate"), week.step)
+        modelled = _with_breaks(measured["rate"] * week.reading(check.key) / week.reading("rate"), week.step)
         ax.fill_between(modelled.index, modelled, color="0.87", linewidth=0, label="plan, which has no idle use")
     ax.plot(_with_breaks(values, week.step), color="0.2", linewidth=1, linestyle="-", label="measured")
     highlights = [
         (check.excess, EXCESS_COLOUR, "above the plan"),
-        (values[week.days_ago == 0] if check.rise else values.iloc[:0], EXCESS_COLOUR, "above the plan"),
+        (values[week.days_of(values) == 0] if check.rise else values.iloc[:0], EXCESS_COLOUR, "above the plan"),
         (week.used(check.key), READING_COLOUR, "reading"),
     ]
     for samples, colour, label in highlights:
         if len(samples):
             is_new = label not in ax.get_legend_handles_labels()[1]
-            runs = _with_breaks(samples, week.step, max_steps=1.5)
+            runs = _with_breaks(values[values.index.isin(samples.index)], week.step, max_steps=1.5)
             ax.plot(runs, "o-", color=colour, linewidth=2.2, markersize=marker_size, label=label if is_new else None)
     _draw_levels(check, ax, float(values.max()))
     times = pd.DatetimeIndex(values.index)
     spans_days = (times[-1] - times[0]).total_seconds() > 2 * days
     ax.xaxis.set_major_locator(dates.DayLocator(tz=times.tz) if spans_days else dates.AutoDateLocator(times.tz, 3, 7))
     ax.xaxis.set_major_formatter(dates.DateFormatter("%a\n%d" if spans_days else "%a\n%H:%M", times.tz))
+    if check.days_covered > MAX_LABELLED_DAYS:
+        ax.xaxis.set_major_locator(dates.WeekdayLocator(dates.MO, tz=times.tz))
+        ax.xaxis.set_major_formatter(dates.DateFormatter("%a\n%d %b", times.tz))
     ax.yaxis.set_major_formatter(lambda value, _: check.text_of(value) if value else "0")
     ax.margins(x=0)
     ax.set_xlabel(f"time ({times[-1].tzname()})" if times.tz else "time")
@@ -73,7 +80,7 @@ def _draw(check: SampleCheck, ax: "Axes | None") -> "Axes":
 
 def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
     """Draw the peak and the limit, with their labels on the sides that face away from each other."""
-    levels = [("planned\npeak" if check.peak_share < 1 else "observed\npeak", check.peak_value, ":")]
+    levels = [("planned\npeak" if check.peak_share < 1 else "reading", check.peak_value, ":")]
     if check.limit <= MAX_LIMIT_OVER_SAMPLES * highest_sample:
         levels.append(("planned\ndesign's\nlimit" if check.is_other_design else "limit", check.limit, "--"))
     levels.sort(key=lambda level: level[1])

@@ -39,7 +39,7 @@ MAX_EQUAL_RATIO = 1.02
 
 @dataclass(frozen=True, eq=False)
 class SampleCheck:
-    """One measurement of a component, over its last week.
+    """One measurement of a component, over its last weeks.
 
     Attributes
     ----------
@@ -47,8 +47,8 @@ class SampleCheck:
     key : str
         The key of [observed].
     week : SampledWeek
-    peak_share : float
-        The planned peak as a share of the observed rate; at most 1.
+    peak_ratio : float
+        The planned peak as a multiple of the observed rate.
     planned_value : float, optional
         The utilisation or the latency of the planned design at the observed rate.
     target : float, optional
@@ -58,7 +58,7 @@ class SampleCheck:
     component: CalibratedComponent
     key: str
     week: "SampledWeek"
-    peak_share: float
+    peak_ratio: float
     planned_value: float | None
     target: float | None
 
@@ -66,6 +66,11 @@ class SampleCheck:
     def name(self) -> str:
         """The measurement, with its component."""
         return MEASUREMENT_NAMES[self.key] + self.component.of_name
+
+    @property
+    def peak_share(self) -> float:
+        """The `peak_ratio`, as far as the reading covers it."""
+        return min(self.peak_ratio, 1.0)
 
     @property
     def peak_value(self) -> float:
@@ -89,8 +94,14 @@ class SampleCheck:
     @cached_property
     def excess(self) -> "pd.Series":
         """The samples that contradict the plan. A limit that the peak itself exceeds is left to the verdict."""
-        limit = self.limit if self.peak_value <= self.limit else math.inf
+        planned_peak_value = self.week.expected(self.key, self.peak_ratio * self.week.reading("rate"))
+        limit = self.limit if planned_peak_value <= self.limit else math.inf
         return self.week.excess(self.key, self.peak_share * self.week.reading("rate"), limit)
+
+    @property
+    def days_covered(self) -> int:
+        """The days from the oldest sample that counts."""
+        return int(self.week.days_of(self.excess).max(initial=self.week.days_ago.max())) + 1
 
     @cached_property
     def rise(self) -> float:
@@ -120,7 +131,7 @@ class SampleCheck:
         periods, samples = _usual_periods(self.excess, self.week)
         daily_peaks = samples.groupby(self.week.days_of(samples)).max()
         level = float(daily_peaks.nlargest(2).iloc[-1])
-        when = joined(periods, f"on {len(daily_peaks)} of the last {self.week.days_ago.max() + 1} days")
+        when = joined(periods, f"on {len(daily_peaks)} of the last {self.days_covered} days")
         peak_rate = format_count(self.peak_share * self.component.calibration.design.rate)
         sentences = [
             f"the {self.name} was higher than the plan assumes {when}.",
@@ -150,12 +161,12 @@ def sample_checks(planned: Any, component: CalibratedComponent, peak_rate: float
     `planned` is the planner's model of a cluster or of a system, and `peak_rate` is today's peak of the component.
     """
     limits = {target.metric.name: target.limit for target in planned.targets if target.subject == component.name}
-    peak_share = min(peak_rate / component.calibration.design.rate, 1.0)
+    peak_ratio = peak_rate / component.calibration.design.rate
     for key in MEASUREMENT_NAMES:
         value = component.sampled.get(key)
         if value and value.week is not None and component.calibration.of(key) is not None:
             target = limits.get(key) if key in LATENCY_KEYS else limits.get("utilisation") or 1.0
-            yield SampleCheck(component, key, value.week, peak_share, _planned_value(planned, component, key), target)
+            yield SampleCheck(component, key, value.week, peak_ratio, _planned_value(planned, component, key), target)
 
 
 def _planned_value(planned: Any, component: CalibratedComponent, key: str) -> float | None:

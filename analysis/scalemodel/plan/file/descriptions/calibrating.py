@@ -1,5 +1,6 @@
 """The calibration of a cluster plan from [observed], and the inputs that its corrections supply or replace."""
 
+import math
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import cache, partial
@@ -33,9 +34,12 @@ from ...cluster_model.state.observed_latency import with_latency_corrections
 from ...cluster_model.state.resources import stored_bytes
 from ...cluster_model.state.state import Model, State
 from ...values.quantity import quantity
-from ..inputs.defaults import Assumption
+from ..inputs.data_size import ObjectStorage
+from ..inputs.defaults import Assumption, fill_in
 from ..inputs.editing import edited
 from ..inputs.stated_load import requests_per_stated_request
+from ..tables.cluster_tables import PlanTables
+from ..tables.errors import validate
 from ..tables.observed import MEASUREMENTS, ObservedTable
 from .observed_design import (
     observed_tables,
@@ -323,7 +327,30 @@ def _states_cpu_times(tables: Mapping[str, Any]) -> bool:
 def with_defined_values(tables: Mapping[str, Any], calibration: Calibration) -> dict[str, Any]:
     """Return the tables with the keys that the observation defines."""
     values = {key: calibration.value(resource) for resource, key in DEFINED_KEYS.items()}
+    if (data := values["workload.data"]) is not None:
+        values["workload.data"] = data * data_ratio(calibration, tables)
     return edited(tables, without_none(values))
+
+
+def data_ratio(calibration: Calibration, tables: Mapping[str, Any]) -> float:
+    """Return the data of a changed plan as a multiple of the observed data: more or larger objects need more space.
+
+    A first value of a key describes the observed objects, and so does any value of an uncertain key.
+    """
+
+    def changed(key: str) -> tuple[float, float] | None:
+        old, new = (value_of(version, key) for version in (calibration.design_tables, tables))
+        are_known = all(isinstance(value, int | float) and 0 < value < math.inf for value in (old, new))
+        return (old, new) if are_known and old != new and key not in calibration._uncertain_keys else None
+
+    if counts := changed("workload.objects"):
+        return counts[1] / counts[0]
+    sizes = changed("workload.object_bytes")
+    if sizes is None or value_of(tables, "workload.ingest") is not None:  # an ingest fixes the bytes
+        return 1.0
+    measured_tables = with_trial_values({**calibration.design_tables, "observed": calibration.observation})
+    storage = ObjectStorage.of(validate(PlanTables, fill_in(measured_tables)[0]))
+    return storage.bytes_of(sizes[1]) / storage.bytes_of(sizes[0])
 
 
 def with_observed_limits(

@@ -306,9 +306,11 @@ class ClusterDescription(BaseDescription):
 def calibration_of(tables: Mapping[str, Any]) -> Calibration:
     """Return the corrections that the table [observed] makes to a plan as it was read."""
     tables = named(tables, PlanTables)
-    median_tables = edited(tables, {key: quantiles.p50 for key, quantiles in _uncertain_inputs(tables)})
+    medians = {key: quantiles.p50 for key, quantiles in _uncertain_inputs(tables)}
+    median_tables = edited(tables, medians)
     observed = median_tables.pop("observed")
-    return replace(CALIBRATOR.calibration(median_tables, observed), observation=tables["observed"])
+    calibration = CALIBRATOR.calibration(median_tables, observed)
+    return replace(calibration, observation=tables["observed"], _uncertain_keys=tuple(medians))
 
 
 def renewed(calibration: Calibration, observed: Any) -> Calibration:

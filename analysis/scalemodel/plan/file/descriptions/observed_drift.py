@@ -15,6 +15,7 @@ from ..inputs.defaults import fill_in
 from ..inputs.differences import flattened
 from ..tables.amounts import amount_of
 from ..tables.observed import NOT_SET
+from .calibrating import data_ratio
 from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity, with_facts_of
 from .observed_design import CACHE_SIZE_KEYS, DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context
 
@@ -42,6 +43,8 @@ def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
     new = new.without(())
     pairs = ((correction, new.of(correction.resource)) for correction in old.corrections)
     shares = {before.resource: _drift(before, after, new) for before, after in pairs if after is not None}
+    if "disk" in shares:  # the same bytes may now stand for other objects
+        shares["disk"] = max(shares["disk"], abs(data_ratio(old, new.design_tables) - 1))
     if old._hits is not None and new._hits is not None:  # the misses are the load
         shares["hits"] = abs((1 - old._hits.at(new._hits.use)) / (1 - new._hits.hit_ratio) - 1)
     return shares

@@ -1,9 +1,13 @@
 """The number and the size of the objects, for a plan that states the size of its data or has a history of it."""
 
+from typing import NamedTuple
+
 from ....display import format_bytes
 from ....errors import InputError
 from ...cluster_model.design.design import Design
+from ...cluster_model.design.node import compression_ratio
 from ...cluster_model.state.resources import bytes_per_object
+from ..tables.cluster_tables import PlanTables
 from ..tables.timeline import Timeline
 from ..tables.workload import WorkloadTable
 
@@ -14,14 +18,30 @@ MAX_HISTORY_OVER_OBSERVED = 1.05
 """The factor by which a history may end above the data of an observed disk without a warning. An assumption."""
 
 
-def with_objects(table: WorkloadTable, compression: float, overhead: float) -> WorkloadTable:
-    """Return the table with the objects that make up `data`, or with their size.
+class ObjectStorage(NamedTuple):
+    """What one object adds to `workload.data`: its size divided by `compression`, plus `overhead` bytes."""
 
-    An object is stored in its size divided by `compression`, plus `overhead` bytes.
+    compression: float
+    overhead: float
+
+    @classmethod
+    def of(cls, tables: PlanTables) -> "ObjectStorage":
+        """Read the storage of a plan. The data of an in-memory store includes the rounding of its allocator."""
+        placement = tables.placement
+        rounding = placement.index_overhead if placement.in_memory else 0.0
+        return cls(compression_ratio(tables.cluster.compression) / (1 + rounding), placement.object_overhead)
+
+    def bytes_of(self, size: float) -> float:
+        """Return the stored bytes of an object."""
+        return size / self.compression + self.overhead
+
+
+def with_objects(table: WorkloadTable, storage: ObjectStorage) -> WorkloadTable:
+    """Return the table with the objects that make up `data`, or with their size.
 
     Examples
     --------
-    >>> with_objects(WorkloadTable(data="1 TB", object_bytes="4 kB"), compression=2, overhead=0).objects
+    >>> with_objects(WorkloadTable(data="1 TB", object_bytes="4 kB"), ObjectStorage(compression=2, overhead=0)).objects
     500000000
     """
     if table.data is None:
@@ -29,13 +49,13 @@ def with_objects(table: WorkloadTable, compression: float, overhead: float) -> W
     objects = table.stated_objects
     if objects is None:
         assert table.object_bytes is not None
-        objects = max(round(table.data / (table.object_bytes / compression + overhead)), 1)
+        objects = max(round(table.data / storage.bytes_of(table.object_bytes)), 1)
         return table.model_copy(update={"objects": objects})
-    object_bytes = (table.data / objects - overhead) * compression
+    object_bytes = (table.data / objects - storage.overhead) * storage.compression
     if object_bytes < 1:
         raise InputError(
             f"workload.data is too small for {objects:,} objects, which take at least "
-            f"{format_bytes(objects * (1 / compression + overhead))} (got {format_bytes(table.data)})"
+            f"{format_bytes(objects * storage.bytes_of(1))} (got {format_bytes(table.data)})"
         )
     return table.model_copy(update={"object_bytes": object_bytes})
 

@@ -11,7 +11,6 @@ from ....units import days
 from ....workload.popularity import MAX_OBJECTS
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES, SizeRole
-from ...cluster_model.design.node import compression_ratio
 from ...cluster_model.state.resources import bytes_per_object
 from ...values.note import Note, as_notes, assumed
 from ...values.quantity import quantity
@@ -19,7 +18,7 @@ from ...values.text import counted
 from ..tables.cluster_tables import PlanTables
 from ..tables.timeline import Timeline
 from ..tables.workload import WorkloadTable
-from .data_size import with_objects
+from .data_size import ObjectStorage, with_objects
 
 
 class StatedLoad(NamedTuple):
@@ -72,7 +71,7 @@ def stated_load(tables: PlanTables, timeline: Timeline) -> StatedLoad:
     role = _role_of_default_size(table, tables, timeline, is_log=is_log, is_produced=is_produced)
     if role is not None:
         table = table.with_guessed_size(role)
-    table = with_objects(table, compression_ratio(tables.cluster.compression), tables.placement.object_overhead)
+    table = with_objects(table, ObjectStorage.of(tables))
     table = _with_all_requests(table, groups)
     states_data = table.stated_objects is not None or timeline.stored is not None
     has_default_retention = is_log and table.retention is None and not states_data and table.read_fraction < 1

@@ -178,7 +178,7 @@ class PlanTables(StrictTable):
         _check_topics(placing)
         if placing.reads_from == "all_shards" and self.workload.retention is not None:
             placing = replace(placing, has_rolling_indices=True)
-        if self.workload.data is not None:  # a size on disk includes the indices
+        if self.workload.data is not None and not placing.in_memory:  # a size on disk includes the indices
             placing = replace(placing, index_overhead=0.0)
         placing = replace(placing, max_voters=replicates_like(self._system).max_voters)
         if promotable := replicates_like(self._system).promotable:

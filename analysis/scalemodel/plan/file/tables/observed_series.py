@@ -1,6 +1,7 @@
-"""Reduce the Series of an observation to one reading: that of their last week, or of their busiest rows."""
+"""Reduce the Series of an observation to one reading: that of their last weeks, or of their busiest rows."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
@@ -8,10 +9,11 @@ import numpy as np
 from ...._base import check as _check
 from ...._base.lazy import pd
 from ...._tables.column_units import LATENCY_UNITS, split_unit, unit_in_name
-from ....display import format_bytes, format_count, format_share
+from ....display import format_bytes, format_count, format_share, format_time
 from ....errors import InputError, InputTypeError
 from ....measured.aligned_series import aligned, busiest, names_percent
 from ....measured.sampled_week import SampledWeek
+from ....units import GB, MB, TB, kB, ms
 from ...cluster_model.design.calibration import SampledValue
 from ...history.months import is_time, parse_times
 from .observed import SAMPLED_KINDS
@@ -29,6 +31,13 @@ MIN_SHARE_OF_USUAL_HIGH = 0.9
 PER_REQUEST_KEYS = ("cpu", "iops", "disk_bandwidth", "network", "connections")
 CONTEXT_KEYS = ("nodes", "read_fraction", "hits")
 """The keys that grow with the rate, and those that say under which conditions the others were measured."""
+
+PLAUSIBLE_RANGES = {
+    **dict.fromkeys(("read_p99", "write_p99"), (0.05 * ms, 1.0)),
+    **dict.fromkeys(("network", "disk_bandwidth"), (50 * kB, 50 * GB)),
+    "disk": (10 * MB, 100 * TB),
+}
+"""The usual medians of one node, in base units. They are assumptions. Any rate is plausible."""
 
 MIN_UNIX_TIME = 1e9
 """An index of smaller numbers counts rows."""
@@ -76,11 +85,16 @@ def one_reading(samples: Mapping[str, Any], table: str) -> dict[str, float]:
 
 
 def _reading_of_week(week: SampledWeek) -> dict[str, float]:
+    fixed_share = week.fixed_share("connections") if "connections" in week.samples else 0.0
+    if fixed_share > 0.5:  # pools hold most connections open
+        week = replace(week, per_request=[key for key in week.per_request if key != "connections"])
     reading = {}
     for name in week.samples.columns:
         times = week.used(name).index
         source = f"the median of the busy samples around {times[len(times) // 2]:%Y-%m-%d %H:%M %Z}".rstrip()
         reading[name] = _sampled_value(name, week.reading(name), source, week=week)
+    if isinstance(connections := reading.get("connections"), SampledValue):
+        connections.fixed_share = fixed_share
     return reading
 
 
@@ -102,6 +116,8 @@ def _sampled_value(name: str, value: float, source: str, warning: str = "", week
     if name == "cpu" and week is not None and week.used(name).max() <= 1:
         value = min(value, 1.0)  # it was scaled to the rate of another day
     texts = {"cpu": format_share(value), "rate": f"{format_count(value)}/s"}
+    texts |= dict.fromkeys(("read_p99", "write_p99"), format_time(value))
+    texts |= dict.fromkeys(("network", "disk_bandwidth"), f"{format_bytes(value, decimal=True)}/s")
     return SampledValue(_rounded(value), source, texts.get(name, ""), warning, week)
 
 
@@ -148,10 +164,12 @@ def _with_times(column: "pd.Series") -> "pd.Series":
     index = column.index
     if isinstance(index, pd.PeriodIndex):
         return column.to_timestamp()
-    if isinstance(index, pd.DatetimeIndex) or column.empty or index.nlevels > 1:
+    if index.dtype.kind == "M":  # also the timestamps and dates of Arrow
+        return column.set_axis(pd.DatetimeIndex(index))
+    if column.empty or index.nlevels > 1:
         return column
     is_unix_time = index.dtype.kind in "iuf" and index.min() > MIN_UNIX_TIME
-    if not (is_unix_time or (index.dtype.kind == "O" and is_time(str(index[0])))):
+    if not (is_unix_time or (index.dtype.kind in "OU" and is_time(str(index[0])))):
         return column
     try:
         seconds, offsets = parse_times(list(map(str, index)))
@@ -175,11 +193,20 @@ def _as_share(column: "pd.Series", key: str) -> "pd.Series":
 
 
 def _in_base_unit(column: "pd.Series", name: str, key: str) -> "pd.Series":
-    """Refuse a column that names another unit. It may have been converted, because that keeps the name."""
+    """Read the unit in a column's name, if the values show whether they were converted. A Series keeps its name."""
     label = str(column.name)
     kind = SAMPLED_KINDS[name]
     unit = unit_in_name(label, of_sizes=kind == "bytes")
-    factors = {unit.multiple, unit.seconds, unit.size, LATENCY_UNITS.get(split_unit(label)[1])}
+    time_unit = LATENCY_UNITS.get(split_unit(label)[1])
+    size_unit = unit.size and unit.size * unit.multiple / (unit.seconds or 1.0)
+    has_right_period = (unit.seconds is None) == (name == "disk")
+    named_unit = time_unit if kind == "seconds" else has_right_period and size_unit
+    if named_unit and name in PLAUSIBLE_RANGES:
+        low, high = PLAUSIBLE_RANGES[name]
+        plausible_units = [factor for factor in (named_unit, 1.0) if low <= factor * column.median() <= high]
+        if len(plausible_units) == 1:
+            return column * plausible_units[0]
+    factors = {unit.multiple, unit.seconds, unit.size, time_unit}
     if factors - {None, 1.0} or (kind == "rate" and unit.is_count) or (kind != "seconds" and names_percent(label)):
         expected = {"rate": "operations per second", "count": "counts", "bytes": "bytes per second"}.get(kind, kind)
         raise InputError(

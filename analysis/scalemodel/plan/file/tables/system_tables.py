@@ -84,6 +84,7 @@ class SystemTargetsTable(StrictTable):
     availability: Share | None = None
     cost: Price | None = None
     lead_time: Months | None = None
+    confidence: Share | None = None
     survive: Tolerated = ()
 
 
@@ -146,7 +147,12 @@ class SystemTables(StrictTable):
 
     def timeline(self) -> Timeline:
         """Return the plan's timeline."""
-        timeline = replace(Timeline.of(self.workload), lead_time=self.promises.lead_time, horizon=self.explore.horizon)
+        timeline = replace(
+            Timeline.of(self.workload),
+            lead_time=self.promises.lead_time,
+            horizon=self.explore.horizon,
+            confidence=self.promises.confidence,
+        )
         return with_events(timeline, self.events, timeline.replacing(self.workload).get("peak", self.workload.peak))
 
     def _with_round_trip(self, part: Part) -> Part:

@@ -1,0 +1,151 @@
+"""Observed figures behave as their samples do: weekly and monthly peaks, deploys, pools, sizes and units."""
+
+import numpy as np
+import pandas as pd
+import pytest
+
+from scalemodel import Plan
+from scalemodel.errors import InputError
+
+TIMES = pd.date_range(end="2026-11-26 23:00", periods=35 * 24, freq="h")
+AGE = np.asarray((TIMES[-1] - TIMES).days)
+CYCLE = pd.Series((2 + np.cos((TIMES.hour - 14) / 12 * np.pi)) / 3, TIMES)
+IS_MONDAY = TIMES.day_of_week == 0
+RATE = CYCLE * np.where(IS_MONDAY, 9000, 6000)
+
+
+def database(peak=9000, rate=RATE, **observed):
+    return Plan.of(
+        system="postgresql",
+        workload={"rate": peak, "peak": 1, "read_fraction": 1},
+        cluster={"nodes": 1, "max_connections": 300},
+        observed={"nodes": 1, "rate": rate, "cpu": rate / 15_000, **observed},
+        targets={"utilisation": "70%", **({"read_p99": "20 ms"} if "read_p99" in observed else {})},
+    )
+
+
+def at_peak(plan):
+    return plan.evaluate().model.under(plan.value("workload.rate"))
+
+
+def test_the_latency_of_a_busy_weekday_fails_the_plan():
+    plan = database(read_p99=pd.Series(np.where(IS_MONDAY, 0.06, 0.005), TIMES))
+    assert at_peak(plan).reads.quantile(0.99) == pytest.approx(0.06, rel=0.1)
+    assert not plan.evaluate().holds
+
+
+def test_a_heavy_weekday_keeps_its_cost_per_request():
+    plan = database(cpu=CYCLE * np.where(IS_MONDAY, 0.82, 0.4))
+    assert at_peak(plan).utilisation.median == pytest.approx(0.82, rel=0.02)
+
+
+@pytest.mark.parametrize("is_busy", [IS_MONDAY, TIMES.day == 1, AGE >= 7], ids=["weekly", "monthly", "holiday"])
+@pytest.mark.parametrize("busy_cpu", [0.6, 0.86])
+def test_a_peak_above_the_planned_one_warns_and_a_planned_one_gives_the_verdict(is_busy, busy_cpu):
+    rate = CYCLE * np.where(is_busy, 9000, 6400)
+    cpu = rate / 9000 * busy_cpu
+    assert database(6400, rate, cpu=cpu).evaluate().file_warnings
+    planned = database(9000, rate, cpu=cpu).evaluate()
+    assert planned.holds == (busy_cpu < 0.7)
+    assert not any("higher than" in warning for warning in planned.file_warnings)
+
+
+@pytest.mark.parametrize(("is_slow", "warns"), [(IS_MONDAY, True), (IS_MONDAY & (AGE > 14), False), (AGE == 3, False)])
+def test_a_target_that_is_still_missed_every_week_warns_without_a_higher_rate(is_slow, warns):
+    p99 = pd.Series(np.where(is_slow & (TIMES.hour < 3), 0.06, 0.005), TIMES)
+    assert bool(database(6000, 6000 * CYCLE, read_p99=p99).evaluate().file_warnings) == warns
+
+
+@pytest.mark.parametrize("seed", range(24))
+def test_older_days_give_the_rate_and_recent_ones_the_cost(seed):
+    random = np.random.default_rng(seed)
+    is_busy = AGE >= 7 if seed % 3 == 0 else TIMES.day_of_week == random.integers(7)
+    rate = CYCLE * np.where(is_busy, 9000, 6000)
+    idle_share = random.choice([0, 0.3])
+    earlier_cost = np.where(random.integers(3, 25) <= AGE, random.choice([0.6, 0.8, 1.5]), 1)
+    cpu = 0.6 * (idle_share + (1 - idle_share) * rate / 9000) * earlier_cost * random.lognormal(0, 0.02, len(TIMES))
+    plan = database(rate=rate, cpu=cpu, read_p99=cpu / 60)
+    assert plan.value("observed.rate") == pytest.approx(9000, rel=0.07)
+    assert plan.value("observed.read_p99") == pytest.approx(0.01, rel=0.1)
+    assert at_peak(plan).utilisation.median == pytest.approx(0.6, rel=0.1)
+
+
+@pytest.mark.parametrize("earlier_nodes", [9, 18])
+def test_a_resize_is_counted_once_if_the_nodes_are_sampled(earlier_nodes):
+    nodes = pd.Series(np.where(AGE > 8, earlier_nodes, 12), TIMES)
+    plan = Plan.of(
+        workload={"rate": 9000, "peak": 1},
+        cluster={"nodes": 12},
+        observed={"nodes": nodes, "rate": RATE, "cpu": RATE / 15_000 * 12 / nodes},
+    )
+    assert at_peak(plan).utilisation.median == pytest.approx(0.6, rel=0.02)
+
+
+def test_a_cheap_weekly_import_does_not_give_the_reading():
+    imported = 12_000 * (IS_MONDAY & (TIMES.hour < 4))
+    plan = database(6000, 6000 * CYCLE + imported, cpu=0.6 * CYCLE + imported / 100_000)
+    assert at_peak(plan).utilisation.median == pytest.approx(0.6, rel=0.02)
+
+
+def test_the_chart_shows_the_samples_as_they_were_measured():
+    cpu = RATE / 15_000 * np.where(AGE > 8, 0.7, 1)
+    (line,) = (line for line in database(cpu=cpu).evaluate().plot_samples().lines if line.get_label() == "measured")
+    assert line.get_ydata() == pytest.approx(cpu[AGE[IS_MONDAY].max() >= AGE].to_numpy())
+
+
+@pytest.mark.parametrize(
+    "dtype", ["timestamp[us][pyarrow]", "string[pyarrow]", "large_string[pyarrow]", "str", "M8[s]"]
+)
+def test_equal_times_give_equal_readings_in_every_dtype(dtype):
+    pytest.importorskip("pyarrow")
+    cpu = RATE / 15_000 * np.where(AGE > 8, 0.5, 1)
+    times = (TIMES.astype(str) if "str" in dtype else TIMES).astype(dtype)
+    plan = database(rate=RATE.set_axis(times), cpu=cpu.set_axis(times))
+    assert plan.value("observed.cpu") == database(cpu=cpu).value("observed.cpu")
+
+
+@pytest.mark.parametrize("fixed_share", [0, 0.3, 0.7, 1])
+def test_connections_follow_the_rate_as_far_as_their_samples_do(fixed_share):
+    def connections(rate):
+        return 200 * (fixed_share + (1 - fixed_share) * rate / 9000)
+
+    evaluation = database(connections=connections(RATE)).evaluate()
+    for rate in (2000, 9000, 12_000):
+        assert evaluation.model.under(rate).connections.use.connections == pytest.approx(connections(rate), rel=0.03)
+    assert not evaluation.file_warnings
+
+
+@pytest.mark.parametrize("system", ["redis", "cassandra", "postgresql"])
+@pytest.mark.parametrize(("key", "factor"), [("object_bytes", 2), ("object_bytes", 0.5), ("objects", 2)])
+def test_an_edit_changes_observed_data_as_it_changes_stated_objects(system, key, factor):
+    sizes = {"objects": 10**7, "object_bytes": 500}
+    tables = {"system": system, "cluster": {"nodes": 6, "capacity": 10_000}}
+    stated = Plan.of(workload={"rate": 1000, **sizes}, **tables)
+    disk = stated.evaluate().model.largest_node
+    observed = Plan.of(
+        workload={"rate": 1000, key: sizes[key]}, observed={"rate": 1000, "nodes": 6, "disk": disk}, **tables
+    )
+    models = [
+        plan.with_values({f"workload.{key}": int(factor * sizes[key])}).evaluate().model for plan in (stated, observed)
+    ]
+    assert models[1].largest_node == pytest.approx(models[0].largest_node, rel=1e-3)
+
+
+@pytest.mark.parametrize(
+    ("key", "name", "sample", "value"),
+    [
+        ("read_p99", "read p99 (ms)", 6, 0.006),
+        ("read_p99", "read p99 (ms)", 0.006, 0.006),
+        ("disk", "used_memory (GB)", 14, 14e9),
+        ("disk", "used_memory (GB)", 14e9, 14e9),
+        ("network", "out (Mbit/s)", 80, 10e6),
+    ],
+)
+def test_a_unit_in_a_name_is_read_if_only_one_reading_is_plausible(key, name, sample, value):
+    plan = database(rate=6000 * CYCLE, **{key: pd.Series(sample, TIMES, name=name)})
+    assert plan.value(f"observed.{key}") == pytest.approx(value)
+
+
+def test_a_unit_in_a_name_is_refused_if_both_readings_are_plausible():
+    with pytest.raises(InputError, match="rename"):
+        database(read_p99=pd.Series(0.4, TIMES, name="p99 (ms)"))
