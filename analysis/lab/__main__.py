@@ -23,6 +23,7 @@ RESULTS = Path(__file__).parents[2] / "data" / "measured"
 EXPERIMENTS = (
     "balance",
     "caches",
+    "advised_caches",
     "resized_cache",
     "queues",
     "stalls",

@@ -112,3 +112,8 @@ def test_hints_take_at_least_as_long_as_their_throttle_allows(failures):
 @pytest.mark.parametrize("condition", model.CONDITIONS, ids=lambda condition: condition.name)
 def test_the_p99_of_a_quorum_write_follows_from_a_reading_at_one(condition):
     assert error(condition, "write", "QUORUM", "p99") < 1.3
+
+
+def test_five_replicas_cost_as_much_more_than_three_as_on_real_servers():
+    recorded = measured("cassandra_replicas").loc[model.WRITE_COST.format(5), "measured"]
+    assert factor(model.write_cost_ratios()[5], recorded) < 1.15

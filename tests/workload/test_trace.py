@@ -164,7 +164,7 @@ def test_the_popularity_of_a_trace_keeps_its_keys():
 
 def lcs(version, records):
     header = (0x123456789ABCDEF0).to_bytes(8, "little") + version.to_bytes(8, "little")
-    width = {1: 24, 2: 28, 3: 32, 4: 36, 5: 44, 6: 52, 7: 68, 8: 100}[version]
+    width = {1: 24, 2: 28, 3: 36, 4: 40, 5: 44, 6: 52, 7: 68, 8: 100}[version]
     body = b""
     for time, key, size in records:
         record = (

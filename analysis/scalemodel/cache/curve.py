@@ -16,10 +16,11 @@ from ..display import Shown, axes, format_bytes, format_count, format_share, tex
 from ..errors import InputError
 from ..hashing import hash_keys
 from ..workload import Trace
+from ..workload.fills import warn_of_fills
 from ..workload.trace import TraceLike, as_trace
 from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
 from .policies import find_policy, find_policy_among
-from .replay import MAX_CACHE_SIZE, By, cache_sizes, simulate, smallest_object
+from .replay import MAX_CACHE_SIZE, By, cache_sizes, simulate, smallest_object, warmup_length
 
 Method = Literal["exact", "shards", "aet", "minisim"]
 
@@ -74,7 +75,7 @@ class MissRatioCurve(Shown):
     by : {"objects", "bytes"}
         The unit of the sizes.
     requests : int
-        Number of requests in the trace, or 0 for a popularity distribution.
+        Number of requests after the warm-up, or 0 for a popularity distribution.
     compulsory : float
         Fraction of requests that are the first for their object. No cache size has a lower miss ratio.
     low, high : float64[m] or None
@@ -212,13 +213,13 @@ def miss_ratio_curve(
     seed : int
         Seed for sampling.
     **options
-        Passed to `simulate`: policy options, ``admission=``, ``ttl=`` and ``renew=``. With any of them, LRU is replayed
-        like other policies.
+        Passed to `simulate`: policy options, ``admission=``, ``ttl=``, ``renew=`` and ``warmup=``. With any of them,
+        LRU is replayed like other policies.
 
     Notes
     -----
-    LRU by bytes is exact for caches at least as large as the largest object, provided that objects keep their size. An
-    object hits if it fits together with everything used since its last use. Samples are corrected for missing requests
+    An exact curve equals `simulate` at each of its sizes. LRU by bytes is therefore replayed if objects change their
+    size, and for caches below the largest object. Samples are corrected for missing requests
     (SHARDS_adj). The published error of SHARDS, 0.01, does not hold at a 1% sampling rate if a few objects dominate the
     load, so check the confidence band. The band is a 99% Student's t interval, which gives 95% coverage when hot
     objects skew the samples.
@@ -248,31 +249,29 @@ def miss_ratio_curve(
         raise InputError(
             f"method {method!r} supports only LRU, sized in objects and without options; use 'minisim' or 'exact'"
         )
+    warn_of_fills(trace._fill_share)
+    warmup = warmup_length(options.get("warmup", 0), trace.requests)
+    requests = trace.requests - warmup
     make_curve = partial(
         MissRatioCurve,
         policy=policy_name,
         method=method,
         by=by,
-        requests=trace.requests,
-        compulsory=trace.objects / trace.requests,
+        requests=requests,
+        compulsory=(int(trace.first[warmup:].sum()) if warmup else trace.objects) / requests,
     )
     if method == "aet":
         curve_sizes, ratios = _aet_curve(trace, requested_sizes)
         return make_curve(curve_sizes, ratios)
     if method == "exact":
-        if policy_name == "lru" and not options:
-            curve_sizes, misses = _exact_lru_misses(trace, by)
-            if requested_sizes is not None:
-                index = np.searchsorted(curve_sizes, requested_sizes, side="right") - 1
-                curve_sizes = requested_sizes
-                misses = np.where(index < 0, trace.requests, misses[np.maximum(index, 0)])
+        has_stack = policy_name == "lru" and not options and _keeps_sizes(trace, by)
+        if has_stack:
+            curve_sizes, misses = _lru_misses_at(trace, by, requested_sizes)
         else:
             curve_sizes = default_sizes(trace, policy, by, options) if requested_sizes is None else requested_sizes
-            results = [simulate(trace, policy, int(size), by, seed=seed, **options) for size in curve_sizes]
+            results = (simulate(trace, policy, int(size), by, seed=seed, **options) for size in curve_sizes)
             misses = np.array([result.misses for result in results])
-        ratios = misses / trace.requests
-        has_every_size = policy_name == "lru" and not options and requested_sizes is None
-        return make_curve(curve_sizes, ratios, misses=misses, steps=has_every_size)
+        return make_curve(curve_sizes, misses / requests, misses=misses, steps=has_stack and requested_sizes is None)
     subtraces = _draw_samples(trace, rate, samples, salts, seed)
     sampling_rate = subtraces[0][1]
     if round(sampling_rate * trace.objects, 6) < MIN_SAMPLE_OBJECTS or not all(sample[2] for sample, _ in subtraces):
@@ -319,6 +318,29 @@ def _resolvable_sizes(trace: Trace, grid: Ints, by: By, share: float) -> Ints:
     size_per_object = 1.0 if by == "objects" else float(trace.object_sizes.mean())
     sizes = grid[grid * share >= 10 * size_per_object]
     return sizes if len(sizes) else np.array([max(grid[-1], int(np.ceil(1 / share)))])
+
+
+def _keeps_sizes(trace: Trace, by: By) -> bool:
+    return by != "bytes" or bool((trace.sizes == trace.object_sizes[trace.ids]).all())
+
+
+def _lru_misses_at(trace: Trace, by: By, sizes: Ints | None) -> tuple[Ints, Ints]:
+    """Return some sizes and their misses; by default, the sizes at which the curve falls.
+
+    An object that exceeds a cache evicts nothing. Stack distances do not show that, so such caches are replayed.
+    """
+    steps, step_misses = _exact_lru_misses(trace, by)
+    if sizes is None and by == "objects":
+        return steps, step_misses
+    largest_object = int(trace.object_sizes.max()) if by == "bytes" else 1
+    if sizes is None:
+        grid = np.rint(np.geomspace(steps[0], steps[-1], GRID_POINTS)).astype(np.int64)
+        sizes = np.union1d(grid[grid < largest_object], np.maximum(steps, largest_object))
+    index = np.searchsorted(steps, sizes, side="right") - 1
+    misses = np.where(index < 0, trace.requests, step_misses[np.maximum(index, 0)])
+    for position in np.flatnonzero((sizes >= smallest_object(trace, by)) & (sizes < largest_object)):
+        misses[position] = simulate(trace, "lru", int(sizes[position]), by).misses
+    return sizes, misses
 
 
 def _exact_lru_misses(trace: Trace, by: By) -> tuple[Ints, Ints]:
@@ -393,18 +415,20 @@ def _sample_miss_ratios(
 ) -> Floats:
     """Return the miss ratios of one sample, counting its missing requests as hits."""
     positions, ids, objects = sample
-    expected_requests = share * trace.requests
-    missing_requests = expected_requests - len(ids)
+    warmup = warmup_length(options.get("warmup", 0), trace.requests)
+    sample_warmup = int(np.searchsorted(positions, warmup))
+    expected_requests = share * (trace.requests - warmup)
+    missing_requests = expected_requests - (len(ids) - sample_warmup)
     scaled_sizes = np.maximum(np.rint(sizes * share), 1).astype(np.int64)
     if method == "shards":
         distance_counts = stack.object_distances(ids, objects)
         hits = np.cumsum(distance_counts[1:])[np.minimum(scaled_sizes, objects) - 1]
     else:
-        sample_trace = trace.take(positions)
+        sample_trace = trace._with_columns(writes=None).take(positions)
         min_size = _smallest_size(sample_trace, policy, by, options)
         replays = (
-            simulate(sample_trace, policy, max(size, min_size), by, seed=seed, **options)
+            simulate(sample_trace, policy, max(size, min_size), by, seed=seed, **options | {"warmup": 0})
             for size in scaled_sizes.tolist()
         )
-        hits = np.array([replay.hits for replay in replays])
+        hits = np.array([np.count_nonzero(replay.hit[sample_warmup:]) for replay in replays])
     return 1 - (hits + missing_requests) / expected_requests

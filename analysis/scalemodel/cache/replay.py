@@ -16,6 +16,7 @@ from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError
 from ..sweep import sweep as sweep_grid
 from ..workload import Trace
+from ..workload.fills import warn_of_fills
 from ..workload.trace import TraceLike, as_trace
 from ._kernels import copies
 from .admission import Admission, TinyLFU, as_admission
@@ -220,7 +221,8 @@ def simulate(
 
     Notes
     -----
-    Writes are treated like reads. To model write strategies, use `scalemodel.cache.freshness`.
+    Writes are treated like reads, as in libCacheSim. If they look like the fills of misses, a warning says so.
+    To model write strategies, use `scalemodel.cache.freshness`.
 
     Examples
     --------
@@ -229,6 +231,7 @@ def simulate(
     (7, 5)
     """
     trace = as_trace(trace)
+    warn_of_fills(trace._fill_share)
     eviction_policy, policy_options = find_policy(policy, **options)
     admission_policy = as_admission(admission)
     label = describe_policy(eviction_policy, policy_options)
@@ -252,7 +255,7 @@ def simulate(
         )
     else:
         mask = np.ones(1, np.uint8) if admission_policy is None else admission_policy.mask(trace, capacity, seed)
-    warmup_requests = _warmup_requests(warmup, trace.requests)
+    warmup_requests = warmup_length(warmup, trace.requests)
     window_requests = (
         max(1, (trace.requests - warmup_requests) // 100)
         if window is None
@@ -324,7 +327,8 @@ def checked_size(trace: Trace, policy: Policy, options: Mapping[str, float], siz
     return capacity
 
 
-def _warmup_requests(warmup: Any, requests: int) -> int:
+def warmup_length(warmup: Any, requests: int) -> int:
+    """Return the requests of a warm-up, which is a number or a share of all."""
     share_or_count = _check.number(warmup, "warmup")
     warmup_requests = (
         round(share_or_count * requests) if share_or_count < 1 else _check.whole(warmup, "warmup", 0, MAX_CACHE_SIZE)

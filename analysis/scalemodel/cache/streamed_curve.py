@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 
 from .._base.arrays import Floats, Ints
 from ..errors import InputError
+from ..workload.fills import FillFilter, warn_of_fills
 from ..workload.numbering import Numbering
 from ..workload.streaming import numbered, read_blocks
 from ..workload.text_formats import Columns
@@ -48,13 +49,29 @@ def read_lru_curve(
     part : int
         Number of requests per batch. Batches grow if there are many objects.
     """
+    fills = FillFilter(drops_writes=False)
+    curve = filtered_lru_curve(path, format, fills, progress=progress, part=part, **options)
+    warn_of_fills(fills.share)
+    return curve
+
+
+def filtered_lru_curve(
+    path: str | Path,
+    format: str,
+    fills: FillFilter,
+    *,
+    progress: bool = True,
+    part: int = BATCH_REQUESTS,
+    **options: Any,
+) -> MissRatioCurve:
+    """Return the curve of `read_lru_curve` for the requests that pass a filter."""
 
     def build_curve(blocks: Iterable[Columns]) -> MissRatioCurve:
         distance_counts = np.zeros(1, np.int64)
         lru_order = np.empty(0, np.int32)
         requests = 0
         previous_times = np.empty(0)
-        for ids, times in _sorted_batches(numbered(blocks, Numbering(), progress), part):
+        for ids, times in _sorted_batches(numbered(fills(blocks), Numbering(), progress), part):
             if times is not None:
                 sampled_times = times[:: max(part // SAMPLED_TIMES_PER_BATCH, 1)].copy()
                 check_partial_order(np.append(previous_times, sampled_times), part)

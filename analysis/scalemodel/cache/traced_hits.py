@@ -7,6 +7,7 @@ import numpy as np
 
 from .. import streams
 from .._base.arrays import Bools, Floats
+from .._base.server_memory import server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace
 from ..workload.traced import Traced
@@ -37,14 +38,16 @@ def replayed_hits(
 ) -> CheResult:
     """Replay a trace through a cache that starts empty, and return the hits of its reads in the form of Che's model.
 
-    The arguments are those of `expiring_lru`: `size` is in bytes if `object_size` is given, and requests arrive evenly
-    at `rate`. Only the characteristic time still comes from the formula.
+    The arguments are those of `expiring_lru`: `size` is a server's memory if `object_size` is given, and requests
+    arrive evenly at `rate`. Only the characteristic time still comes from the formula.
     """
     recording = popularity.recording
     trace = popularity.recording.trace
     # Replay by bytes only if the plan uses the object size of the trace.
     by_bytes = object_size is not None and object_size.mean() == recording.object_bytes
-    objects = size if object_size is None else size / object_size.mean()
+    objects = size if object_size is None else size / server_bytes(object_size.mean())
+    if by_bytes:
+        trace = as_stored(trace)
     capacity = min(max(round((size if by_bytes else objects) / popularity.growth), 1), MAX_CACHE_SIZE)
     is_write = _write_mask(trace, recording.read_fraction, read_fraction)
 
@@ -57,7 +60,8 @@ def replayed_hits(
     else:
         eviction, options = find_policy(policy)
         capacity = max(capacity, eviction.smallest(options, smallest_object(trace, "bytes" if by_bytes else "objects")))
-        hit = simulate(trace, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool) & ~is_write
+        requests = trace._with_columns(writes=None)  # a plan has its own warning of fills
+        hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool) & ~is_write
         model = che(popularity, model_size)
 
     group_of = recording.groups[2]
@@ -69,6 +73,11 @@ def replayed_hits(
     return replace(
         model, policy=policy, size=size, hit_ratio=hit_ratio, byte_hit_ratio=hit_ratio, hits=group_hit_ratios
     )
+
+
+def as_stored(trace: Trace) -> Trace:
+    """Return a trace whose sizes are those in the memory of a server."""
+    return trace._with_columns(sizes=np.rint(server_bytes(np.asarray(trace.sizes, float))).astype(np.int64))
 
 
 def short_trace_warning(popularity: Traced, objects: float) -> str:

@@ -9,9 +9,9 @@
 
 from .exporter import Exporter, client_histogram
 from .quotas import Quota
-from .redis import CONTENTION_RULE, READ_LATENCY_RULE
+from .redis import CONTENTION_RULE, OBJECT_MEMORY_RULES, READ_LATENCY_RULE
 from .resources import DRAGONFLY_URL, cpu_rule
-from .rules import ASSUMED, Rule
+from .rules import Rule
 from .store import Store
 
 MEASURED_VERSION = "memcached 1.6.18"
@@ -76,7 +76,7 @@ MEMCACHED = Store(
         ),
         READ_LATENCY_RULE,
         CONTENTION_RULE,
-        Rule("placement.object_overhead", 65, "an item's header and its key, as in Redis", ASSUMED),
+        *OBJECT_MEMORY_RULES,
     ),
     cpu=cpu_rule(46, 46, 0.3, "fitted to reads on 64 vCPU; writes and the cost per kB are assumed", DRAGONFLY_URL),
     grows_by="one server, which starts empty; a hot key stays on one server",

@@ -11,6 +11,7 @@
 - Growth: one shard (a primary with its replicas) at a time. Replicas add no write capacity.
 """
 
+from .._base.server_memory import KEY_OVERHEAD, ROUNDING_SHARE
 from ..workload.operations import REDIS_READS
 from .connection_limits import DefaultLimit
 from .exporter import Exporter, LatencyHistogram, ServerLatency, client_histogram
@@ -44,6 +45,13 @@ READ_LATENCY_RULE = Rule(
 
 CONTENTION_RULE = Rule("latency.contention", 0.1, "most of a request's time is spent on the network", ASSUMED)
 
+_MEASURED = "measured with Redis 7.0 and 8.8, and memcached 1.6"
+
+OBJECT_MEMORY_RULES = (
+    Rule("placement.object_overhead", KEY_OVERHEAD, "a key of about 35 bytes, its headers and its expiry", _MEASURED),
+    Rule("placement.index_overhead", ROUNDING_SHARE, "values are rounded up to a size class", _MEASURED),
+)
+
 IN_MEMORY_RULES = (
     Rule("placement.one_core", True, "one thread executes the commands", SETTINGS_URL),
     Rule("placement.in_memory", True, "all keys are in memory", SETTINGS_URL),
@@ -55,12 +63,7 @@ IN_MEMORY_RULES = (
     ),
     READ_LATENCY_RULE,
     CONTENTION_RULE,
-    Rule(
-        "placement.object_overhead",
-        65,
-        "a key of 16 bytes takes 61 to 79 bytes more than a value of 10, 100 or 1,000 bytes",
-        "measured with Redis 8.8",
-    ),
+    *OBJECT_MEMORY_RULES,
     Rule(
         "placement.advised_fill",
         0.75,

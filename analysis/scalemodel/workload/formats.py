@@ -17,7 +17,7 @@
 | lirs | a block number per line; other lines are skipped |
 
 Text can be UTF-8, UTF-16 or Windows-1252. The format is detected from the content, unless the file extension names one.
-Binary numbers are little-endian. The lcs layout was inferred from files written by libcachesim.
+Binary numbers are little-endian. The lcs layout is that of libCacheSim's `lcs.h`.
 
 References
 ----------
@@ -98,7 +98,7 @@ def blocks(
     """Yield the columns of a trace file, one block of requests at a time.
 
     The keys of a csv file are read as the type `keys_as`. `KeyTypeMismatch` signals that reading must restart with
-    another type. `dates` and `decimal` resolve ambiguous values. `with_times` adds the times to `keys_only`.
+    another type. `dates` and `decimal` resolve ambiguous values. `with_times` adds times and writes to `keys_only`.
     """
     format_by_lowercase = {name.lower(): name for name in _READERS}
     kind = detect(path) if format == "auto" else format_by_lowercase.get(str(format).lower(), format)
@@ -119,12 +119,12 @@ def blocks(
             raise InputError(f"{kind} cannot be read from {path}; save the data to a file and pass its name")
     elif not path.exists():
         raise FileNotFoundError(2, "No such file or directory", str(path))
-    key_roles = ("key", "time") if with_times else ("key",)
+    key_roles = ("key", "time", "write") if with_times else ("key",)
     requested_columns = {role: named.get(role) for role in (key_roles if keys_only else COLUMN_NAMES_BY_ROLE)}
     read: Any = partial(read_csv, keys_as=keys_as, dates=dates, decimal=decimal) if kind == "csv" else _READERS[kind]
     for part in read(source, requested_columns):
         if keys_only:
-            yield Columns(part.keys, times=part.times if with_times else None)
+            yield Columns(part.keys, times=part.times, writes=part.writes) if with_times else Columns(part.keys)
         else:
             yield _without_empty(part) if skip_empty and part.sizes is not None else part
 
@@ -231,13 +231,14 @@ def _read_lcs(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]
         fields = [("time", "<u4"), ("id", "<u8"), ("size", size_dtype)]
         if version >= 2:
             fields.append(("operation", "<u4"))
-        if version >= 4:
-            fields.append(("more", "<u4"))
+        if version >= 3:
+            fields.append(("ttl", "<u4"))
         fields.append(("next", "<i8"))
-        if version >= 5:
+        if version >= 4:
             fields.append(("features", f"V{4 * 2 ** (version - 4)}"))
         for _, records in _record_blocks(file, path, f"lcs {version}", np.dtype(fields), 8192):
-            yield Columns(records["id"], records["size"], records["time"])
+            ttls = records["ttl"] if version >= 3 else None
+            yield Columns(records["id"], records["size"], records["time"], ttls=ttls)
 
 
 def _read_vscsi(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
@@ -283,7 +284,8 @@ def _read_twitter(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
                     "operation, TTL)"
                 )
         writes = chunk["operation"].str.lower().isin(_WRITE_OPERATIONS).to_numpy()
-        sizes = (chunk["key_size"] + chunk["value_size"]).to_numpy()
+        has_value = (chunk["value_size"] > 0) | (writes & (chunk["operation"] != "delete"))  # a miss has none
+        sizes = np.where(has_value, chunk["key_size"] + chunk["value_size"], 0)
         yield Columns(
             keys=chunk["key"], sizes=sizes, times=chunk["time"].to_numpy(), writes=writes, ttls=chunk["ttl"].to_numpy()
         )

@@ -13,6 +13,7 @@ r"""Parsers for the keys, operations and timestamps in server logs.
 """
 
 import re
+from itertools import chain
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -22,6 +23,7 @@ from .._base.check import quoted
 from .._base.lazy import pa, pc
 from .._tables.dates import seconds
 from ..errors import InputError, InputTypeError
+from . import redis_keys
 from .operations import side_of
 
 ACCESS_LINE_START = re.compile(r'\S+ \S+ .{0,200}?\[\d{1,2}/[A-Za-z]{3}/\d{4}:[\d:]{8} [+-]\d{4}\] "')
@@ -34,7 +36,11 @@ _ACCESS_FIELDS = (
     r'^\S+ \S+ .*?\[(?P<time>[^\]]+)\] "(?P<verb>[A-Z]+) (?P<key>\S*)[^"]*" '
     r"(?P<status>\d{3}) (?P<size>\d+|-)(?P<trailer>.*)$"
 )
-_MONITOR_FIELDS = r'^(?P<time>\d+\.\d+) \[\d+ [^\]]*\] "(?P<verb>(?:[^"\\]|\\.)*)"(?: "(?P<key>(?:[^"\\]|\\.)*)")?.*$'
+_ESCAPED = r'(?:[^"\\]|\\.)*'
+_ARGUMENT = re.compile(f'"({_ESCAPED})"')
+_MONITOR_FIELDS = (
+    rf'^(?P<time>\d+\.\d+) \[\d+ [^\]]*\] "(?P<verb>{_ESCAPED})"(?: "(?P<key>{_ESCAPED})")?(?P<trailer>.*)$'
+)
 
 _KEYLESS_COMMANDS = sorted(
     {"ping", "info", "config", "select", "auth", "hello", "client", "command", "monitor", "multi", "exec", "discard"}
@@ -54,7 +60,7 @@ class Log(NamedTuple):
     status: Any = None
     size: Floats | None = None
     trailer: Any = None
-    """The rest of each line after the size."""
+    """The rest of each line after the size, or after the first argument of a command."""
 
 
 def _extract_fields(lines: Any, pattern: str, ignored_pattern: str, problem: str) -> dict[str, Any]:
@@ -94,8 +100,26 @@ def parse_monitor(lines: Any) -> Log:
     parts = _extract_fields(lines, _MONITOR_FIELDS, r"^\s*(OK)?\s*$", "not a Redis MONITOR entry")
     has_key = pc.invert(pc.is_in(pc.utf8_lower(parts["verb"]), pa.array(_KEYLESS_COMMANDS)))
     has_key = pc.and_(has_key, pc.not_equal(parts["key"], ""))
-    time, verb, key = (parts[name].filter(has_key) for name in ("time", "verb", "key"))
-    return Log(np.asarray(pc.cast(time, pa.float64())), pc.utf8_upper(verb), key)
+    time, verb, key, trailer = (parts[name].filter(has_key) for name in ("time", "verb", "key", "trailer"))
+    return Log(np.asarray(pc.cast(time, pa.float64())), pc.utf8_upper(verb), key, trailer=trailer)
+
+
+def by_key(commands: Log) -> Log:
+    """Return an entry for each key of some Redis commands."""
+    is_special = np.asarray(pc.is_in(commands.verb, pa.array(redis_keys.COMMANDS)))
+    if not is_special.any():
+        return commands
+    columns = (column.filter(is_special).to_pylist() for column in (commands.verb, commands.key, commands.trailer))
+    key_lists = [
+        list(filter(None, redis_keys.keys_of(verb, [first, *_ARGUMENT.findall(trailer)])))
+        for verb, first, trailer in zip(*columns, strict=True)
+    ]
+    key_counts = np.ones(len(is_special), np.int64)
+    key_counts[is_special] = list(map(len, key_lists))
+    rows = np.repeat(np.arange(len(is_special)), key_counts)
+    special_keys = pa.array(chain.from_iterable(key_lists), commands.key.type)
+    keys = pc.replace_with_mask(commands.key.take(rows), is_special[rows], special_keys)
+    return Log(commands.time[rows], commands.verb.take(rows), keys)
 
 
 def is_write(verbs: Any) -> Any:

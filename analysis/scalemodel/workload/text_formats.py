@@ -395,11 +395,10 @@ def read_webcachesim(source: Source) -> Iterator[Columns]:
 def read_log(source: Source, kind: str) -> Iterator[Columns]:
     """Read an access log, whose keys are paths, or the output of Redis MONITOR."""
     for lines in _line_blocks(source):
-        entries = logs.parse_access(lines) if kind == "access-log" else logs.parse_monitor(lines)
-        sizes = None if entries.size is None else np.maximum(entries.size, 1)  # "not modified" responses have no body
+        entries = logs.parse_access(lines) if kind == "access-log" else logs.by_key(logs.parse_monitor(lines))
         yield Columns(
             keys=pd.Series(entries.key, dtype="str"),
-            sizes=sizes,
+            sizes=entries.size,
             times=entries.time,
             writes=logs.is_write(entries.verb),
         )

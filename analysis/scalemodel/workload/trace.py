@@ -17,6 +17,7 @@ from .._base.mapping import without_none
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ._kernels.numbering import NEVER, next_uses
+from .fills import fill_share
 from .model import Workload, as_workload, popularity_of
 from .numbering import Numbering
 from .popularity import Empirical, Popularity
@@ -169,6 +170,10 @@ class Trace(Shown):
     def first(self) -> Bools:
         """Whether each request is the first for its object."""
         return np.diff(np.maximum.accumulate(self.ids), prepend=-1) > 0
+
+    @cached_property
+    def _fill_share(self) -> float:
+        return fill_share(self.ids, self.writes)
 
     @cached_property
     def object_sizes(self) -> Ints:
@@ -325,7 +330,17 @@ def as_replayed(rows: Trace) -> Trace:
         largest_sizes = np.ones(rows.objects, np.int64)
         np.maximum.at(largest_sizes, rows.ids, rows.sizes)
         rows = rows._with_columns(sizes=np.where(rows.sizes == 0, largest_sizes[rows.ids], rows.sizes))
-    return rows if rows.times is None or is_in_order(rows.times) else rows.take(arrival_order(rows.times))
+    trace = rows if rows.times is None or is_in_order(rows.times) else rows.take(arrival_order(rows.times))
+    return _with_ttls_of_writes(trace)
+
+
+def _with_ttls_of_writes(trace: Trace) -> Trace:
+    """If only writes have a TTL, as in Twitter's format, give each read that of its key's next or last write."""
+    if trace.ttls is None or trace.writes is None or np.isfinite(trace.ttls[~trace.writes]).any():
+        return trace
+    ttls_by_key = pd.Series(trace.ttls).where(np.isfinite(trace.ttls)).groupby(trace.ids)
+    read_ttls = ttls_by_key.bfill().fillna(ttls_by_key.ffill()).fillna(np.inf)
+    return trace._with_columns(ttls=np.where(trace.writes, trace.ttls, read_ttls))
 
 
 def _join(parts: list[NDArray]) -> NDArray:

@@ -75,6 +75,17 @@ class Recording:
         """Fraction of requests that read; None if the trace does not mark writes."""
         return None if self.trace.writes is None else 1 - float(np.mean(self.trace.writes))
 
+    @property
+    def _fills_warning(self) -> str:
+        from .fills import fills_clause
+
+        if not self.trace._fill_share:
+            return ""
+        return (
+            f"Warning: in {self.name}, {fills_clause(self.trace._fill_share)}. The plan counts them as writes to the "
+            "store. If they are fills, keep only the reads in the log, and state workload.read_fraction."
+        )
+
     @cached_property
     def object_bytes(self) -> float | None:
         """Mean size of the objects; None if the trace has no sizes."""

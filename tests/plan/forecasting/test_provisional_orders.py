@@ -9,7 +9,7 @@ import pytest
 from inline_snapshot import snapshot
 from wording import says
 
-from scalemodel.plan import Plan, SystemPlan
+from scalemodel.plan import Plan
 
 NODE_LIMIT = 700
 
@@ -53,7 +53,9 @@ def test_orders_keep_95_percent_for_the_lead_time_and_a_month_and_then_80(lead_t
 
 def test_a_forecast_says_when_to_forecast_again_and_what_the_median_needs(forecast):
     text = str(forecast)
-    assert says(text, snapshot("Sizes from {} are provisional, so forecast again by {}."), "April 2027", "2027-04-01"), text
+    assert says(
+        text, snapshot("Sizes from {} are provisional, so forecast again by {}."), "April 2027", "2027-04-01"
+    ), text
     assert says(text, snapshot("The median forecast needs {} nodes"), int(nodes_for(forecast, 0.5)[-1]))
     assert forecast.cost_p50 < forecast.cost
 
@@ -76,8 +78,8 @@ def test_a_stated_range_of_growth_keeps_95_percent():
 def test_a_system_may_state_its_confidence():
     system = Plan.of(
         workload={"history": daily_peaks()},
-        requests={"page": {"rate": 10_000, "calls": ["web"]}},
-        services={"web": {"nodes": 16, "capacity": 1000}},
+        requests={"page": {"rate": 10_000, "service": "web", "time": "1 ms"}},
+        services={"web": {"nodes": 16, "cores": 1}},
         targets={"utilisation": "70%"},
     )
     for plan, share in ((system, 0.8), (system.with_values({"targets.confidence": "95%"}), 0.95)):

@@ -99,7 +99,7 @@ ROW_LABELS = {
     "the first, and the others wait": "lock (others wait)",
     "writes go on": "writes resume",
     **{f"no. {rank}": f"#{rank}" for rank in range(1, 11)},
-    **{f"writes refresh the copies, policy {name}": f"write-through, {name}" for name in ("lru", "klru", "lfu")},
+    **{f"writes refresh the copies, policy {name}": f"write-through, {name}" for name in ("lru", "klru")},
 }
 """Display labels by the value in the first column."""
 

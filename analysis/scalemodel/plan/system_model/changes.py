@@ -100,7 +100,8 @@ def _member_change(key: ComponentKey, changed: SystemModel) -> Remedy[Any] | Non
     is_design_key = isinstance(key.part.rules, StoreRules) or key.setting == "machine"
     if not is_design_key or key.name not in key.model.members or key.name not in changed.members:
         return None
-    changes = design_changes(key.model.members[key.name].design, changed.members[key.name].design)
+    store = key.model.members[key.name]
+    changes = design_changes(store.design, changed.members[key.name].design, store.workload)
     can_change_consistency = key.moves[0] in (moves.CONSISTENCY, moves.REPLICA_READS, moves.SETTINGS)
     return changes.get("consistency" if can_change_consistency else key.setting)
 

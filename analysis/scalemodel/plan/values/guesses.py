@@ -254,12 +254,15 @@ class End(Generic[T]):
         Instead of `vary`, the keys to write into the plan.
     value : str
         The value at this end, if the label does not state it.
+    value_in : callable, optional
+        Writes the value of a design at this end, where it depends on the design.
     """
 
     label: str
     vary: Callable[[T], T] | None = None
     keys: Mapping[str, Any] = FrozenMapping({})
     value: str = ""
+    value_in: Callable[[T], str] | None = None
 
     @property
     def text(self) -> str:

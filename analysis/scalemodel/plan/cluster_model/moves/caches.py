@@ -12,10 +12,9 @@ from ...._planner.interface import Remedy
 from ...._planner.rule import MIN_SHARE_SAVED
 from ....workload import Workload
 from ..design.design import Cache, Design
-from ..state.cache_hits import cached_objects, has_measured_hits
-from ..state.costs import MAX_OBJECTS_IN_CLIENT
+from ..state.cache_hits import MAX_OBJECTS_IN_CLIENT, cached_objects, has_measured_hits
 from ..state.state import Model
-from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, RESIZED_CACHE, cache_size_text, design_remedy, with_fields
+from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, cache_move, cache_size_text, design_remedy, with_fields
 
 HOT_KEY_CACHE_SIZES = (10, 100, MAX_OBJECTS_IN_CLIENT)
 
@@ -39,7 +38,9 @@ def large_caches(design: Design, workload: Workload) -> Iterator[Remedy[Design]]
     if _can_add_cache(design, workload) and workload.popularity is not None and not design.placing.in_memory:
         yield _large_cache(max(round(LARGE_CACHE_SHARE * workload.popularity.n), 1))
     if (cache := design.cache) is not None and (cache.price is not None or workload.object_size is not None):
-        yield from (_resized_cache(cache, factor) for factor in _size_factors(design, workload, may_shrink=False))
+        yield from (
+            _resized_cache(design, workload, factor) for factor in _size_factors(design, workload, may_shrink=False)
+        )
 
 
 def smallest_hot_key_cache(design: Design, workload: Workload) -> Iterator[Remedy[Design]]:
@@ -60,7 +61,7 @@ def cheaper_caches(resized: Model) -> Iterator[Remedy[Design]]:
     node_cost = math.fsum(cost for part, cost in costs.items() if part not in ("cache", "traffic"))
     may_shrink = has_measured_hits(design, resized.workload.popularity)
     for factor in _size_factors(design, resized.workload, may_shrink=may_shrink):
-        remedy = _resized_cache(design.cache, factor)
+        remedy = _resized_cache(design, resized.workload, factor)
         load_ratio = _node_operations(Model(remedy.apply(design), resized.workload)) / _node_operations(resized)
         spared_nodes = max(1 - load_ratio, 0.0)  # a smaller cache may fit the nodes that there are
         if spared_nodes * node_cost + (1 - factor) * costs["cache"] >= MIN_SHARE_SAVED * (node_cost + costs["cache"]):
@@ -117,12 +118,13 @@ def _size_factors(design: Design, workload: Workload, *, may_shrink: bool) -> li
     return [factor for factor in CACHE_FACTORS if (may_shrink if factor < 1 else cached_share * factor / 2 < 1)]
 
 
-def _resized_cache(cache: Cache, factor: float) -> Remedy[Design]:
+def _resized_cache(design: Design, workload: Workload, factor: float) -> Remedy[Design]:
+    cache = design.cache
+    assert cache is not None
     size = max(round(factor * cache.size), 1)
     price = cache.price and factor * cache.price
     change: dict[str, Any] = {f"cache.{cache.by}": size} | ({"cache.price": price} if price else {})
     resized = replace(cache, size=size, price=price)
     apply = partial(with_fields, cache=resized)
-    return design_remedy(
-        RESIZED_CACHE.move, f"a cache of {cache_size_text(resized)}", change, apply, RESIZED_CACHE.tradeoff
-    )
+    move, tradeoff = cache_move(design, resized, workload)
+    return design_remedy(move, f"a cache of {cache_size_text(resized)}", change, apply, tradeoff)

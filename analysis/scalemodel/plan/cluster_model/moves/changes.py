@@ -11,9 +11,11 @@ from ....display import format_bytes, format_count
 from ....stores import store_of
 from ....stores.placing import Consistency
 from ....units import MB
+from ....workload import Workload
 from ...values.text import counted, listed
 from ..design.design import Cache, Design
 from ..design.machine_families import architecture_of, family_of, is_successor
+from ..state.cache_hits import has_measured_hits
 from ..state.consistency import always_fresh
 from ..state.guarantees import (
     LOST_WRITES,
@@ -104,7 +106,7 @@ def with_placing(design: Design, **fields: Any) -> Design:
     return replace(design, placing=replace(design.placing, **fields))
 
 
-def design_changes(current: Design, proposed: Design) -> dict[str, Remedy[Any]]:
+def design_changes(current: Design, proposed: Design, workload: Workload) -> dict[str, Remedy[Any]]:
     """Describe what a design changes besides its nodes, by the name of each setting."""
     changes = {}
     if proposed.machine != current.machine and current.node.machine is not None:
@@ -119,7 +121,7 @@ def design_changes(current: Design, proposed: Design) -> dict[str, Remedy[Any]]:
         changes["partitions"] = partitions_move(current, count).described(f"{count:,} partitions")
     if (cache := proposed.cache) != current.cache:
         label = "no cache" if cache is None else f"a cache of {cache_size_text(cache)}"
-        changes["cache"] = _cache_move(current, cache).described(label)
+        changes["cache"] = cache_move(current, cache, workload).described(label)
     return changes
 
 
@@ -179,13 +181,15 @@ def cache_size_text(cache: Cache) -> str:
     return f"{format_count(cache.size)} objects"
 
 
-def _cache_move(current: Design, cache: Cache | None) -> ClassedMove:
+def cache_move(current: Design, cache: Cache | None, workload: Workload) -> ClassedMove:
+    """Return the move to another cache. Another size is routine only if the hit ratio is measured."""
     if cache is None:
         return ClassedMove(moves.CACHE, NO_CACHE_TRADEOFF)
     if current.cache is None:
         return ClassedMove(moves.CACHE, CACHE_TRADEOFF)
     behaves_alike = replace(cache, size=current.cache.size, by=current.cache.by, price=current.cache.price)
-    return RESIZED_CACHE if behaves_alike == current.cache else ClassedMove(moves.CACHE, RESIZED_CACHE.tradeoff)
+    is_routine = behaves_alike == current.cache and has_measured_hits(current, workload.popularity)
+    return RESIZED_CACHE if is_routine else ClassedMove(moves.CACHE, RESIZED_CACHE.tradeoff)
 
 
 # ---- machines

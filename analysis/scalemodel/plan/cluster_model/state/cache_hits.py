@@ -7,11 +7,15 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from ...._base.array_cache import array_cache
+from ...._base.server_memory import server_bytes
 from ....cache import STRATEGIES, CheResult, che, expiring_lru
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....workload import ObjectSize, Popularity, Workload
 from ....workload.traced import Traced
 from ..design.design import Cache, Design
+
+MAX_OBJECTS_IN_CLIENT = 1000
+"""A cache of at most this many objects is kept in each client."""
 
 
 class CacheLoad(NamedTuple):
@@ -24,15 +28,19 @@ class CacheLoad(NamedTuple):
     object_size: ObjectSize | None
 
     @property
+    def objects(self) -> float:
+        """The objects that fit."""
+        return self.cache.size / (1.0 if self.object_size is None else server_bytes(self.object_size.mean()))
+
+    @property
     def use(self) -> CacheUse:
         """The size and the insertions as shares of all objects, so that more data acts like less memory."""
         cache = self.cache
         write = STRATEGIES[cache.writes]
-        objects = cache.size if self.object_size is None else cache.size / self.object_size.mean()
         requests_per_ttl = self.rate * cache.ttl / self.popularity.n
         stores_expire = write.stores_value and math.isfinite(cache.ttl)
         return CacheUse(
-            size=min(objects / self.popularity.n, 1.0),
+            size=min(self.objects / self.popularity.n, 1.0),
             reads_per_ttl=requests_per_ttl * self.read_fraction,
             stores_per_ttl=requests_per_ttl * (1 - self.read_fraction) if stores_expire else 0.0,
             valid_share=self.read_fraction if write.drops_entry else 1.0,
@@ -43,7 +51,7 @@ def cached_objects(cache: Cache | None, workload: Workload) -> float:
     """Return the size of a cache in objects; 0 without a cache."""
     if cache is None:
         return 0.0
-    return cache.size / workload.mean_object_size if cache.by == "bytes" else cache.size
+    return cache.size / server_bytes(workload.mean_object_size) if cache.by == "bytes" else cache.size
 
 
 def observed_hits(design: Design) -> ObservedHits | None:
@@ -74,9 +82,15 @@ def cache_hits(load: CacheLoad, observed: ObservedHits | None) -> CheResult:
         from ....cache.traced_hits import replayed_hits  # imported on use: most plans have no trace
 
         return replayed_hits(popularity, cache.size, cache.policy, read_fraction=read_fraction, rate=rate, **behaviour)
-    if cache.policy != "lru":
-        return che(popularity, cache.size, cache.policy, object_size=size)
-    return expiring_lru(popularity, cache.size, rate, read_fraction=read_fraction, **behaviour)
+    per_object = 1.0 if size is None else size.mean()  # the formulas count only the bytes of the values
+    if cache.policy not in ("lru", "lfu") or (cache.policy == "lfu" and load.objects <= MAX_OBJECTS_IN_CLIENT):
+        return che(popularity, load.objects * per_object, cache.policy, object_size=size)
+    lru_hits = expiring_lru(popularity, load.objects * per_object, rate, read_fraction=read_fraction, **behaviour)
+    if cache.policy == "lru":
+        return lru_hits
+    # The counters of Redis decay, so its LFU is sure to keep only the hottest keys.
+    hottest_hits = che(popularity, min(MAX_OBJECTS_IN_CLIENT, popularity.n) * per_object, "lfu", object_size=size)
+    return max(lru_hits, hottest_hits, key=lambda hits: hits.hit_ratio)
 
 
 def _with_hit_ratio(modelled: CheResult, hit_ratio: float) -> CheResult:

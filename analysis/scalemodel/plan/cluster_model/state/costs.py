@@ -2,6 +2,7 @@
 
 import math
 
+from ...._base.server_memory import server_bytes
 from ....cache import CheResult
 from ....cluster.resources import total_demand
 from ....cluster.traffic import crossed
@@ -14,6 +15,7 @@ from ...values.catalogue import Volume
 from ...values.price_list import VOLUME_PRICE, machines, memory_price
 from ..design.design import Design
 from ..design.load_profiles import overall_read_fraction
+from .cache_hits import MAX_OBJECTS_IN_CLIENT
 from .resources import (
     DISK_BANDWIDTH,
     DISK_OPERATIONS,
@@ -42,9 +44,6 @@ HARDWARE_COSTS = ("nodes", "volumes", "provisioned volumes", "I/O")
 
 HOURS_PER_YEAR = 8766.0
 MONTHS_PER_YEAR = 12.0
-
-MAX_OBJECTS_IN_CLIENT = 1000
-"""A cache of at most this many objects is kept in each client."""
 
 
 def costs_of(design: Design, workload: Workload, hits: CheResult | None) -> dict[str, float] | None:
@@ -87,7 +86,7 @@ def _cache_cost(design: Design, workload: Workload) -> float:
     if cache.size == cache.default_size:  # a read fills one cache, and a write reaches all
         insertions = workload.load.peak() * (1 + (regions - 1) * (1 - workload.read_fraction))
         size = min(size, insertions * cache.ttl)
-    return size * (1.0 if cache.by == "bytes" else workload.mean_object_size) * memory_price()
+    return size * (1.0 if cache.by == "bytes" else server_bytes(workload.mean_object_size)) * memory_price()
 
 
 def service_terms(design: Design) -> ServiceTerms:

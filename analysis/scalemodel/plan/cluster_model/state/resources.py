@@ -8,6 +8,7 @@ from typing import NamedTuple
 import numpy as np
 
 from ...._base.array_cache import array_cache
+from ...._base.server_memory import server_bytes
 from ....cache import CheResult, che
 from ....cluster import fullest
 from ....cluster.resources import READ_TASKS, ResourceDemand, total_demand
@@ -159,9 +160,8 @@ def max_retained_growth(design: Design, workload: Workload, room: float) -> floa
 def bytes_per_object(design: Design, size: float) -> float:
     """Return the bytes that all replicas of an object of some size take together."""
     placing = design.placing
-    return (
-        size / design.node.compression_ratio * (1 + placing.index_overhead) + placing.object_overhead
-    ) * design.copies
+    compressed_size = size / design.node.compression_ratio
+    return server_bytes(compressed_size, placing.index_overhead, placing.object_overhead) * design.copies
 
 
 def sent_bytes(design: Design, workload: Workload) -> float | None:

@@ -305,6 +305,7 @@ def hit_ratio_variations(model: Model, stated: Stated) -> Iterator[Variation[Mod
     load = model._cache_load(model.workload.load.peak())
     if (observed := observed_hits(design)) is not None:
         variation = band_variation(_with_hits, observed, observed.use if load is None else load.use)
+        variation = variation.mapped(partial(replace, value_in=_peak_hits_text))
         if load is not None and not variation.value and model.workload.data_after(1.0) > 1:
             variation = replace(variation, value="more data acts like less memory", label="future hit ratio")
         yield variation
@@ -322,16 +323,23 @@ def band_variation(with_hits: Callable[..., T], observed: ObservedHits, use: Cac
     """Return the variation of an observed hit ratio, given the function that puts a design at an `end` of the band."""
     fewest, most = observed.band(use)
     value = f"{format_share(observed.at(use))}, likely {format_share(fewest)} to {format_share(most)}"
+    has_band = most - fewest > MIN_BAND_WIDTH  # otherwise the ends matter only for another size
+    lowest, highest = (format_share(ratio) if has_band else "" for ratio in (fewest, most))
     return Variation(
         "hit_ratio",
-        End("the highest likely hit ratio", partial(with_hits, end="most hits"), value=format_share(most)),
-        End("the lowest likely hit ratio", partial(with_hits, end="fewest hits"), value=format_share(fewest)),
-        value=value if most - fewest > MIN_BAND_WIDTH else "",
+        End("the highest likely hit ratio", partial(with_hits, end="most hits"), value=highest),
+        End("the lowest likely hit ratio", partial(with_hits, end="fewest hits"), value=lowest),
+        value=value if has_band else "",
         subject="the new hit ratio",
         premise="that the hit ratio changes with the memory as in typical caches",
         measure="Read observed.hits again once the cache or the data has grown.",
         warning=observed.cap_warning(use),
     )
+
+
+def _peak_hits_text(model: Model) -> str:
+    hits = model.hits(model.workload.load.peak())
+    return "" if hits is None else format_share(hits.hit_ratio)
 
 
 def _with_hits(model: Model, end: BandEnd) -> Model:

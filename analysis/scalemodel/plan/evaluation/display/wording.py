@@ -12,10 +12,12 @@ from ...._planner.headroom import LoadLimit
 from ...._planner.interface import CapacityModel, Change
 from ...._planner.moves import REVERSIBLE_MOVES
 from ...._planner.situations import Situation
+from ....display import format_bytes
 from ...cluster_model.moves.changes import LOCAL_DISK_TRADEOFF
 from ...cluster_model.moves.moves import volume_text
 from ...cluster_model.state.bill import ASSUMED_PRICE, STATED_PRICE, Bill, BilledModel
 from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
+from ...values.quantity import quantity
 from ...values.shape import Detail, paragraph
 from ...values.text import joined, listed, money, per_year
 from ...values.tradeoffs import tradeoffs
@@ -205,7 +207,10 @@ def keys_sentence(change: Change, subject: str = "it") -> str:
 
 
 def with_unit(key: str, value: Any) -> Any:
-    """Return the size or the bandwidth of a volume as text with its unit, and the value of any other key as it is."""
+    """Return the size of a cache, or the size or the bandwidth of a volume, with its unit. Other values stay."""
+    if key.endswith("cache.bytes") and isinstance(value, int | float):
+        texts = (format_bytes(value, decimal=decimal) for decimal in (True, False))
+        return next((text for text in texts if abs(quantity(text, "bytes", key) - value) < 1), value)
     table, _, name = key.rpartition(".")
     is_of_volume = name in ("disk", "disk_bandwidth") and not table.endswith(("targets", "promises", "observed"))
     return volume_text(name, value) if is_of_volume and isinstance(value, int | float) else value

@@ -33,7 +33,12 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
 
 
 def _cluster_end(end: End[Model]) -> End[ClusterModel]:
-    return End(end.label, end.vary and partial(_varied, end.vary), end.keys, end.value)
+    value_in = end.value_in and partial(_value_in, end.value_in)
+    return End(end.label, end.vary and partial(_varied, end.vary), end.keys, end.value, value_in)
+
+
+def _value_in(value_in: Callable[[Model], str], cluster: ClusterModel) -> str:
+    return value_in(cluster.model)
 
 
 def _varied(vary: Callable[[Model], Model], cluster: ClusterModel) -> ClusterModel:

@@ -81,7 +81,7 @@ def _premise_of(estimate: Estimate) -> str:
 def _outcomes_text(estimates: Sequence[Estimate], variation: Variation[Any]) -> str:
     """Say what happens at each end of a guess that decides an answer."""
     own_estimates = (estimate for estimate in estimates if estimate.variation is variation)
-    outcomes = {estimate.end.text: estimate.outcome for estimate in own_estimates}
+    outcomes = {estimate.end_text: estimate.outcome for estimate in own_estimates}
     return joined(*(f"With {end}, {outcome}." for end, outcome in outcomes.items()))
 
 

@@ -1,6 +1,7 @@
 """Which guesses a verdict or its advice rests on. Each is tried at the ends of its range."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any, Generic, Literal, NamedTuple
 
 from ...._planner.checks import Check, Target, holds, missed_checks, without_cost
@@ -38,6 +39,8 @@ class Estimate(NamedTuple):
         Whether the advised design misses a target at that end.
     moves_only_figure : bool
         Whether a question still decides the same at that end.
+    advised_value : str
+        The value of the advised design at that end, where it depends on the design.
     """
 
     variation: Variation[Any]
@@ -47,6 +50,17 @@ class Estimate(NamedTuple):
     components: tuple[str, ...] = ()
     is_shortfall: bool = False
     moves_only_figure: bool = False
+    advised_value: str = ""
+
+    @property
+    def end_text(self) -> str:
+        """The end with its value."""
+        return replace(self.end, value=self.advised_value or self.end.value).text
+
+    def of_advice(self, advised: "TriedDesign[Any]") -> "Estimate":
+        """Return the estimate with the value of an advised design."""
+        value_in = self.end.value_in
+        return self if value_in is None else self._replace(advised_value=value_in(advised.at(self.end)))
 
     def to_dict(self) -> dict[str, Any]:
         """Return the fields as JSON-compatible values."""
@@ -152,7 +166,7 @@ def decides_verdict(variation: Variation[M], plan: TriedDesign[M], missed: Seque
 def shortfall(variation: Variation[M], advised: TriedDesign[M], outcome: str, decides: Decides) -> Estimate | None:
     """Return the estimate if a design that passes misses a target at the adverse end of a guess."""
     estimate = _estimate(variation, variation.adverse, _missed_if_adverse(variation, advised), outcome, decides)
-    return estimate and estimate._replace(is_shortfall=True)
+    return estimate and estimate.of_advice(advised)._replace(is_shortfall=True)
 
 
 def decides_size(
@@ -165,7 +179,8 @@ def decides_size(
         if holds(favoured_model, without_cost(favoured_model)) and (
             missed := _first_missed(model, without_cost(model))
         ):
-            return _estimate(variation, variation.favourable, missed, "fewer nodes are enough", "advice")
+            estimate = _estimate(variation, variation.favourable, missed, "fewer nodes are enough", "advice")
+            return estimate and estimate.of_advice(advised)
     return None
 
 

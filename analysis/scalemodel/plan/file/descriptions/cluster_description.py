@@ -13,6 +13,7 @@ from ....display import format_count, format_share, format_time
 from ....errors import BAD_INPUT, InputError
 from ....stores.any_store import CONTENTION_KEY
 from ....workload import Workload
+from ....workload.traced import Traced
 from ...cluster_model.checks.targets import Targets, inverted_target_warnings
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
@@ -285,6 +286,7 @@ class ClusterDescription(BaseDescription):
             *code_notes(self._links),
             *(design.listing.notes if design.listing else ()),
             overridden_cpu_note(cluster, "cluster"),
+            popularity.recording._fills_warning if isinstance(popularity := self.workload.popularity, Traced) else "",
         ]
         notes = [*as_notes(self._timeline.file_notes, "file"), *as_notes(warnings, "warning")]
         notes += misreading_notes(design, self.value("placement.replicas"))

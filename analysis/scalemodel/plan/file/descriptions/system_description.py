@@ -366,6 +366,7 @@ class SystemDescription(BaseDescription):
                 yield assumed("node latency", f"caches.{name}.latency", "that of its system")
             if isinstance(cache.get("hits"), Mapping):
                 yield Note(TracedHitsTable(**cache["hits"]).replay(f"caches.{name}.hits")[1], "warning")
+                yield Note(self._stated_hits[f"caches.{name}"].memory_warning(f"caches.{name}"), "warning")
         for name, store in self._tables.get("stores", {}).items():
             if isinstance(store, Mapping):
                 yield Note(overridden_cpu_note(store, f"stores.{name}"), "warning")

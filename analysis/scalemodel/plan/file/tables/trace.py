@@ -5,6 +5,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
+from ...._base.server_memory import server_bytes
 from ...._io.files import HeldData
 from ....errors import InputError, prefixed
 from .values import Bytes, Positive, StrictTable, TextOrData
@@ -84,7 +85,7 @@ class TracedHitsTable(StrictTable):
                 raise InputError(f"{key}.bytes needs a trace with object sizes: use {key}.objects instead")
             options["object_size"] = ConstantSize(recording.object_bytes)
         popularity = traced_popularity(recording, None)
-        objects = self.objects or size / (recording.object_bytes or 1.0)
+        objects = self.objects or size / server_bytes(recording.object_bytes or 1.0)
         return _replayed_hit_ratio(popularity, size, self.policy, **options), short_trace_warning(popularity, objects)
 
 

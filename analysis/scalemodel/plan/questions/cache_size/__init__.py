@@ -20,7 +20,7 @@ from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
 from ..subject_search import cached_by_identity
 from ..tables import ExtraTable, TitledTable
-from .analysis import CacheAnalysis, CheckedCacheAnalysis
+from .analysis import WRITE_THROUGH_CASE, CacheAnalysis, CheckedCacheAnalysis
 from .chart import draw_costs
 from .search import CacheOption
 from .wording import WORDING
@@ -43,7 +43,7 @@ class CacheSize(Result):
     _wording = WORDING
     _documented_names = ("pays", "cost", "sizes")
     cache_objects = Figure[float]("The objects in the cheapest cache.")
-    cache_bytes = Figure[float]("The size of that cache.")
+    cache_bytes = Figure[float]("The memory of that cache, as `maxmemory` in Redis.")
     hit_ratio = Figure[float]("The share of the reads that it serves.")
     nodes = Figure[int]("The nodes needed behind it.")
     nodes_without_cache = Figure[int | None]("The nodes needed without a cache.")
@@ -85,7 +85,7 @@ class CacheSize(Result):
         return {
             "pays": self.pays,
             "cache_objects": best.objects,
-            "cache_bytes": best.objects * self.object_bytes,
+            "cache_bytes": best.objects * self._analysis.object_memory,
             "hit_ratio": best.hit_ratio,
             "nodes": best.nodes,
             "cost": best.cost,
@@ -102,14 +102,16 @@ class CacheSize(Result):
         """A row for each size that meets the targets: `objects nodes cost hit_ratio bytes cache_cost`."""
         frame = pd.DataFrame(self.curve).query("cost < inf")
         object_cost = self._analysis.cost_per_object
-        return frame.assign(bytes=frame.objects * self.object_bytes, cache_cost=frame.objects * object_cost)
+        return frame.assign(bytes=frame.objects * self._analysis.object_memory, cache_cost=frame.objects * object_cost)
 
     @property
     def table(self) -> Shown:
-        """The table, with each size in its own unit."""
-        frame = self.to_frame()
+        """The table, with each size in its own unit, and a row for today's cache."""
+        frame = self._table([self._analysis.without_cache, *self._analysis.shown_sizes])
         sizes = frame["cache_gib"]
-        labels = [self._analysis.size_label(size * GiB / self.object_bytes) if size else "none" for size in sizes]
+        labels = [
+            self._analysis.size_label(size * GiB / self._analysis.object_memory) if size else "none" for size in sizes
+        ]
         frame.insert(0, "cache size", labels)
         return TitledTable("", frame, _figures={"cache_gib": sizes})
 
@@ -117,7 +119,7 @@ class CacheSize(Result):
         feasible_options = [option for option in rows if option is not None and math.isfinite(option.cost)]
         return pd.DataFrame(
             {
-                "cache_gib": [option.objects * self.object_bytes / GiB for option in feasible_options],
+                "cache_gib": [option.objects * self._analysis.object_memory / GiB for option in feasible_options],
                 "hit_ratio_percent": [100 * option.hit_ratio for option in feasible_options],
                 self._analysis.backend_units: [math.ceil(option.nodes) for option in feasible_options],
                 "cost_per_year": [option.cost for option in feasible_options],
@@ -145,7 +147,7 @@ class _CheckedCacheSize(CacheSize):
 
     @cached_property
     def _analysis(self) -> CacheAnalysis:
-        chosen_bytes = self.original.best.objects * self.original.object_bytes
+        chosen_bytes = self.original.best.objects * self.original._analysis.object_memory
         return CheckedCacheAnalysis(self.plan, self._question, self.object_bytes, chosen_bytes)
 
 
@@ -159,6 +161,7 @@ class CacheSensitivity(ExtraTable):
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each case."""
         cases = {name: option for name, option in self.answer.cases.items() if math.isfinite(option.cost)}
+        cases.pop(WRITE_THROUGH_CASE.format("lfu"), None)
         frame = self.answer._table(cases.values())
         frame.insert(0, "case", list(cases))
         return frame

@@ -10,6 +10,7 @@ from ...._planner.fix import Fix
 from ...._planner.situations import Situation
 from ....cache.observed_hits import CacheUse
 from ....workload import Workload, Zipf
+from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.cache_hits import has_measured_hits, observed_hits
@@ -119,10 +120,10 @@ class CacheAnalysis(CacheSearch):
         return fix if holds_with(self.plan, fix.change) else None
 
     @property
-    def fix_with_cheapest_cache(self) -> Fix[ClusterModel] | None:
-        """For a plan without a cache: the proposed change, or else a cache for its nodes that saves under 5%."""
-        saves_little = not self._is_cheaper_than_no_cache and self.best.cost < self._uncached_cost
-        return self.best_cache.search.recommended if saves_little and not self.is_serverless else self.proposed_fix
+    def design_with_best_cache(self) -> Design:
+        """The best cache with the nodes that it needs, or with today's if none are enough. It may not pay."""
+        fix = self.proposed_fix or self.best_cache.search.recommended or self.best_cache.search.over_budget
+        return replace(self.plan.design, cache=self.cache) if fix is None else fix.model.design
 
     @property
     def proposed_fix_is_optional(self) -> bool:
@@ -171,11 +172,11 @@ class CacheAnalysis(CacheSearch):
         """The figures of the plan with no cache and today's nodes."""
         return self.decision if self.plan.design.cache is None else decide(self.plan.with_values({"cache": None}))
 
-    def peak_with_resized_cache(self, factor: float) -> State:
-        """Return today's nodes at peak behind a multiple of today's cache."""
+    def with_resized_cache(self, factor: float) -> ClusterModel:
+        """Return today's nodes behind a multiple of today's cache."""
         assert self.workload.popularity is not None
         cache = self.cache_of(min(factor * self.current_objects, self.workload.popularity.n))
-        return self.cluster_with(cache, self.workload).model.under(self.peak.rate)
+        return self.cluster_with(cache, self.workload)
 
     @property
     def small_cache_hit_ratio(self) -> float:
@@ -201,13 +202,12 @@ class CacheAnalysis(CacheSearch):
         """The cheapest cache for other key popularities, with write-through, and for other eviction policies."""
         if self.has_observed_hits:  # every policy would get the observed hits
             return {"as planned": self.best}
-        cases = {
+        return {
             "as planned": self.best,
             **self.options_by_skew,
             WRITE_THROUGH_CASE.format("lru"): self.write_through_option,
-        }
-        return cases | {
-            WRITE_THROUGH_CASE.format(policy): self._cheapest(self.workload, policy) for policy in ("klru", "lfu")
+            WRITE_THROUGH_CASE.format("klru"): self._cheapest(self.workload, "klru"),
+            WRITE_THROUGH_CASE.format("lfu"): self.write_through_option,  # Redis gains nothing from it
         }
 
     @cached_property
@@ -260,7 +260,7 @@ class CheckedCacheAnalysis(CacheAnalysis):
         """The originally chosen size, unless the estimated cost of another size is clearly lower."""
         popularity = self.workload.popularity
         assert popularity is not None
-        sizes = self.chosen_bytes / self.object_bytes, *(share * popularity.n for share in CHECKED_SHARES)
+        sizes = self.chosen_bytes / self.object_memory, *(share * popularity.n for share in CHECKED_SHARES)
         chosen, *others = (self.estimate_of(self.allowed_size(size)) for size in sizes)
         rival = min(others, key=lambda option: option.cost)
         return self.sized(rival if rival.cost < MAX_COST_RATIO * chosen.cost else chosen)

@@ -24,7 +24,7 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     """Draw the total cost against the cache size, with today's size, the cheapest one, and the cost without a cache."""
     ax = axes(ax)
     unit_name, unit_bytes = ("GB", GB) if is_in_decimal_units(sizing.plan.design.cache) else ("GiB", GiB)
-    units_per_object = sizing.object_bytes / unit_bytes
+    units_per_object = sizing.object_memory / unit_bytes
     options = _plotted_options(sizing)
     sizes = [option.objects * units_per_object for option in options]
     costs = [option.cost for option in options]

@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from ...._base.server_memory import server_bytes
 from ...._planner.fix import Search
 from ...._planner.moves import CACHE, KeyChange
 from ...._planner.rule import MIN_SHARE_SAVED
@@ -15,12 +16,13 @@ from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.design import Cache
 from ...cluster_model.design.search_space import fine_cache_sizes, spread_cache_sizes
 from ...cluster_model.model import ClusterModel
-from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, RESIZED_CACHE, is_in_decimal_units
+from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, cache_move, is_in_decimal_units
 from ...cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
 from ...cluster_model.moves.volumes import with_included_speeds
 from ...cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits
 from ...cluster_model.state.uncertain_defaults import hit_ratio_variations
 from ...values.price_list import memory_price
+from ...values.quantity import quantity
 from ..analysis import SubjectAnalysis
 from ..subject_search import search_with
 
@@ -102,6 +104,11 @@ class CacheSearch(SubjectAnalysis):
         return self.plan.workload
 
     @property
+    def object_memory(self) -> float:
+        """The bytes that an object takes in the cache."""
+        return server_bytes(self.object_bytes)
+
+    @property
     def is_serverless(self) -> bool:
         """Whether the store has a provider's partitions in place of nodes, as DynamoDB does."""
         return self.plan.design.placing.partition is not None
@@ -113,7 +120,7 @@ class CacheSearch(SubjectAnalysis):
 
     def size_label(self, objects: float) -> str:
         """Write the size of a cache in the units of the plan: "26 GB"."""
-        return format_bytes(objects * self.object_bytes, decimal=is_in_decimal_units(self.plan.design.cache))
+        return format_bytes(objects * self.object_memory, decimal=is_in_decimal_units(self.plan.design.cache))
 
     @property
     def has_assumed_hits(self) -> bool:
@@ -149,11 +156,11 @@ class CacheSearch(SubjectAnalysis):
         current_cache = self.plan.design.cache
         workload = self.workload
         if current_cache is not None and current_cache.price is not None:
-            objects = current_cache.size / self.object_bytes if current_cache.by == "bytes" else current_cache.size
+            objects = current_cache.size / self.object_memory if current_cache.by == "bytes" else current_cache.size
             return current_cache.price / objects
         if workload.object_size is not None and self.object_bytes == workload.mean_object_size:
             return None
-        return self.object_bytes * memory_price() * max(len(self.plan.design.regions), 1)  # a cache per region
+        return self.object_memory * memory_price() * max(len(self.plan.design.regions), 1)  # a cache per region
 
     def cache_of(self, objects: float, policy: str | None = None) -> Cache:
         """Return a cache like that of the plan with another size, or a write-through cache with another policy."""
@@ -227,13 +234,15 @@ class CacheSearch(SubjectAnalysis):
         cache = self.cache_of(objects)
         change: dict[str, Any] = {"cache.objects": round(objects)}
         if current_cache is not None and current_cache.by == "bytes":
-            change = {"cache.bytes": round(objects * self.workload.mean_object_size)}
+            memory = objects * server_bytes(self.workload.mean_object_size)
+            printed_memory = format_bytes(memory, decimal=is_in_decimal_units(current_cache))
+            change = {"cache.bytes": round(quantity(printed_memory, "bytes", "cache.bytes"))}
         if cache.price is not None:
             change["cache.price"] = cache.price
         label = f"a cache of {self.size_label(objects)}"
         if current_cache is None:
             return KeyChange(CACHE, label, change, CACHE_TRADEOFF)
-        return KeyChange(RESIZED_CACHE.move, label, change)
+        return KeyChange(cache_move(self.plan.design, cache, self.workload).move, label, change)
 
     def sized(self, estimate: CacheOption) -> SizedCache:
         """Replace an estimate with the fewest nodes that meet the targets, and the total cost at today's load."""
@@ -355,6 +364,14 @@ class CacheSearch(SubjectAnalysis):
         """Up to three sizes: the smallest that competed for the lowest cost, the winner, and the largest."""
         smallest, largest = (self._ranked_figures(self._exact_at(self._rivals.indices[end])) for end in (0, -1))
         return list(dict.fromkeys([smallest, self.best, largest]))
+
+    @cached_property
+    def shown_sizes(self) -> list[CacheOption]:
+        """The `nearby_sizes`, and today's."""
+        labels = [self.size_label(option.objects) for option in self.nearby_sizes]
+        if not self.current_objects or self.size_label(self.current_objects) in labels:
+            return self.nearby_sizes
+        return sorted([*self.nearby_sizes, self._ranked_figures(self.sized(self.estimate_of(self.current_objects)))])
 
     @property
     def best(self) -> CacheOption:

@@ -156,11 +156,11 @@ def _resize_text(sizing: CacheAnalysis) -> str:
     hits_now = format_share(sizing.peak.hit_ratio)
     if not sizing.has_observed_hits:
         return f"At peak, the current cache has an estimated hit ratio of {hits_now}."
-    half, twice = map(sizing.peak_with_resized_cache, (0.5, 2.0))
-    node_text = (
-        f"With today's nodes all up, the busiest is {format_share(half.utilisation.median)} utilised with half the "
-        f"memory, and {format_share(twice.utilisation.median)} with twice as much."
-    )
+    smaller, larger = map(sizing.with_resized_cache, (0.5, 2.0))
+    half, twice = (cluster.model.under(sizing.peak.rate) for cluster in (smaller, larger))
+    situation, _ = max(smaller.binding_states, key=lambda pair: pair[1].utilisation.median)
+    high, low = (format_share(cluster.state(situation).utilisation.median) for cluster in (smaller, larger))
+    node_text = f"{joined(f'The busiest node then reaches {high} and {low}', situation.when)}."
     return joined(
         f"At peak, the hit ratio is {hits_now} now, {format_share(half.hit_ratio)} with "
         f"half the memory and {format_share(twice.hit_ratio)} with twice as much.",
@@ -196,7 +196,7 @@ def gist(sizing: CacheAnalysis) -> Gist:
         return Gist(
             "cache",
             f"a cache of {sizing.size_label(objects)} gives the lowest total cost",
-            objects * sizing.object_bytes,
+            objects * sizing.object_memory,
         )
     if sizing.proposed_fix is not None:
         return Gist("remove", "the plan is cheaper without its cache")

@@ -39,6 +39,7 @@ class ColdCache(Result):
     plan: ClusterDescription = field(repr=False)
     design: Design = field(repr=False)
     lost: float
+    _cache_pays: bool = True
 
     _wording = WORDING
     _documented_names = ("survives", "worst")
@@ -59,7 +60,7 @@ class ColdCache(Result):
 
     @cached_property
     def _analysis(self) -> WarmUpAnalysis:
-        return WarmUpAnalysis(self.plan, self._question, self.design, self.lost)
+        return WarmUpAnalysis(self.plan, self._question, self.design, self.lost, self._cache_pays)
 
     def refill(self, load: str) -> WarmUp:
         """Return the warm-up of the cache in one region. `load` is a name in `loads`."""
@@ -163,8 +164,4 @@ def _with_advised_cache(sizing: Result, lost: float) -> Result:
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
         return DoesNotApply(plan, "the plan has no cache", instead="headroom")
-    if (fix := sizing._analysis.fix_with_cheapest_cache) is None:
-        return DoesNotApply(
-            plan, "the plan has no cache, and none is worth its cost", instead="cache-size", _rests_on_guess=True
-        )
-    return ColdCache(plan, fix.model.design, lost)
+    return ColdCache(plan, sizing._analysis.design_with_best_cache, lost, sizing._analysis.advises_cache)

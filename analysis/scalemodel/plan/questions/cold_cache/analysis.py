@@ -31,6 +31,7 @@ class WarmUpAnalysis(SubjectAnalysis):
 
     design: Design
     lost_share: float
+    cache_pays: bool = True
 
     @property
     def is_for_advised_cache(self) -> bool:

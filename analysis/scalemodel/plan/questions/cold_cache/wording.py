@@ -63,7 +63,8 @@ def findings(analysis: WarmUpAnalysis) -> tuple[str, ...]:
     texts = []
     if analysis.is_for_advised_cache:
         cheapest_cache = f"{cache_size_text(cache)} in front of {size_text(analysis.design)}"
-        texts.append(f"The plan has no cache, so this answer assumes the setup with the lowest cost: {cheapest_cache}.")
+        setup = "setup with the lowest cost" if analysis.cache_pays else "best one, although it is not advised"
+        texts.append(f"The plan has no cache, so this answer assumes the {setup}: {cheapest_cache}.")
     if (wait := analysis.warm_up.longest_wait) > analysis.timeout:
         duration = f"for up to {format_time(wait)}" if math.isfinite(wait) else "indefinitely"
         texts.append(Essential(f"Reads queue {duration}. Clients time out and retry, which prolongs the overload."))

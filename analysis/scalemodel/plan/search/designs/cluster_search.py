@@ -300,14 +300,14 @@ class ClusterSearch:
             change = design_keys(self.space.design, design, lambda _: None, sizes_first=False, keep_quorum=False)
             if not holds(model, without_cost(model)):
                 return None
-            remedies = tuple(design_changes(self.space.design, design).values())
+            remedies = tuple(design_changes(self.space.design, design, self.workload).values())
             return Fix(self.current.planned, model, change, remedies, grown_model=model)
         change = design_keys(self.plan.design, design, self.plan.value, sizes_first=False, keep_quorum=False)
         proposal = propose_for_horizon(self.plan, change)
         if proposal is None:
             return None
         is_allowed = self.space.nodes is None or design.splits or proposal.sized_for.design.nodes in self.space.nodes
-        remedies = tuple(design_changes(self.plan.design, design).values())
+        remedies = tuple(design_changes(self.plan.design, design, self.workload).values())
         return replace(proposal, remedies=remedies) if is_allowed else None
 
     def summary(

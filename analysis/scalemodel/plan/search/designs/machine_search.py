@@ -157,7 +157,9 @@ def optimize_machines(description: BaseDescription, objective: str = "cost") -> 
             evaluation = evaluate(plan.with_values(proposal.change))
             tradeoff = machine_tradeoff(plan.design, design)
             choices.append(MachineChoice(evaluation, dict(proposal.change), _limited_by(candidate), tradeoff))
-            proposals.append(replace(proposal, remedies=tuple(design_changes(plan.design, design).values())))
+            proposals.append(
+                replace(proposal, remedies=tuple(design_changes(plan.design, design, plan.workload).values()))
+            )
     advice = PlanAdvice(plan, MOVES_BY_SETTING["machine"])
     summary = SearchSummary(next(iter(proposals), None), find_options=advice.options)
     return BestMachines(

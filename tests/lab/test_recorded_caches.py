@@ -1,0 +1,63 @@
+"""Today's advice against the recorded runs of Redis and memcached, and `mrc` against the counters of a real Redis."""
+
+import json
+import socket
+
+import numpy as np
+import pytest
+from click.testing import CliRunner
+from lab.cache_advice import HITS, OBJECT_MEMORY, SERVERS, WORKLOADS
+from lab.servers import Servers, free_ports, missing
+from recorded_runs import measured
+from redis import Redis
+
+from scalemodel.cli.traces import mrc
+from scalemodel.units import MiB
+from scalemodel.workload import Zipf
+
+FIGURES = measured("advised_caches")
+
+
+@pytest.fixture(scope="module")
+def advice():
+    return {workload.name: workload.advice() for workload in WORKLOADS}
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_the_advised_memory_gets_the_promised_hits(advice, server):
+    rows = FIGURES.loc[[HITS.format(server, name) for name in advice]]
+    assert rows["remark"].tolist() == [f"{promise.memory / MiB:g} MiB" for promise in advice.values()]
+    errors = np.abs(rows["measured"] - [100 * promise.hit_ratio for promise in advice.values()])
+    assert errors.median() <= 2
+    assert errors.max() <= 5
+
+
+@pytest.mark.parametrize("server", SERVERS)
+def test_an_object_takes_about_the_advised_memory(advice, server):
+    for name, promise in advice.items():
+        assert 0.85 <= promise.object_memory / FIGURES.loc[OBJECT_MEMORY.format(server, name), "measured"] <= 1.3
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(bool(missing(["redis-server"])), reason="redis-server is not installed")
+@pytest.mark.filterwarnings("ignore:.*only the reads are counted")
+def test_mrc_of_a_monitor_log_has_the_hits_that_redis_counted(tmp_path):
+    (port,) = free_ports(1)
+    with Servers() as servers:
+        servers.start("redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "", port=port)
+        monitor = socket.create_connection(("127.0.0.1", port), timeout=10)
+        with Redis("127.0.0.1", port) as client, monitor, monitor.makefile(encoding="utf-8") as replies:
+            monitor.sendall(b"MONITOR\r\n")
+            lines = [replies.readline()]
+            for batch in Zipf(5000, 0.9).sample(4000).reshape(-1, 20):
+                keys = [f"user:{number}" for number in batch]
+                for key, value in zip(keys, client.mget(keys), strict=True):
+                    if value is None:
+                        client.set(key, '{"name": "Ann"}', ex=600)
+            counters = client.info("stats")
+            while '"INFO"' not in lines[-1]:
+                lines.append(replies.readline())
+    (tmp_path / "log.txt").write_text("".join(line.removeprefix("+") for line in lines), encoding="utf-8")
+    answer = json.loads(CliRunner().invoke(mrc, [str(tmp_path / "log.txt"), "--json"]).stdout)
+    assert answer["requests"] == counters["keyspace_hits"] + counters["keyspace_misses"]
+    assert answer["curve"][-1]["miss_ratio"] == pytest.approx(counters["keyspace_misses"] / 4000, abs=0.01)
