@@ -1,5 +1,7 @@
 """Running systems with invented readings: commands agree, list the usual fix, and accept what is ordinary."""
 
+import math
+
 import pytest
 from inline_snapshot import snapshot
 from order_invariants import words
@@ -104,6 +106,7 @@ def test_more_nodes_help_a_full_index():
 def test_a_capped_disk_causes_no_order():
     plan = case("scylladb-capped-disk")
     evaluation = plan.evaluate()
+    assert evaluation.months == pytest.approx(12 * math.log(0.7 / (0.42 * 1.37), 1.25), abs=1.5)  # CPU, a zone down
     assert evaluation.months == plan.with_values({"observed.iops": 20_000}).evaluate().months
     assert says(words(evaluation), snapshot("limit: CPU of the busiest node"))
     assert says(words(evaluation), snapshot("With a nearly saturated disk, the plan fails"))

@@ -147,7 +147,7 @@ def named_options(plan):
     for factor in (2, 4) if plan.design.cache else ():
         evaluation = plan.with_values({"cache.objects": factor * plan.design.cache.size}).evaluate()
         if evaluation.holds:
-            yield SimpleNamespace(label=f"{factor} times the cache", disruption="resize", cost=evaluation.cost)
+            yield SimpleNamespace(label=f"{factor} times the cache", disruption="redesign", cost=evaluation.cost)
 
 
 def is_matched(named, options):
@@ -169,6 +169,10 @@ def test_the_verdict_lists_each_named_change_or_one_that_ranks_higher(seed):
     options = plan.evaluate().options
     for named in named_options(plan):
         assert is_matched(named, options), f"{named.label} is not among\n{options}"
+    hedge = plan.tail_latency()
+    if "clients.hedge" in hedge.change:  # a less disruptive option must not hide it where it is clearly cheaper
+        safe_costs = [option.cost for option in options if rank_of(option.disruption) <= rank_of("redesign")]
+        assert min(safe_costs) <= TIE_COST_RATIO * hedge.cost / (1 - MIN_SHARE_SAVED)
     writes = plan.design.consistency.writes
     if plan.with_values({"consistency": {"reads": "ONE", "writes": writes}}).evaluate().holds:
         assert options

@@ -2,6 +2,7 @@
 
 import pytest
 from inline_snapshot import snapshot
+from recorded_runs import measured
 from wording import says
 
 from scalemodel.plan import Model, Plan
@@ -43,7 +44,9 @@ def test_a_stated_speed_holds_for_the_healthy_cluster(replicas):
 
 def test_an_observed_mix_rises_as_in_the_trial_on_real_servers():
     plan = ring(read_fraction=0.7, speed="observed")
-    assert (cpu(plan), cpu(plan, "zone") / cpu(plan)) == pytest.approx((0.4, 1.37), rel=0.005)
+    real_ratio = measured("cassandra_failures").loc["70% reads, rack down: CPU", "measured"]
+    assert cpu(plan) == pytest.approx(0.4)
+    assert cpu(plan, "zone") / cpu(plan) == pytest.approx(real_ratio, rel=0.06)
 
 
 def test_the_coordinators_are_in_the_region_of_their_clients():

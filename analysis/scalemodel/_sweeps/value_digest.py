@@ -21,6 +21,9 @@ LIBRARY_PREFIX = "scalemodel."
 
 PLAIN_TYPES = (bool, int, float, complex, str, type(None))
 
+RELEASE_KEY = "_release"
+"""The entry of a pickle that names its release. It is no part of the value."""
+
 REDUCE_PROTOCOL = 4
 """The last protocol of `pickle` in which objects return their bytes, and not views of them."""
 
@@ -101,6 +104,7 @@ def _reduced(value: Any) -> Any:
     if state is None or isinstance(state, dict):
         kind: type = type(value)
         attributes = (state or {}) | {name: getattr(value, name) for name in _converted_fields(kind)}
+        attributes.pop(RELEASE_KEY, None)
         state = {name: attributes[name] for name in sorted(attributes, key=str) if name not in _cached_attributes(kind)}
     return constructor, arguments, state, list(elements or ()), list(entries or ())
 

@@ -5,7 +5,6 @@ from dataclasses import replace
 import numpy as np
 
 from .._base.arrays import Floats, Ints
-from .placing import closest_neighbour_share
 from .tables import Shards
 
 FITTING_ROUNDS = 100
@@ -48,36 +47,6 @@ def with_fullest_share(members: Ints, shares: Floats, fullest_share: float) -> F
             is_on_node, fullest_share / held_shares.max(), (1 - fullest_share) / (1 - held_shares.max())
         )
     return shares
-
-
-def with_close_neighbour(members: Ints, shares: Floats, zone: Ints, region: Ints) -> Floats:
-    """Scale the ranges until the fullest node and its fullest neighbour share as many keys as a ring's closest pair.
-
-    This stands in for tokens that are unknown. Every node keeps its share, so only the effect of a failure changes.
-    """
-    node_count = len(zone)
-    held_shares = node_shares(members, shares, node_count)
-    fullest = held_shares.argmax()
-    has_fullest = (members == fullest).any(axis=1)
-    held_with_fullest = node_shares(members[has_fullest], shares[has_fullest], node_count)
-    is_in_region = region == region[fullest]
-    is_neighbour = is_in_region & (held_with_fullest > 0) & (np.arange(node_count) != fullest)
-    if not is_neighbour.any():
-        return shares
-    neighbour = (held_shares * is_neighbour).argmax()
-    peers = (zone == zone[neighbour]) & (np.arange(node_count) != fullest)
-    mean_share = held_with_fullest[peers].sum() / held_shares[peers].sum()
-    has_racks = bool((zone[is_in_region] != zone[fullest]).any())
-    held_by_both = held_shares[neighbour] * closest_neighbour_share(mean_share, has_racks=has_racks)
-    if held_by_both <= held_with_fullest[neighbour]:
-        return shares
-    # For the fitting, one more node holds the ranges of the pair, and another all other ranges.
-    extra_member = np.where(has_fullest & (members == neighbour).any(axis=1), node_count, node_count + 1)
-    ownership = np.append(held_shares, [held_by_both, 1 - held_by_both])
-    shares = fitted_shares(np.column_stack([members, extra_member]), shares, ownership)
-    # Where the ranges cannot meet both goals, the shares of the nodes come first.
-    shares = fitted_shares(members, shares, held_shares)
-    return with_fullest_share(members, shares, held_shares.max())
 
 
 def with_even_leaders(shards: Shards, copies: int) -> Shards:

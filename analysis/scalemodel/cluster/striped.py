@@ -61,6 +61,30 @@ def striped(
     return Shards(np.hstack(columns), np.full(partition_count, 1 / partition_count))
 
 
+@array_cache(maxsize=256)
+def with_random_followers(shards: Shards, zones: tuple[int, ...], copies: int, *, has_small_topics: bool) -> Shards:
+    """Exchange the followers of partitions whose replicas are in the same zones, so that no brokers form fixed groups.
+
+    That changes only the failure of a single broker, which is the median one of several layouts. `zones` has the zone
+    of each broker of the leading region, which holds at least two `copies`. The followers of small topics are first
+    put in the order of the racks, as Kafka's controller puts them.
+    """
+    members = shards.members[:, :copies]
+    zone = np.array(zones)
+    if has_small_topics:
+        racks_after_leader = (zone[members[:, 1:]] - zone[members[:, :1]] - 1) % (zone.max() + 1)
+        followers = np.take_along_axis(members[:, 1:], racks_after_leader.argsort(axis=1, kind="stable"), axis=1)
+        members = np.hstack([members[:, :1], followers])
+    member_zones = zone[members]
+    zone_order = np.unique(member_zones, axis=0, return_inverse=True)[1].ravel()
+    rank = zone_order.argsort(kind="stable").argsort(kind="stable")
+    draws = stream(5).random((min(max(MAX_PLACED_CELLS // members.size, 1), MAX_LAYOUTS), len(members)))
+    partners = (zone_order + draws).argsort(axis=1, kind="stable")[:, rank]
+    layouts = np.where(member_zones == member_zones[:, :1], members, members[partners])
+    ranked = sorted(layouts, key=lambda layout: _most_led_without_a_broker(layout[:, 0], layout[:, 1]))
+    return Shards(np.hstack([ranked[len(ranked) // 2], shards.members[:, copies:]]), shards.share)
+
+
 def skips_leaders(brokers: int, racks: int, replicas: int, regions: int = 1) -> bool:
     """Return whether some brokers of a rack lead nothing between two shuffles, if the racks are as equal as possible.
 

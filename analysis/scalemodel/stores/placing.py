@@ -198,6 +198,8 @@ class Placing:
         Whether a write without a leader passes through one replica, which forwards it to the others. So does a read.
     has_balanced_leaders : bool
         Whether Kafka's leaders have been reassigned evenly.
+    _observed_brokers : int, optional
+        The size at which a log was observed. A larger one has reassigned its partitions, and is no new topic.
     has_even_shares : bool
         Whether the nodes are as even as the stated facts allow, with no guess about tokens or leaders.
     has_idle_fetches : bool
@@ -264,6 +266,7 @@ class Placing:
     max_voters: int | None = field(default=None, repr=False)
     has_even_shares: bool = field(default=False, repr=False)
     topics: int | None = field(default=None, repr=False)
+    _observed_brokers: int | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))

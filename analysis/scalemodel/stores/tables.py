@@ -9,7 +9,7 @@ from .._base.array_cache import array_cache
 from .._base.arrays import Ints
 from ..cluster import Cluster, HotKey, Limit, Need, Nodes, Route, Shards, groups, overlapping, ranges
 from ..cluster.placing import MAX_RANGES, Spread, partitioned, unequal_groups
-from ..cluster.striped import striped
+from ..cluster.striped import striped, with_random_followers
 from . import find_store
 from .listings import Listing
 from .placing import Placing
@@ -61,6 +61,8 @@ def cluster_tables(
     zone_of = np.concatenate([np.repeat(np.arange(len(region)), region) for region in zones])
     shards_per_search = _shards_per_search(placing, len(zone_of) / sum(replicas))
     partitions = placing.partitions
+    if is_reassigned(placing, len(zone_of)):
+        placing = replace(placing, has_balanced_leaders=True)
     if listing is not None and (listed_shards := listing.shards(replicas, apart=placing.apart)) is not None:
         shards = listed_shards
     elif partitions and placing.shards and not shards_per_search:
@@ -72,6 +74,10 @@ def cluster_tables(
         shards, zone_of = partitioned(
             zones, replicas, partitions, staggered=bool(shards_per_search), apart=placing.apart
         )
+        if placing.has_balanced_leaders and placing.apart and runs_kafka(placing) and replicas[0] > 1:
+            leading_zones = tuple(zone_of[: sum(zones[0])].tolist())
+            has_small_topics = partitions <= (placing.topics or 1) * (placing._observed_brokers or 0)
+            shards = with_random_followers(shards, leading_zones, replicas[0], has_small_topics=has_small_topics)
     elif placing.shards and shards_per_search:
         shards, zone_of = _index_layout(zones, replicas, shards_per_search, apart=placing.apart)
     elif placing.shards:
@@ -154,6 +160,11 @@ def has_kafka_placement(placing: Placing) -> bool:
     """Return whether the partitions lie as Kafka's controller spreads a new topic over the zones."""
     is_plain_table = placing.scheme == "table" and not (placing.shards or placing.hosted or placing.successors)
     return runs_kafka(placing) and is_plain_table and placing.apart and not placing.has_balanced_leaders
+
+
+def is_reassigned(placing: Placing, brokers: int) -> bool:
+    """Return whether an observed log has grown, so that its partitions were moved to make its leaders even."""
+    return bool(placing.partitions) and brokers > (placing._observed_brokers or math.inf)
 
 
 def _shards_per_search(placing: Placing, nodes_per_copy: float) -> float:

@@ -23,7 +23,11 @@ def hits(*arguments):
 
 @pytest.mark.parametrize(
     ("size", "objects", "memory", "redis", "memcached"),
-    [(30, 185_000, "2 MiB", 0.692, 0.736), (100, 100_000, "4 MiB", 0.787, 0.810), (1024, 100_000, "42 MiB", 0.858, 0.883)],
+    [
+        (30, 185_000, "2 MiB", 0.692, 0.736),
+        (100, 100_000, "4 MiB", 0.787, 0.810),
+        (1024, 100_000, "42 MiB", 0.858, 0.883),
+    ],
 )
 def test_the_hits_lie_between_those_of_redis_and_memcached(size, objects, memory, redis, memcached):
     assert redis < hits({"bytes": memory}, size, objects) < memcached
@@ -46,7 +50,13 @@ def test_lfu_gains_only_in_a_cache_that_fits_a_client():
 def test_only_stated_objects_get_the_overhead(system):
     def memory(sizes, **tables):
         workload = {"rate": 1000, "object_bytes": 100, **sizes}
-        plan = Plan.of(system=system, workload=workload, cluster={"nodes": 1, "capacity": 50_000}, placement={"replicas": 1}, **tables)
+        plan = Plan.of(
+            system=system,
+            workload=workload,
+            cluster={"nodes": 1, "capacity": 50_000},
+            placement={"replicas": 1},
+            **tables,
+        )
         return plan.evaluate().model.largest_node
 
     assert memory({"objects": 300_000}) == pytest.approx(300_000 * 230)
@@ -58,13 +68,13 @@ def test_only_stated_objects_get_the_overhead(system):
 def test_a_system_warns_if_a_cache_exceeds_its_machines(size, warns):
     trace = pd.DataFrame({"key": [1, 2] * 100, "size": 100})
     plan = Plan.of(
-        requests={"page": {"rate": 100, "service": "web", "time": "1 ms", "calls": ["items"]}},
-        services={"web": {"nodes": 2, "cores": 4}},
+        requests={"page": {"rate": 100, "service": "web", "calls": ["items"]}},
+        services={"web": {"nodes": 2, "workers": 4, "latency": "1 ms"}},
         caches={
             "items": {"system": "redis", "nodes": 6, "machine": "r6i.large", "hits": {"trace": trace, "bytes": size}}
         },
     )
-    assert ("only 96 GiB" in " ".join(str(plan.evaluate()).split())) == warns
+    assert ("hits.bytes is" in " ".join(str(plan.evaluate()).split())) == warns
 
 
 def busy_cluster(**observed):
@@ -90,7 +100,6 @@ def test_the_caveat_of_a_larger_cache_quotes_that_cache():
     promised = plan.with_values(evaluation.recommended.change).evaluate().model.under(100_000).hit_ratio
     (lowest,) = re.findall(r"lowest likely hit ratio \(([\d.]+)%", " ".join(str(evaluation).split()))
     assert 80 <= float(lowest) < 100 * promised
-    print(evaluation)
 
 
 def test_a_cold_cache_is_answered_although_no_cache_pays():

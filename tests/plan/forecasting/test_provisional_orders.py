@@ -41,13 +41,12 @@ def forecast():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.parametrize(("lead_time", "firm_months"), [("1 month", 3), ("5 months", 6)])
+@pytest.mark.parametrize(("lead_time", "firm_months"), [("1 month", 4), ("5 months", 7)])
 def test_orders_keep_95_percent_for_the_lead_time_and_a_month_and_then_80(lead_time, firm_months):
+    """The first month has only ten days left."""
     forecast = cluster(lead_time=lead_time).forecast()
     needed = np.where(np.arange(12) < firm_months, nodes_for(forecast, 0.95), nodes_for(forecast, 0.8))
-    surplus = forecast.to_frame()["nodes"] - np.maximum.accumulate(needed)
-    assert surplus.min() == 0
-    assert surplus.sum() <= 1  # the limit of a size is found by bisection
+    assert forecast.to_frame()["nodes"].tolist() == np.maximum.accumulate(needed).tolist()
     assert forecast.steps["provisional"].tolist() == (forecast.steps["months"] >= firm_months).tolist()
 
 
@@ -78,8 +77,8 @@ def test_a_stated_range_of_growth_keeps_95_percent():
 def test_a_system_may_state_its_confidence():
     system = Plan.of(
         workload={"history": daily_peaks()},
-        requests={"page": {"rate": 10_000, "service": "web", "time": "1 ms"}},
-        services={"web": {"nodes": 16, "cores": 1}},
+        requests={"page": {"rate": 10_000, "service": "web"}},
+        services={"web": {"nodes": 16, "workers": 1, "latency": "1 ms"}},
         targets={"utilisation": "70%"},
     )
     for plan, share in ((system, 0.8), (system.with_values({"targets.confidence": "95%"}), 0.95)):

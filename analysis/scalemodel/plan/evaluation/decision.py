@@ -166,8 +166,9 @@ class Decision(Watched, Generic[M]):
 
     @property
     def headroom(self) -> float:
-        """The share by which the load can grow before a target is missed. Negative if one is missed today."""
-        return float(self.limit.factor) - 1
+        """The share by which the load can grow within its targets. Negative if the load or the data is too much."""
+        data_factors = [1 / check.used for check in self.missed if check.target.metric.name == "disk"]
+        return float(min(data_factors) if data_factors and self.limit.factor >= 1 else self.limit.factor) - 1
 
     @property
     def data_factor(self) -> float:

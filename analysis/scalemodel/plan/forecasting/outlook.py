@@ -176,7 +176,7 @@ class Outlook:
         """The sizes and their limits. Later sizes are provisional if only a history makes them uncertain."""
         timeline = self.timeline
         is_revised = (timeline.load or timeline.data) and timeline.confidence is None and self.growth is None
-        firm_months = max(MIN_FIRM_MONTHS, self.calendar.row((timeline.lead_time or 0.0) + MONTH) + 1)
+        firm_months = self.calendar.row(max(self.lead_months + 1, MIN_FIRM_MONTHS) * MONTH) + 1
         return Schedule(self.model, self.paths, self.months, firm_months=firm_months if is_revised else None)
 
     @cached_property

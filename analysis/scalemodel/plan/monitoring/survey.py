@@ -17,6 +17,7 @@ from .clusters import refuse_several_clusters, refuse_several_regions
 from .discovery import coverage_of, find_nodes, no_exporter_text
 from .node_queries import NodeQueries, queries_for
 from .selectors import name_of, selected
+from .topics import BusyTopics, busy_topics
 
 MAX_HISTORY = 800 * days
 """Two years show the yearly season."""
@@ -60,8 +61,7 @@ class Peak(NamedTuple):
 class Log(NamedTuple):
     """The topics of a log, and how often each produced byte is read and stored. Unknown figures are None."""
 
-    topics: float | None = None
-    partitions: float | None = None
+    busy: BusyTopics | None = None
     reads_per_byte: float | None = None
     copies_per_byte: float | None = None
 
@@ -227,8 +227,7 @@ def survey_of(server: PrometheusServer, nodes: NodeQueries, kind: StoreKind, now
         return None if size is None or not object_bytes else size / object_bytes
 
     log = Log(
-        topics=reader.value("count", nodes.groups_of(exporter.partitions, "topic"), now),
-        partitions=reader.value("count", nodes.groups_of(exporter.partitions, "topic", "partition"), now),
+        busy=busy_topics(server, nodes, window, peak_time, now),
         reads_per_byte=per_written_byte(exporter.read_bytes),
         copies_per_byte=per_written_byte(exporter.copied_bytes),
     )

@@ -207,7 +207,9 @@ class _PlanWriter:
             return None
         if survey.primaries and survey.nodes % survey.primaries == 0:
             return survey.nodes // survey.primaries
-        if survey.log.copies_per_byte is not None:
+        if survey.log.busy is not None:
+            return _whole(survey.log.busy.replicas)
+        if survey.log.copies_per_byte is not None:  # it includes the copies of reassignments
             return min(1 + _whole(survey.log.copies_per_byte), survey.nodes)
         return None
 
@@ -332,10 +334,14 @@ class _PlanWriter:
     def _placement(self) -> Iterator[Line]:
         if self._replicas_line:
             yield self._replicas_line
-        log = self.survey.log
-        if log.partitions and log.topics:
-            yield Line("partitions", round(log.partitions), "of all topics, without Kafka's own")
-            yield Line("topics", round(log.topics), "assumed to be equally busy")
+        if (busy := self.survey.log.busy) is not None:
+            idle_text = f"of the busy topics; {busy.idle_partitions:,} idle ones also count towards a broker's limit"
+            yield Line(
+                "partitions",
+                busy.partitions,
+                idle_text if busy.idle_partitions else "of all topics, without Kafka's own",
+            )
+            yield Line("topics", busy.topics, "assumed to be equally busy")
         if self.survey.max_data and not self.survey.evicts and self.kind.store.has_reserve:
             yield Line("max_fill", "100%", "maxmemory already excludes the reserve")
         copies = self.survey.nodes if self.kind.has_full_copies else self._measured_replicas or 1

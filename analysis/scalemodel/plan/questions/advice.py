@@ -13,7 +13,7 @@ from ..evaluation.options import Options
 from ..search.designs.search_result import keys_text
 from ..values.note import Note
 from ..values.shape import Detail, paragraph
-from ..values.text import joined
+from ..values.text import joined, money, per_year
 from ..values.tradeoffs import tradeoffs
 from .analysis import Analysis, SubjectAnalysis
 from .answer_estimates import Gist
@@ -148,8 +148,23 @@ def _other_recommendation(analysis: SubjectAnalysis, proposed_fix: Fix[Any]) -> 
     if includes_recommended:
         return ""
     if rank_of(recommended.disruption) < rank_of(proposed_fix.disruption):
-        return f"The recommended option is {recommended.label}, because that is less disruptive."
-    return f"The recommended option is {recommended.label} instead."
+        return Detail(f"The recommended option is {recommended.label}, because that is less disruptive.")
+    return ""
+
+
+def rival_clause(analysis: Analysis) -> str:
+    """Name the recommended option and both costs for a headline, if the question's own change is another one."""
+    if not isinstance(analysis, SubjectAnalysis) or analysis.proposed_fix is None or analysis.misses_only_other_targets:
+        return ""
+    recommended = analysis.ranked_fixes[0]
+    if analysis.proposed_fix_is_recommended or not recommended.change:
+        return ""
+    text = f"The recommended option is {recommended.label}"
+    if recommended.model.cost is None or analysis.proposed_fix.model.cost is None:
+        return text
+    currency = analysis.decision.words.currency
+    own_cost = money(analysis.proposed_fix.model.cost, currency)
+    return f"{text}, for {per_year(recommended.model.cost, currency)} instead of {own_cost}"
 
 
 def options_table(analysis: Analysis) -> str:

@@ -21,7 +21,7 @@ from ..values.note import Note, summary_texts, texts_of
 from ..values.shape import brief, key_findings
 from ..values.taught import Taught
 from ..values.tradeoffs import tradeoffs
-from .advice import AnswerWording, advice_text, options_table
+from .advice import AnswerWording, advice_text, options_table, rival_clause
 from .analysis import Analysis, SubjectAnalysis
 from .answer_estimates import Gist, answer_estimates
 from .figure import from_analysis
@@ -114,7 +114,7 @@ class Result(Shown, Taught):
         """
         headline = self._wording.headline(self._analysis)
         risk = self._risk_of_missed_target
-        return headline if risk is None else f"{headline}. {shortfall_clause(risk)}"
+        return ". ".join(filter(None, [headline, rival_clause(self._analysis), risk and shortfall_clause(risk)]))
 
     @property
     def reasons(self) -> tuple[str, ...]:

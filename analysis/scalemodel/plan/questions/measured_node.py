@@ -19,7 +19,7 @@ from ...errors import InputError
 from ...latency import Latency, from_percentiles
 from ...measured import Measurement
 from ...measured.load import Estimate, MeasuredLoad
-from ...measured.load_steps import load_steps
+from ...measured.load_steps import load_steps, pauses_under_load
 from ...measured.means import MAX_RANGE_RATIO
 from ...measured.runs import runs_of
 from ...units import ms
@@ -57,6 +57,9 @@ LATENCY_TOLERANCE = 0.03
 
 CAPACITY_FACTORS = np.geomspace(1, 100, 21)
 """Candidates for the capacity of an unsaturated node, as multiples of the throughput that it reached."""
+
+MAX_STEP_ERROR = 2
+"""The factor by which the plan may miss the p99 of a step without a comment."""
 
 UNKNOWN_LIMIT_CLAUSE = "the test does not show whether that is its limit"
 
@@ -146,6 +149,8 @@ class FittedNode(Shown):
         """
         if self._reached_saturation or not self._measured_percentiles:
             return self.capacity
+        if pauses_under_load(self.load):
+            return self.capacity._replace(note="the highest load of the test, under which the node kept pausing")
         reached_capacity = self.capacity.estimate.value
         ample_capacity = reached_capacity * 10 * CAPACITY_FACTORS[-1]
         unqueued_latencies = self._latencies(ample_capacity)
@@ -166,11 +171,8 @@ class FittedNode(Shown):
     def _latencies(self, capacity: float) -> list[float]:
         """Return the model's percentiles at the mean load, for a given node capacity."""
         values = {fitted_value.key: fitted_value.estimate.value for fitted_value in self._direct_values()}
-        tables = self._tables(values | {"cluster.capacity": capacity}, self._measured_percentiles)
-        tables_with_defaults = fill_in(tables)[0]
-        plan = PlanTables.model_validate(tables_with_defaults)
-        workload = plan.workload.build(plan.events)
-        state = Model(plan.design(), workload).under(workload.load.mean())
+        model = _model_of(self._tables(values | {"cluster.capacity": capacity}, self._measured_percentiles))
+        state = model.under(model.workload.load.mean())
         distributions = {"read": state.reads, "write": state.writes}
         return [
             np.inf if (latency := distributions[side]) is None else float(latency.quantile(PERCENTILES[name]))
@@ -337,12 +339,28 @@ class FittedNode(Shown):
         """Return the comment lines that open the plan file: what was measured, and what the user must still add."""
         lines = [*comment(f"from {self.load.counted}"), *(line for note in self.load.notes for line in comment(note))]
         lines += self._run_lines()
+        lines += [line for text in self._missed_steps() for line in comment(text)]
         for side, sample in self.samples.items():
             if side not in self._percentiles and (percentile_texts := measured_text(sample)):
                 lines += comment(f"too few percentiles for latency.{side}; measured: {', '.join(percentile_texts)}")
         if self.load.read_fraction is None and any(self.load.measured.labels):
             lines += comment("The labels do not show the share of reads: name those that read with --reads PATTERN.")
         return lines + comment("The load and the node count are those of the test. Replace them with your own.")
+
+    def _missed_steps(self) -> Iterator[str]:
+        """Give both p99s for each step of the test that the plan does not reproduce."""
+        for side in self._percentiles:
+            model = _model_of(
+                self._tables({value.key: value.estimate.value for value in self.known}, self._percentiles)
+            )
+            for step in load_steps(self.load, "" if self.load.read_fraction is None else side, with_pauses=True):
+                measured = plan_percentiles(step.requests).get("p99")
+                latency = getattr(model.under(step.throughput), f"{side}s")
+                planned = np.inf if latency is None else float(latency.quantile(0.99))
+                if measured and not 1 / MAX_STEP_ERROR <= planned / measured <= MAX_STEP_ERROR:
+                    outcome = f"has {format_time(planned)}" if np.isfinite(planned) else "is overloaded"
+                    fact = f"at {step.throughput:,.0f}/s, the {side} p99 was {format_time(measured)}"
+                    yield f"{fact}, but this plan {outcome}"
 
     def _run_lines(self) -> list[str]:
         """Return a comment for each run, to compare with what the tool printed."""
@@ -498,6 +516,11 @@ def percentile_range(sample: Measurement, share: float) -> tuple[float, float]:
     nearest_ranks = np.clip([rank_below - 1, rank_below, rank_below + 1, rank_below + 2], 0, last_rank)
     bounds = (sample.percentile(float(rank / last_rank)) for rank in nearest_ranks)
     return min(bounds, key=lambda ends: ends[1] - ends[0])
+
+
+def _model_of(tables: dict[str, Any]) -> Model:
+    plan = PlanTables.model_validate(fill_in(tables)[0])
+    return Model(plan.design(), plan.workload.build(plan.events))
 
 
 def confidence_interval(sample: Measurement, share: float) -> tuple[float, float]:

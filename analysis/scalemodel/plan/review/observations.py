@@ -103,7 +103,20 @@ def moved_corrections(old: Version, new: Version) -> Iterator[Problem]:
         remedy = f"Add {context_lines(context)} to [{table}]" if context else f"State the measured design in [{table}]"
         yield Problem(
             f"The correction from {listed(drifted_keys)}{component.of_name} moves by more than {MAX_DRIFT:.0%}, "
-            "because the unchanged measurement now describes the changed design.",
+            f"because the unchanged measurement now describes the changed design.{_outcome(new, table, context)}",
             (table,),
             f"{remedy}, or enter a new measurement.",
         )
+
+
+def _outcome(version: Version, table: str, context: Mapping[str, Any]) -> str:
+    """Say, after a space, how a plan does once its observation has a context. Empty if that is unknown."""
+    if not context:
+        return ""
+    try:
+        evaluation = version.with_values({f"{table}.{key}": value for key, value in context.items()}).evaluation
+    except InputError:
+        return ""
+    if evaluation.holds:
+        return " The change itself fits, and only the measured design is missing."
+    return f" With the measured design, the plan fails: {next(iter(evaluation.breaches), 'it misses a target')}."

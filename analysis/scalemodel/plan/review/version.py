@@ -80,7 +80,7 @@ class Version:
     @property
     def headroom(self) -> float:
         """The share by which the load can grow."""
-        return self.evaluation.limit.factor - 1
+        return self.evaluation.headroom
 
     @property
     def figures(self) -> dict[str, float | None]:

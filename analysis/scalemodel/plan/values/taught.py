@@ -5,20 +5,18 @@ from functools import cached_property
 from operator import attrgetter
 from typing import Any, ClassVar, TypeVar, cast
 
-from ..._sweeps.value_digest import uncached_state
+from .pickled import OfOneRelease
 
 T = TypeVar("T")
 
 
-class Taught:
+class Taught(OfOneRelease):
     """An object whose completion and API page show only the names in `_documented_names`. Its other names work as well.
 
     A subclass lists the names that it adds to those of its base, unless it sets ``inherits_names=False``.
     """
 
     _documented_names: ClassVar[tuple[str, ...]] = ()
-
-    __getstate__ = uncached_state
 
     def __init_subclass__(cls, *, inherits_names: bool = True, **options: Any) -> None:
         super().__init_subclass__(**options)

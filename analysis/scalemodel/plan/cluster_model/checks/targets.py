@@ -357,7 +357,7 @@ MEASURES: Mapping[str, Measure] = {
         of=lambda state, targets: state.stale_reads(targets.stale_after),
     ),
     "availability": Measure(
-        words="lowest availability of any key",
+        words="lowest availability of a key",
         target_template="availability per key ≥ {}",
         breach_template="the availability of some keys is below {}",
         unit="share",

@@ -8,6 +8,7 @@ from ....cache.observed_hits import ObservedHits
 from ....cluster.resources import ResourceDemand
 from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
 from ...values.catalogue import MachineType
+from ...values.pickled import OfOneRelease
 from .machine_families import architecture_of, family_of, generation_of, is_successor
 
 if TYPE_CHECKING:
@@ -95,6 +96,8 @@ class GuessedImbalance(NamedTuple):
         The placement scheme and its options. A change of these is a stated reason for another imbalance.
     factor : float
         The measured use of the busiest node, as a multiple of its use with even nodes.
+    layout : Design, optional
+        The observed brokers of a log.
     """
 
     key: str
@@ -103,6 +106,7 @@ class GuessedImbalance(NamedTuple):
     read_fraction: float
     scheme: tuple[object, ...]
     factor: float
+    layout: Any = None
 
 
 @dataclass(frozen=True)
@@ -153,7 +157,7 @@ class ObservedDesign:
 
 
 @dataclass(frozen=True)
-class Calibration:
+class Calibration(OfOneRelease):
     """The corrections from one observation. They apply to every other load, failure, size and machine.
 
     Attributes

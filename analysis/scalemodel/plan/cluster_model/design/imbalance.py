@@ -20,7 +20,6 @@ from ....cluster.shares import (
     fitted_shares,
     node_shares,
     resampled,
-    with_close_neighbour,
     with_even_leaders,
     with_fullest_share,
 )
@@ -166,14 +165,7 @@ def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...],
             shares = np.concatenate([listed_racks[rack] for rack in pool])
             ownership[nodes] = cluster.held[nodes].mean() * resampled(shares, len(nodes))
         first_rack += len(sizes)
-    cluster = _with_ownership(cluster, ownership)
-    return cluster if keeps_tokens else _with_close_neighbour(cluster)
-
-
-def _with_close_neighbour(cluster: Cluster) -> Cluster:
-    shards, nodes = cluster.shards, cluster.nodes
-    shares = with_close_neighbour(shards.members[:, : shards.copies], shards.share, nodes.zone, nodes.region)
-    return replace(cluster, shards=replace(shards, share=shares))
+    return _with_ownership(cluster, ownership)
 
 
 def _remaining_nodes(cluster: Cluster, listed_racks: list[Floats]) -> list[int]:

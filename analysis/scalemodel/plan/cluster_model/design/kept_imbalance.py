@@ -3,6 +3,8 @@
 Calibration attributes a part of each measurement to the guessed share of the busiest node. The real nodes may be even
 instead, with dearer requests. A design with a more even guess would then lose that part of the measurement, and so
 would a failure that hardly adds to the guessed busiest node.
+
+An observed log that grows gets even leaders. Its demand then carries the whole observed imbalance, also in a failure.
 """
 
 from collections.abc import Mapping
@@ -12,6 +14,7 @@ from ...._base.array_cache import array_cache
 from ....cluster import fullest
 from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand, resource_profile
+from ....stores.tables import has_kafka_placement, is_reassigned
 from .calibration import GuessedImbalance
 from .design import DEFAULT_NODE, Design
 from .failures import Lost
@@ -25,11 +28,16 @@ def guessed_imbalances(
     design: Design, key: str, demands: Mapping[str, ResourceDemand | None], read_fraction: float
 ) -> list[GuessedImbalance]:
     """Return the guessed imbalance behind a key of [observed], for each of its resources. The first was measured."""
-    factor = _guessed_factor(_layout_of(design), next(iter(demands.values())), read_fraction, None)
-    if factor < MIN_IMBALANCE:
+    layout = _layout_of(design)
+    factor = _guessed_factor(layout, next(iter(demands.values())), read_fraction, None)
+    log_layout = layout if has_kafka_placement(design.placing) else None
+    if factor < MIN_IMBALANCE and log_layout is None:
         return []
     scheme = _scheme_of(design)
-    return [GuessedImbalance(key, name, demand, read_fraction, scheme, factor) for name, demand in demands.items()]
+    return [
+        GuessedImbalance(key, name, demand, read_fraction, scheme, factor, log_layout)
+        for name, demand in demands.items()
+    ]
 
 
 def kept_imbalance(design: Design, resource: str, lost: Lost | None = None) -> float:
@@ -40,10 +48,19 @@ def kept_imbalance(design: Design, resource: str, lost: Lost | None = None) -> f
     for observed in calibration._imbalances:
         is_in_force = observed.key not in calibration.replaced_inputs and observed.scheme == _scheme_of(design)
         if observed.resource == resource and is_in_force:
+            if observed.layout is not None and is_reassigned(design.placing, design.nodes):
+                return max(observed.factor, _observed_failure_factor(observed, lost))
             layout = _layout_of(design)
             factors = (_guessed_factor(layout, observed.demand, observed.read_fraction, loss) for loss in {None, lost})
             return max(observed.factor / min(factors), 1.0)
     return 1.0
+
+
+def _observed_failure_factor(observed: GuessedImbalance, lost: Lost | None) -> float:
+    """Return how unevenly the observed brokers share the loss of a node or a zone; 1 for any other failure."""
+    if lost not in ("node", "zone"):
+        return 1.0
+    return _guessed_factor(observed.layout, observed.demand, observed.read_fraction, lost)
 
 
 def _scheme_of(design: Design) -> tuple[object, ...]:

@@ -99,6 +99,20 @@ def hedge_delay(unhedged: State, budget: float) -> float | None:
     return _rounded_up(delay) if 0 < delay < math.inf else None
 
 
+def delays_between(shortest: float, longest: float) -> list[float]:
+    """Return the delays of two significant digits in a range.
+
+    Examples
+    --------
+    >>> delays_between(0.0098, 0.011)
+    [0.0098, 0.0099, 0.01, 0.011]
+    """
+    delays = [shortest]
+    while delays[-1] < longest:
+        delays.append(_rounded_up(1.001 * delays[-1]))
+    return delays
+
+
 def _rounded_up(seconds: float) -> float:
     """Round up to two significant digits."""
     decimals = 1 - math.floor(math.log10(seconds))

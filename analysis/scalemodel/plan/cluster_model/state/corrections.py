@@ -8,6 +8,7 @@ from ....cluster import fullest
 from ....cluster.resources import ResourceDemand
 from ....errors import InputError
 from ....latency import Latency
+from ....stores.tables import has_kafka_placement
 from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance, SampledValue
 from ..design.connections import ObservedConnections
 from ..design.design import Design, Latencies
@@ -61,6 +62,8 @@ def calibrated(design: Design, calibration: Calibration) -> Design:
         design = with_observed_cpu(design)
     if calibration._has_idle_fetches and "write_p99" not in calibration.replaced_inputs:
         design = replace(design, placing=replace(design.placing, has_idle_fetches=True))
+    if has_kafka_placement(design.placing) and calibration.design.system == design.placing.system:
+        design = replace(design, placing=replace(design.placing, _observed_brokers=calibration.design.nodes))
     latency_factors = {key: calibration.factor(key) for key in LATENCY_KEYS if calibration.of(key)}
     connections = design.connections
     if (count_correction := calibration.of("connections")) is not None:

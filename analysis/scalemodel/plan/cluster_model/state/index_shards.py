@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import partial
 
 from ....cluster.striped import skips_leaders
-from ....stores.tables import has_kafka_placement
+from ....stores.tables import has_kafka_placement, is_reassigned
 from ....units import GB
 from ....workload import Workload
 from ..design.design import Design
@@ -96,7 +96,8 @@ def misfit_rule(design: Design) -> Callable[[int], bool] | None:
     if not design.placing.partitions or not has_kafka_placement(design.placing):
         return None
     leading_replicas = next(iter(design.held.values()))
-    return partial(skips_leaders, regions=len(design.sizes), racks=design.zones, replicas=leading_replicas)
+    skips = partial(skips_leaders, regions=len(design.sizes), racks=design.zones, replicas=leading_replicas)
+    return lambda brokers: skips(brokers) and not is_reassigned(design.placing, brokers)
 
 
 def exact_fits(design: Design) -> list[int]:

@@ -13,7 +13,7 @@ from ...._io.toml import toml
 from ....errors import InputError, prefixed
 from ....stores.any_store import CONTENTION_KEY
 from ....stores.spelling import squashed
-from ....stores.systems import listed_rules
+from ....stores.systems import listed_rules, store_of
 from ....units import GB
 from ...values.names import canonical_key
 from ...values.text import listed
@@ -89,7 +89,8 @@ def read_observation(
             context[key] = value if is_not_set(value) else _in_base_units(key, value)
     context |= {key: fields[name] for name, key in SHORT_CONTEXT.items() if name in fields and name != "rate"}
     missing = ({} if "rate" in fields else {"rate": None}) | _missing_context(tables, context)
-    refuse_missing(missing if fields.get("hits") is None else missing | _missing_cache_context(tables, context))
+    missing |= {} if fields.get("hits") is None else _missing_cache_context(tables, context)
+    refuse_missing(missing, _default_replicas(tables) if "replicas" in missing else None)
     observation = validated_observation(
         ObservedTable, {name: value for name, value in fields.items() if name not in percentages_of(fields)}
     )
@@ -149,15 +150,23 @@ def is_not_set(value: Any) -> bool:
     return value is None or (isinstance(value, str) and squashed(value) == squashed(NOT_SET))
 
 
-def refuse_missing(examples: Mapping[str, Any]) -> None:
+def refuse_missing(examples: Mapping[str, Any], default_replicas: int | None = None) -> None:
     """Name all keys that an observation lacks, given the value of each in the plan, or None."""
     if not examples:
         return
     keys = listed([f"observed.{name}" for name in examples])
     advice = "are missing: set the values" if len(examples) > 1 else "is missing: set the value"
-    lines = ", ".join(f"{name} = {toml(value)}" for name, value in examples.items() if value is not None)
+    texts = {name: toml(value) for name, value in examples.items() if value is not None}
+    if default_replicas not in (None, examples.get("replicas")):  # the plan may have just left its default
+        texts["replicas"] = f"{default_replicas} (the default) or {texts['replicas']} (as planned)"
+    lines = ", ".join(f"{name} = {text}" for name, text in texts.items())
     absence = f'. If the cache had no TTL then, write cache.ttl = "{NOT_SET}"' if "cache.ttl" in examples else ""
     raise InputError(f"{keys} {advice} at the time of the measurement{lines and f', such as {lines}'}{absence}")
+
+
+def _default_replicas(tables: Mapping[str, Any]) -> int | None:
+    key = SHORT_CONTEXT["replicas"]
+    return next((rule.value for rule in store_of(tables.get("system") or "custom").rules if rule.key == key), None)
 
 
 def _missing_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[str, Any]:

@@ -134,7 +134,11 @@ class BaseDescription(ABC):
     def value(self, key: str) -> Any:
         """Return the value of a key, such as ``"workload.rate"`` or ``"nodes"``; None if the plan does not set it."""
         try:
-            return _copy(_value_in(self._tables, self.full_key(key)))
+            name = self.full_key(key)
+            value = _copy(_value_in(self._tables, name))
+            if value is None and name.startswith("workload.") and (trend := self._timeline.load) is not None:
+                return figures_of(trend).get(name.removeprefix("workload."))
+            return value
         except AmbiguousKey as error:
             if key != "system":  # the full name of a key that only a cluster has
                 _check.warn(str(error))

@@ -58,6 +58,7 @@ def find_files(path: Path, parsed: dict[str, Any]) -> None:
         components = parsed.get(kind)
         for component in components.values() if isinstance(components, dict) else ():
             _resolve_key(path, component, "from")
+            _resolve_key(path, component, "machines")
     for key in ("history", "data_history", "trace"):
         _resolve_key(path, parsed.get("workload"), key)
     caches = parsed.get("caches")

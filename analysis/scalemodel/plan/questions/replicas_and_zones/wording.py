@@ -57,7 +57,7 @@ def _availability_clause(analysis: LayoutAnalysis) -> str:
 
 
 def _availability_name(analysis: LayoutAnalysis) -> str:
-    return "the availability" if _places_keys_alike(analysis) else "the lowest availability of any key"
+    return "the availability" if _places_keys_alike(analysis) else "the lowest availability of a key"
 
 
 def _places_keys_alike(analysis: LayoutAnalysis) -> bool:
@@ -77,9 +77,9 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     target = "The target" if analysis.has_target else "A typical target"
     misses_clearly = current.down >= 1.01 * allowed  # a narrower miss needs more digits to differ from the target
     digits = 3 if misses_clearly else max(availability_digits(analysis, current), 3)
-    subject = "the cluster is down for" if _places_keys_alike(analysis) else "a key is down for up to"
+    verb = "is" if _places_keys_alike(analysis) else "is up to"
     return (
-        f"Today, {subject} {yearly_downtime_text(current.down, digits)} per year. "
+        f"Today, the downtime of a key {verb} {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
     )
 

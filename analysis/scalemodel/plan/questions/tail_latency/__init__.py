@@ -1,5 +1,6 @@
 """What is the tail latency, at which load does it miss its target, and what lowers it?"""
 
+import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -93,11 +94,25 @@ class TailLatency(Result):
         table = TitledTable("No spare replica can serve a speculative read")
         if speculative_reads is not None:
             correlation = f"{format_share(self.correlation)} correlation between replicas"
-            heading = f"Speculative reads, assuming {correlation} and all nodes as loaded as the busiest"
-            table = TitledTable(
-                heading, speculative_reads.to_frame().rename(columns={"busy_percent": "node_utilisation_percent"})
-            )
+            rows = map(self._hedge_row, speculative_reads.to_frame()["one more replica"], speculative_reads.choices)
+            table = TitledTable(f"Speculative reads at peak, assuming {correlation}", pd.DataFrame(rows))
         return {"one more replica": table}
+
+    def _hedge_row(self, label: str, quantile: Any) -> dict[str, Any]:
+        """Return the cluster's figures with a hedge after a quantile of the reads."""
+        tail = self._analysis
+        assert tail.speculative is not None
+        loads = tail.speculative.extra_load
+        spends_budget = math.isclose(loads[quantile], tail.budget, rel_tol=0.02)  # its quantile is rounded
+        hedge = tail.hedge_for(tail.budget if spends_budget else loads[quantile])
+        state = tail.hedged if hedge and hedge.delay == tail.hedge_delay else tail.peak_with(hedge)
+        return {
+            "one more replica": label,
+            "delay_ms": math.inf if hedge is None else 1e3 * hedge.delay * bool(quantile),
+            "node_utilisation_percent": 100 * state.utilisation.median,
+            "p50_ms": 1e3 * percentile(state.reads, 0.5),
+            "p99_ms": 1e3 * percentile(state.reads, 0.99),
+        }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes | None":
         """Draw the latency of a read and of a page at peak, also with speculative reads if they are recommended."""

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from ...._planner.checks import holds
+from ...._planner.checks import Check, missed_checks
 from ...._planner.fix import Fix
 from ...._planner.moves import HEDGE, KeyChange
 from ...._planner.situations import Situation
@@ -27,6 +27,7 @@ from ...cluster_model.moves.hedges import (
     assumed_gain,
     can_hedge,
     clients_of,
+    delays_between,
     hedge_delay,
     hedges,
     is_forwarded,
@@ -40,7 +41,7 @@ from ...cluster_model.state.uncertain_defaults import with_speed
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import SubjectAnalysis
 from ..answer_estimates import varied_cluster
-from ..subject_search import cached_by_identity, nodes_alone
+from ..subject_search import cached_by_identity, holds_with, nodes_alone
 
 IDLE_SHARE = 1e-6
 """The share of the peak load that stands for an idle cluster, in which no request queues."""
@@ -51,12 +52,28 @@ MIN_GAIN_FOR_ADVICE = 0.03
 MAX_P99_SHARE_OVER_BUDGET = 2 / 3
 """A hedge beyond the load budget is mentioned if its p99 is at most this share of the best p99 within the budget."""
 
+MIN_BUDGET = 0.005
+"""The extra load of the latest hedge that is tried if earlier ones make the plan miss a target."""
+
+MAX_SMALL_BUDGET = 0.1
+"""With a larger budget, the earliest hedge may not be the fastest: it loads the nodes, and drains a retry budget."""
+
+COARSE_STEP = 8
+"""Every eighth delay is tried first, and then those around the best."""
+
 MAX_CURVE_UTILISATION = 0.998
 """Just below the utilisation from which a `LoadCurve` answers no request."""
 
 LATENCY_BUCKETS = 400
 NEGLIGIBLE_SHARE = 1e-6
 """The histogram of a node's latency has this many buckets, and omits this share at each end."""
+
+
+class Hedge(NamedTuple):
+    """The seconds until a speculative read, and whether the clients also get a retry budget."""
+
+    delay: float
+    adds_budget: bool
 
 
 class OverBudgetHedge(NamedTuple):
@@ -166,15 +183,16 @@ class TailAnalysis(SubjectAnalysis):
         hedge = clients_of(self.plan.design)._hedge()
         return None if hedge is None else hedge.delay
 
-    def _peak_with_hedge(self, delay: float | None, *, adds_budget: bool = False) -> State:
-        """Return the cluster at peak with a hedge after `delay` seconds, or none. `adds_budget` adds a retry budget."""
+    def peak_with(self, hedge: Hedge | None) -> State:
+        """Return the cluster at peak with a hedge, or with none."""
+        delay, adds_budget = hedge or (None, False)
         design = with_correlation(with_hedge(self.plan.design, delay, adds_budget=adds_budget), self.correlation)
         return Model(design, self.plan.workload).under(self.peak.rate)
 
     @cached_property
     def unhedged(self) -> State:
         """The cluster at peak without any hedge."""
-        return self._peak_with_hedge(None) if self.planned_hedge_delay else self.peak
+        return self.peak_with(None) if self.planned_hedge_delay else self.peak
 
     @cached_property
     def speculative(self) -> SpeculativeReads | None:
@@ -212,12 +230,57 @@ class TailAnalysis(SubjectAnalysis):
         nodes_only_fix = nodes_alone(decision)
         return fix if fix is not None and (nodes_only_fix is None or fix.nodes < nodes_only_fix.nodes) else None
 
+    def hedge_for(self, budget: float) -> Hedge | None:
+        """Return the earliest hedge that adds at most a share of load at peak. It is not checked."""
+        delay = hedge_delay(self.unhedged, budget) if self.speculative else None
+        adds_budget = needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
+        return None if delay is None else Hedge(delay, adds_budget)
+
+    def missed_with(self, hedge: Hedge) -> Check | None:
+        """Return a check that the plan meets without a hedge, but misses with it."""
+        already_missed = [(check.target, check.situation.name) for check in self.decision.missed]
+        missed = missed_checks(replace(self.decision.planned, model=self.peak_with(hedge).model))
+        return next((check for check in missed if (check.target, check.situation.name) not in already_missed), None)
+
+    def _passes(self, hedge: Hedge) -> bool:
+        if self.missed_with(hedge) is not None:
+            return False
+        looks_further = self.decision.timeline.lead_time is not None or self.plan.targets.confidence is not None
+        change = {"clients.hedge": hedge.delay, **({"clients.budget": "tokens"} if hedge.adds_budget else {})}
+        return not (looks_further and self.decision.holds) or holds_with(self.plan, change)
+
+    def _variants(self, hedge: Hedge) -> list[Hedge]:
+        """Return a hedge, and the same with a retry budget if it has none."""
+        has_budget = hedge.adds_budget or clients_of(self.plan.design).policy.budget is not None
+        return [hedge] if has_budget else [hedge, hedge._replace(adds_budget=True)]
+
+    def _checked(self, hedge: Hedge) -> Hedge | None:
+        return next(filter(self._passes, self._variants(hedge)), None)
+
+    def _fastest_passing(self, earliest: Hedge, delays: list[float]) -> Hedge | None:
+        hedges = [hedge for delay in delays for hedge in self._variants(earliest._replace(delay=delay))]
+        hedges.sort(key=lambda hedge: round(p99_of(self.peak_with(hedge), "read"), 6))
+        return next(filter(self._passes, hedges), None)
+
     @cached_property
+    def hedge(self) -> Hedge | None:
+        """The fastest hedge within the load budget that misses no further target. None if there is none."""
+        if (fix := self.proposed_fix) is not None:
+            return Hedge(clients_of(fix.model.design).policy.hedge or 0.0, "clients.budget" in fix.change)
+        earliest = self.hedge_for(self.budget)
+        if earliest is None or (self.budget <= MAX_SMALL_BUDGET and self._passes(earliest)):
+            return earliest
+        latest = max(self.hedge_for(MIN_BUDGET) or earliest, earliest)
+        if self._checked(latest) is None:
+            return None
+        delays = delays_between(earliest.delay, latest.delay)
+        best = delays.index((self._fastest_passing(earliest, delays[::COARSE_STEP]) or latest).delay)
+        return self._fastest_passing(earliest, delays[max(best - COARSE_STEP, 0) : best + COARSE_STEP])
+
+    @property
     def hedge_delay(self) -> float | None:
-        """The delay of the advised hedge: the shortest within the load budget. None if reads cannot be hedged."""
-        if self.proposed_fix is not None:
-            return clients_of(self.proposed_fix.model.design).policy.hedge
-        return hedge_delay(self.unhedged, self.budget) if self.speculative else None
+        """The delay of that hedge."""
+        return None if self.hedge is None else self.hedge.delay
 
     @property
     def hedges_every_read(self) -> bool:
@@ -226,15 +289,13 @@ class TailAnalysis(SubjectAnalysis):
 
     @property
     def needs_retry_budget(self) -> bool:
-        """Whether the advised hedge needs a retry budget, so that it cannot keep nodes overloaded after an outage."""
-        if self.proposed_fix is not None:
-            return "clients.budget" in self.proposed_fix.change
-        return needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
+        """Whether the advised hedge needs a retry budget, so that it cannot overload the nodes in a failure."""
+        return self.hedge is not None and self.hedge.adds_budget
 
     @cached_property
     def hedged(self) -> State:
         """The cluster at peak with the advised hedge."""
-        return self._peak_with_hedge(self.hedge_delay, adds_budget=self.needs_retry_budget)
+        return self.peak_with(self.hedge)
 
     @property
     def hedged_read_p99(self) -> float:
@@ -259,13 +320,7 @@ class TailAnalysis(SubjectAnalysis):
             return False
         if not (self.decision.holds and self.hedge_is_faster):
             return False
-        if self.hedged_read_p99 > (1 - MIN_GAIN_FOR_ADVICE) * p99_of(self.unhedged, "read"):
-            return False
-        cluster = self._hedged_cluster
-        load_targets = [
-            target for target in cluster.targets if target.metric.per_situation and not target.metric.yearly
-        ]
-        return holds(cluster, load_targets)
+        return self.hedged_read_p99 <= (1 - MIN_GAIN_FOR_ADVICE) * p99_of(self.unhedged, "read")
 
     @property
     def situation_without_spare(self) -> tuple[Situation, State] | None:
@@ -288,7 +343,9 @@ class TailAnalysis(SubjectAnalysis):
         if p99 > MAX_P99_SHARE_OVER_BUDGET * best_p99_within_budget:
             return None
         budget = math.ceil(round(100 * choices.extra_load[quantile], 6)) / 100
-        return OverBudgetHedge(budget, p99_of(self._peak_with_hedge(hedge_delay(self.unhedged, budget)), "read"))
+        hedge = self.hedge_for(budget)
+        hedge = hedge and self._checked(hedge)
+        return hedge and OverBudgetHedge(budget, p99_of(self.peak_with(hedge), "read"))
 
 
 def percentile(latency: Latency | None, share: float) -> float:

@@ -8,8 +8,9 @@ from ....display import format_count, format_share, format_time
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.hedges import MIN_HEDGE_DELAY, is_forwarded, never_asks_spare
 from ...cluster_model.state.state import State
+from ...cluster_model.wording.wording import ClusterWording
 from ...file.tables.observed import NOT_SET
-from ...values.shape import Detail, paragraph
+from ...values.shape import Detail, Essential, paragraph
 from ...values.text import joined, listed
 from ..advice import AnswerWording
 from ..answer_estimates import Gist
@@ -122,6 +123,13 @@ def _hedge_text(tail: TailAnalysis) -> str:
         return "Speculative reads do not apply, because a coordinator never asks a spare replica at EACH_QUORUM."
     if tail.speculative is None:
         return "Speculative reads do not apply, because no spare replica can serve a read."
+    if not tail.hedge_is_faster and (hedge := tail.hedge_for(tail.budget)) and (tail.hedge_delay != hedge.delay):
+        check = tail.missed_with(hedge)
+        breach = f": {ClusterWording(check.model).breach(check)}" if check else ""
+        if check or tail.hedge is None:
+            return Essential(
+                f"Speculative reads are not advised, because they would make the plan miss a target{breach}."
+            )
     if not tail.hedge_is_faster:
         budget_clause = f"With at most {format_share(tail.budget)} more load"
         effect = f"{budget_clause}, speculative reads lower the read p99 by less than {format_share(0.01)}."
@@ -153,6 +161,7 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
     return paragraph(
         Detail(effect),
         _settings_text(tail.plan.design, tail.hedge_delay),
+        "Limit the extra reads with a retry budget." if tail.needs_retry_budget else "",
         "" if tail.proposed_fix else Detail(_keys_text(tail)),  # a proposed fix already lists these settings
         _larger_budget_text(tail),
         "" if states_percentiles else caveat,

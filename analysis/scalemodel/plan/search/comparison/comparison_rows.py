@@ -6,9 +6,10 @@ from typing import Any
 
 from ...._io.toml import printable
 from ...._planner.situations import LEVELS
-from ....display import format_share, format_time
+from ....display import format_bytes, format_share, format_time
 from ...cluster_model.checks.targets import OVERLOADED, availability_text
 from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.bill import PART_LABELS
 from ...cluster_model.state.consistency import level_name
 from ...cluster_model.state.guarantees import FRESH, FRESH_IN_REGION, guarantees_of
@@ -87,8 +88,14 @@ def _results(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
     for side, region in dict.fromkeys(miss for option in options for miss in option.remote_misses):
         yield f"{side} p99 in {region}", [latency_text(option.p99_from(side, region)) for option in options]
     yield "headroom", [NO_SIZE_MARK if option.has_no_size else headroom_text(option.headroom) for option in options]
+    for store in _all_keys(option.stores for option in options):
+        if any(cells := [_fullest_text(option.stores.get(store)) for option in options]):
+            is_memory = all(
+                option.stores[store].design.placing.in_memory for option in options if store in option.stores
+            )
+            yield joined(store, "fullest", "memory" if is_memory else "disk"), cells
     yield "availability", [option_availability_text(option) for option in options]
-    yield "downtime per year", [downtime_text(option) for option in options]
+    yield f"{options[0].downtime_label}/year", [downtime_text(option) for option in options]
 
 
 def _guarantees(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
@@ -121,6 +128,13 @@ def _costs(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
     unpriced_texts = [unpriced_text(option.evaluation.bill.unpriced) for option in options]
     if len({text for text, option in zip(unpriced_texts, options, strict=True) if option.has_figures}) > 1:
         yield "not priced", unpriced_texts
+
+
+def _fullest_text(store: ClusterModel | None) -> str:
+    if store is None or store.design.placing.partition or not (size := store.model.largest_node):
+        return ""
+    fill = store.model.fullest_disk
+    return format_bytes(size) if fill is None else format_share(fill)
 
 
 def _sla_text(design: Design) -> str:

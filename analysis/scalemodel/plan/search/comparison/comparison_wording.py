@@ -97,7 +97,7 @@ def _design_text(option: EvaluatedOption) -> str:
             setting = own_replica_setting(design, design.replicas) if is_changed else ""
             phrases.append(joined(_replicas_text(design), owner, setting))
     if figures.downtime is not None:
-        phrases.append(f"{downtime_text(option)} of downtime per year")
+        phrases.append(f"{option.downtime_label}: {downtime_text(option)} per year")
     return f"({', '.join(phrases)})" if phrases else ""
 
 
@@ -126,7 +126,7 @@ def short_failure_text(option: EvaluatedOption) -> str:
 def failure_clause(option: EvaluatedOption) -> str:
     """Say what is the case where an option misses a target."""
     if option.failure is None:
-        return "it misses its targets"
+        return "it is too late to order" if option.decision.lead_time_breach else "too few scenarios meet the targets"
     words, check = option.failure
     if check.target == SURVIVAL_TARGET and option.figures.nodes == 1:
         return "a single node tolerates no failure"
@@ -275,7 +275,7 @@ def _layout_causes(design: Design) -> Iterator[str]:
         yield "Writes continue on one replica (placement.min_in_sync), which lowers the downtime but can lose them."
     elif replicas == 2 == needed:
         yield "Requests need both replicas, so the second one adds downtime."
-    elif replicas % 2 == 0 and needed == replicas // 2 + 1:
+    elif replicas % 2 == 0 and needed == replicas // 2 + 1 == max(design.needed("writes").values()):
         yield f"A majority of {replicas} is {needed}, which survives no more failures than {replicas - 1} replicas."
 
 
@@ -337,7 +337,7 @@ def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
     oversized_names = [f'"{option.name}"' for option in options if _is_oversized(option)]
     if oversized_names:
         yield (
-            f"Sizing keeps the machines, so {listed(oversized_names)} "
+            f"Even after sizing, {listed(oversized_names)} "
             f"{'have' if len(oversized_names) > 1 else 'has'} over "
             f"{MAX_SIZED_HEADROOM:.0%} headroom. A smaller machine may cost less: compare other values of machine."
         )

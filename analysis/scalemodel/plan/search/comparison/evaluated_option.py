@@ -204,6 +204,17 @@ class EvaluatedOption(Watched):
         hits = planned.model.hits(planned.workload.load.peak())
         return {} if hits is None else {"": hits.hit_ratio}
 
+    @property
+    def downtime_label(self) -> str:
+        """Whose downtime the figures have."""
+        return f"downtime of a {'key' if isinstance(self.evaluation.planned, ClusterModel) else 'request'}"
+
+    @property
+    def stores(self) -> Mapping[str, ClusterModel]:
+        """The stores by name. For a single cluster, the name is empty."""
+        planned = self.evaluation.planned
+        return {"": planned} if isinstance(planned, ClusterModel) else dict(planned.stores)
+
     def p99_from(self, side: str, region: str) -> float | None:
         """Return the p99 of a side at peak for the clients of a region, or None if the option has none there."""
         model = self.evaluation.planned

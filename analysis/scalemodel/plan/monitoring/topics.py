@@ -1,0 +1,65 @@
+"""The topics of a log that carry its traffic, read from Prometheus."""
+
+from typing import NamedTuple
+
+import numpy as np
+
+from ..._base.arrays import Bools, Floats
+from ...measured.prometheus_server import PrometheusServer
+from .node_queries import NodeQueries
+from .selectors import selected
+
+MAX_IDLE_RATIO = 0.1
+MAX_IDLE_SHARE = 0.05
+"""The partitions of an idle topic get less than that ratio of the usual bytes, and all such topics this share."""
+
+
+class BusyTopics(NamedTuple):
+    """The busy topics with their partitions, the mean replicas of a produced byte, and the other partitions."""
+
+    topics: int
+    partitions: int
+    replicas: float
+    idle_partitions: int
+
+
+def busy_topics(
+    server: PrometheusServer, nodes: NodeQueries, window: str, peak_time: float, now: float
+) -> BusyTopics | None:
+    """Return today's topics that were busy at the peak; None if the exporter has no series of partitions."""
+
+    def by_topic(query: str, time: float) -> dict[str, float]:
+        return {
+            series.labels.get("topic", ""): series.values[-1] for series in server.query_range(query, time, time, 1.0)
+        }
+
+    exporter = nodes.exporter
+    if not exporter.partitions:
+        return None
+    copies = nodes.groups_of(exporter.partitions, "topic", "partition", exporter.node_label)
+    copy_counts = f"count by (topic, partition) ({copies})"
+    partitions = by_topic(f"count by (topic) ({copy_counts})", now)
+    if not partitions:
+        return None
+    replicas = by_topic(f"quantile by (topic) (0.5, {copy_counts})", now)  # a partition that moves has one more
+    written = by_topic(
+        f"sum by (topic) (rate({selected(exporter.written_bytes[0], nodes.where)}[{window}]))", peak_time
+    )
+    counts = np.array(list(partitions.values()))
+    rates = np.array([written.get(topic, 0.0) for topic in partitions])
+    shares = rates / rates.sum() if rates.any() else counts / counts.sum()
+    is_idle = _is_idle(shares, counts)
+    return BusyTopics(
+        topics=int((~is_idle).sum()),
+        partitions=int(counts[~is_idle].sum()),
+        replicas=float(shares @ [replicas[topic] for topic in partitions]),
+        idle_partitions=int(counts[is_idle].sum()),
+    )
+
+
+def _is_idle(shares: Floats, partitions: Floats) -> Bools:
+    per_partition = shares / partitions
+    quietest_first = np.argsort(per_partition, kind="stable")
+    is_idle: Bools = per_partition < MAX_IDLE_RATIO * (shares @ per_partition)
+    is_idle[quietest_first] &= np.cumsum(shares[quietest_first]) <= MAX_IDLE_SHARE
+    return is_idle

@@ -1,0 +1,98 @@
+"""More brokers are never busier, and a true list of a ring's nodes has that ring's handover."""
+
+import math
+import random
+
+import numpy as np
+import pytest
+
+from scalemodel.placement import CassandraRing
+from scalemodel.plan import Model, Plan
+from scalemodel.topology import Topology
+
+
+def observed_log(brokers, partitions, topics=1, ingest=180e6, **reading):
+    """With two groups, the mean broker sends four times its share of the ingest."""
+    return Plan.of(
+        system="kafka",
+        workload={"ingest": ingest, "object_bytes": "1 kB", "groups": 2},
+        cluster={"nodes": brokers, "zones": 3, "machine": "m5.xlarge"},
+        placement={"partitions": partitions, "topics": topics},
+        observed={"rate": ingest / 1000, "nodes": brokers, "machine": "m5.xlarge"}
+        | (reading or {"network": 4 * ingest / brokers}),
+    )
+
+
+def use(plan, lost=None, resource="network out"):
+    return Model(plan.design, plan.workload).under(plan.workload.load.mean(), lost).resources[resource]
+
+
+@pytest.mark.slow(after=4)
+@pytest.mark.parametrize("seed", range(30))
+def test_added_brokers_give_between_a_perfect_rebalance_and_no_change(seed):
+    rng = random.Random(seed)
+    brokers = rng.choice([3, 6, 9, 12])
+    partitions = rng.choice([6, 12, 25, 36, 50, 72, 200])
+    plan = observed_log(brokers, partitions, rng.choice([1, 1, 5]), 60e6, cpu=0.4, network=240e6 / brokers)
+    for more in (brokers + 3, brokers + 6, brokers + 12):
+        larger = plan.replace(nodes=more)
+        assert use(larger) / use(plan) == pytest.approx(
+            math.ceil(partitions / more) / math.ceil(partitions / brokers), rel=0.01
+        )
+        for resource in ("network out", "CPU"):
+            for lost in (None, "node", "zone"):
+                assert use(larger, None, resource) <= 1.001 * use(larger, lost, resource)
+                assert use(larger, lost, resource) <= 1.001 * use(plan, lost, resource), (
+                    brokers,
+                    partitions,
+                    more,
+                    lost,
+                    resource,
+                )
+
+
+@pytest.mark.parametrize(("brokers", "fewer"), [(18, 12), (9, 6), (12, 9)])
+def test_removed_brokers_never_improve_the_balance(brokers, fewer):
+    plan = observed_log(brokers, 72)
+    assert 0.999 <= use(plan.replace(nodes=fewer)) / use(plan) * fewer / brokers <= 3
+
+
+def test_half_as_many_brokers_again_take_a_third_of_the_load():
+    plan = observed_log(12, 72)
+    assert (use(plan), use(plan.replace(nodes=18))) == pytest.approx((0.384, 0.256), rel=0.01)
+
+
+@pytest.mark.parametrize(("keys", "right"), [((9, 720), 0.65), ((24, 600, 100, 480e6), 0.68)])
+def test_a_lost_broker_hands_its_partitions_to_many_others(keys, right):
+    """The right figures are the medians of even leaders with random successors."""
+    assert use(observed_log(*keys), "node") == pytest.approx(right, rel=0.06)
+
+
+def test_one_broker_matters_less_in_a_larger_cluster():
+    ratios = [use(plan, "node") / use(plan) for plan in (observed_log(brokers, 1440) for brokers in (3, 9, 36))]
+    assert ratios == sorted(ratios, reverse=True)
+    assert 1 + 1 / 24 <= ratios[-1] < 1.3
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("tokens", "allocation"), [(16, "replicas"), (256, "random")])
+@pytest.mark.parametrize("nodes", [6, 12, 30])
+def test_a_list_of_nodes_has_the_handover_of_its_ring(tmp_path, nodes, tokens, allocation):
+    """The other two replicas of a key each serve all of its quorum reads, instead of two thirds."""
+    topology = Topology.grid(nodes, zones=list("abc"))
+    ring = CassandraRing(topology, num_tokens=tokens, allocation=allocation, spread="zone", seed=nodes)
+    holds_key = (ring.replicas(np.arange(100_000), 3, "zone")[:, :, None] == np.arange(nodes)).any(axis=1) * 1.0
+    shared = holds_key.T @ holds_key / len(holds_key)
+    owned = shared.diagonal().copy()
+    np.fill_diagonal(shared, 0)
+    lines = ["Datacenter: dc1", "--  Address  Load  Tokens  Owns (effective)  Host ID  Rack"]
+    for node, rack in enumerate(topology.places["zone"]):
+        lines.append(
+            f"UN  10.0.0.{node + 1}  1 GiB  {tokens}  {owned[node]:.1%}  {node:08}-0000-0000-0000-{0:012}  {rack}"
+        )
+    (tmp_path / "status.txt").write_text("\n".join(lines), encoding="utf-8")
+    cluster = {"from": str(tmp_path / "status.txt"), "capacity": 5000}
+    plan = Plan.of(system="cassandra", workload={"rate": 1000, "read_fraction": 1}, cluster=cluster)
+    assert use(plan, "node", "CPU") / use(plan, None, "CPU") == pytest.approx(
+        (owned + shared / 2).max() / owned.max(), rel=0.06
+    )
