@@ -26,6 +26,15 @@ It observes the hit ratio with 24 MB, and predicts it (in parentheses) for other
 
 {table}"""
 
+ADVISED_CACHES = """\
+## The advised memory of a cache
+
+`./dev measure advised_caches` takes a size from `ask cache-size`, gives that memory to Redis 7.0 and memcached 1.6, and
+counts the hits of independent Zipf reads, in one run. Keys have 30 to 45 B and a TTL. None of these workloads chose
+[the rule for a server's memory](../methods/cache.md#a-servers-memory). Cells have the promise in parentheses.
+
+{table}"""
+
 CAPACITY = """\
 ## Benchmarks and load tests
 
@@ -46,12 +55,19 @@ carries the predicted rate (`tests/cli/test_real_connections.py`)."""
 def sections(results: Path) -> list[str]:
     """Return the sections on standbys, resized caches and fitted capacities."""
     table = read_predicted(results).measured
-    standbys, caches, capacities = (
-        table[table["experiment"] == name] for name in ("synchronous_standby", "resized_cache", "node_capacity")
+    names = "synchronous_standby", "resized_cache", "advised_caches", "node_capacity"
+    standbys, caches, advice, capacities = (table[table["experiment"] == name] for name in names)
+    advice = advice.assign(
+        quantity=advice["quantity"].str.replace(r"^(\w+), (.*): ", r"\2: \1: ", regex=True),
+        digits=(advice["unit"] == "%").astype(int),
+        unit=advice["unit"].replace("B", " B"),
     )
     return [
         STANDBYS.format(table=_cases_table(standbys, "commit", "{measured:.1f} ms ({predicted:.1f})")),
         RESIZED_CACHE.format(table=_cases_table(caches, "trace", "{measured:.1f}% ({predicted:.1f}%)")),
+        ADVISED_CACHES.format(
+            table=_cases_table(advice, "values", "{measured:,.{digits}f}{unit} ({predicted:,.{digits}f})")
+        ),
         CAPACITY.format(table=_cases_table(capacities, "prediction", "{difference:+.0%}")),
     ]
 

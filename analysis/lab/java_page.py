@@ -40,7 +40,14 @@ bursts of 600 requests, and are compared within one window. Requests that trickl
 {failures}
 
 Five replicas were not used to tune the model. Their healthy nodes served quorum reads unevenly, so a failure
-added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s."""
+added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s.
+
+On five nodes with flushes and compaction running, a write of 1 kB took the following CPU time. The model agrees from
+three replicas to five. **From one replica to three, it is far too hopeful.** The nodes ran without the optimising
+compiler, on a busy machine. In [Microsoft's test](defaults.md#replicas-and-consistency-levels), the highest rates imply
+0.60 and 1.70, so the model is 15% too hopeful there for five replicas.
+
+{write_costs}"""
 
 KAFKA = """\
 ## Kafka
@@ -77,6 +84,7 @@ def sections(results: Path) -> list[str]:
             speculation=_speculation_table(cassandra),
             ring=_figures_table(pd.concat([ring, stale_reads])),
             failures=_work_table(cassandra),
+            write_costs=_figures_table(cassandra[cassandra["experiment"] == "cassandra_replicas"]),
             replay=_cell(cassandra, cassandra_model.HINT_REPLAY),
         ),
         KAFKA.format(

@@ -91,7 +91,7 @@ def section(results: Path = RESULTS) -> str:
             *_system([row for row in rows if row["store"] == "A small system"], numbers),
             "",
             "Large differences occur in failover times, which are random and have few samples, and in",
-            "latencies that include disk writes. The model of LFU is optimistic, because Redis forgets the counts of",
+            "latencies that include disk writes. `che` overrates LFU, because Redis forgets the counts of",
             "evicted keys. NATS JetStream forwards a read to any replica, while the model assumes the nearest one.",
             "The `remark` column in `data/measured/` explains each difference.",
         ]

@@ -78,6 +78,13 @@ def chart(
             getattr(ax, f"{axis_name}axis").set_major_formatter(lambda share, _: f"{100 * share:g}%")
         line_labels = _label_lines(ax)
         _fit_to_figure(ax, heading, _add_legend(ax), line_labels)
+    _show_now(figure)
+
+
+def _show_now(figure: "Figure") -> None:
+    """Show a figure in a notebook, which would otherwise show it after the result of its cell."""
+    from matplotlib import pyplot as plt
+
     if _in_notebook():
         _display(figure)
         plt.close(figure)
@@ -154,6 +161,8 @@ def _label_lines(ax: Axes) -> list["Text"]:
         for key in keys
         if (curve := curves.get(to_hex(key.get_color())))
     }
+    if min(ends.values(), default=0.0) < 0:  # a curve leaves through the bottom, so only a legend can name it
+        return []
     labels = []
     height = -_LABEL_SPACING
     for rank, key in enumerate(sorted(ends, key=ends.__getitem__), 1):

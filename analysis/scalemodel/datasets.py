@@ -108,6 +108,24 @@ def catalogue() -> "pd.DataFrame":
     return pd.DataFrame([asdict(row) for row in _registry().values()])[columns]
 
 
+def advised_caches() -> "pd.DataFrame":
+    """Return this project's measurements of Redis and memcached with the advised memory, which ship with the package.
+
+    Returns
+    -------
+    DataFrame
+        A row for each `server` and size of the `values`, with the `promised` and the `measured` hit ratio.
+
+    Examples
+    --------
+    >>> advised_caches()["server"].unique().tolist()
+    ['Redis', 'memcached']
+    """
+    rows = pd.read_csv(shipped("data/measured") / "advised_caches.csv")
+    cases = rows["quantity"].str.extract(r"(?P<server>\w+), (?P<values>.+): hit ratio").dropna()
+    return cases.assign(promised=rows["predicted"] / 100, measured=rows["measured"] / 100).reset_index(drop=True)
+
+
 def cassandra_levels() -> "pd.DataFrame":
     """Return this project's measurements of consistency levels on a real Cassandra, which ship with the package.
 

@@ -18,7 +18,7 @@ from .._base.arrays import Floats
 from .._base.lazy import Axes, pd
 from .._base.special import root
 from ..display import Shown, axes, format_count, format_share
-from ..errors import InputError
+from ..errors import InputError, InputTypeError
 from ..units import MiB
 from ..workload import ConstantSize, ObjectSize, Popularity
 from ..workload.popularity import PopularityLike, as_popularity
@@ -170,6 +170,8 @@ def che(
             f"no analytical model for policy {policy!r} (supported: "
             f"{', '.join(MODELLED_POLICIES)}){_check.nearest(policy, MODELLED_POLICIES)}"
         )
+    if _check.is_column(size):
+        raise InputTypeError("size must be one number: for several sizes, call che_curve(popularity, sizes=sizes)")
     size = _check.positive(size, "the cache size")
     q = _check.share(q, "q")
     if not q > 0:

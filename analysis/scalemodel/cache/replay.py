@@ -13,7 +13,7 @@ from .._base import check as _check
 from .._base.arrays import Ints
 from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_bytes, format_count, format_share
-from ..errors import InputError
+from ..errors import InputError, InputTypeError
 from ..sweep import sweep as sweep_grid
 from ..workload import Trace
 from ..workload.fills import warn_of_fills
@@ -308,6 +308,12 @@ def smallest_object(trace: Trace, by: By) -> int:
 def checked_size(trace: Trace, policy: Policy, options: Mapping[str, float], size: Any, by: Any) -> int:
     """Validate and return a cache size. Every part of the policy must have room for an object."""
     _check.one_of(by, "by", get_args(By))
+    if _check.is_column(size):
+        raise InputTypeError("size must be one number: for several sizes, call cache.sweep(trace, [policy], sizes)")
+    if isinstance(size, str):
+        raise InputTypeError(
+            f'size must be an integer (got {_check.quoted(size)}): for 1 MB, pass 1_000_000, by="bytes"'
+        )
     capacity = _check.whole(size, f"the cache size in {by}", 1, MAX_CACHE_SIZE)
     if by == "bytes" and trace.sizes is None:
         raise InputError("by='bytes' needs a trace with object sizes; add sizes, or use by='objects'")

@@ -1,6 +1,7 @@
 """Latencies from measurements: samples, histograms and published percentiles."""
 
 import math
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
@@ -386,7 +387,28 @@ class Interpolated(Latency):
         return float(self.times[len(self.times) // 2])
 
 
-def from_percentiles(percentiles: Mapping[float, Any] | ArrayData) -> Interpolated:
+def _share_of(percentile: Any) -> float:
+    if not isinstance(percentile, str):
+        return _check.number(percentile, "a percentile", -math.inf)
+    digits = re.fullmatch(r"p(?!100$)(\d\d)[._]?(\d*)", percentile.strip().lower())
+    if digits is None:
+        raise InputTypeError(
+            _check.must_be("a percentile", 'a number such as 0.99, or a name such as "p99"', percentile)
+        )
+    return float(f"0.{digits[1]}{digits[2]}")
+
+
+def _seconds_of(time: Any) -> float:
+    if isinstance(time, str):
+        from .._tables.column_units import LATENCY_UNITS  # imported on use: most times are numbers
+
+        parts = re.fullmatch(r"(\d+(?:\.\d*)?|\.\d+)(\D+)", time.strip().lower())
+        if parts is not None and (unit := LATENCY_UNITS.get(parts[2].strip())):
+            return float(parts[1]) * unit
+    return _check.duration(time, "the time of a percentile", ' of seconds, or a text such as "1.5 ms"')
+
+
+def from_percentiles(percentiles: Mapping[Any, Any] | ArrayData) -> Interpolated:
     """Return a latency that has exactly the given percentiles, such as those on a dashboard.
 
     The distribution is log-normal between neighbouring percentiles and beyond the outermost ones. With two percentiles
@@ -396,7 +418,8 @@ def from_percentiles(percentiles: Mapping[float, Any] | ArrayData) -> Interpolat
     Parameters
     ----------
     percentiles : mapping of float to float, or Series
-        Maps a probability, such as 0.99, to seconds or a duration; two or more entries, in any order.
+        Maps a probability, such as 0.99, to seconds or a duration; two or more entries, in any order. The form of a
+        plan works too: ``{"p50": "1 ms", "p999": "40 ms"}``.
 
     Raises
     ------
@@ -417,8 +440,8 @@ def from_percentiles(percentiles: Mapping[float, Any] | ArrayData) -> Interpolat
         )
     if len(percentiles) < 2:
         raise InputError("at least two percentiles are needed, such as {0.5: 2 * ms, 0.99: 20 * ms}")
-    shares = [_check.number(p, "a percentile", -math.inf) for p in percentiles]
-    times = [_check.duration(t, "the time of a percentile") for t in percentiles.values()]
+    shares = [_share_of(percentile) for percentile in percentiles]
+    times = [_seconds_of(time) for time in percentiles.values()]
     order = np.argsort(shares, kind="stable")
     return Interpolated(np.array(shares)[order], np.array(times)[order])
 
@@ -483,6 +506,8 @@ def latency_of(value: Any, name: str) -> Latency:
         return value
     if isinstance(value, Mapping):
         return from_percentiles(value)
+    if hasattr(value, "rvs"):
+        raise InputTypeError(f"{name} is a SciPy distribution: pass latency.Empirical(x.rvs(1_000_000)), in seconds")
     if not is_measured(value):
         allowed = "a latency, such as Exponential(5 * ms) or a column of durations"
         raise InputTypeError(_check.must_be(name, allowed, value))
@@ -576,7 +601,8 @@ def warn_about_unit(column: Any) -> None:
     """Warn if numbers that are read as seconds have another unit in their name, and are too large to be converted."""
     has_small_unit = (_named_unit(column) or 1.0) < 1
     if has_small_unit and (_check.floats(column, "times") >= MAX_PLAIN_SECONDS).sum() > len(column) / 2:
-        _check.warn(f'{column.name!r} is read as seconds: state another unit with pd.to_timedelta(x, unit="ms")')
+        unit = {1e-9: "ns", 1e-6: "us"}.get(_named_unit(column) or 0.0, "ms")
+        _check.warn(f'{column.name!r} is read as seconds: pass pd.to_timedelta(frame[{column.name!r}], unit="{unit}")')
 
 
 def latencies(parts: Any, expression: str) -> tuple[Latency, ...]:

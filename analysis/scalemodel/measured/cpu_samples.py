@@ -109,20 +109,22 @@ def read_cpu_table(files: Sequence[File], sources: Sources) -> Floats:
 
     Each file gets a note on the columns and their units.
     """
+    requested_names = sources[: len(_COLUMN_WORDS)]  # of the columns for the CPU, the reads and the writes
     blocks: list[Floats] = [np.empty((3, 0))]
     for file in files:
         with prefixed(f"{file.path}: "):
-            table = file.table([*_EXPECTED_NAMES, *filter(None, sources[:3])])
+            table = file.table([*_EXPECTED_NAMES, *filter(None, requested_names)])
             cpu_column, *rate_columns = (
                 _column_for_role(table, role, requested_name)
-                for role, requested_name in zip(_COLUMN_WORDS, sources[:3], strict=True)
+                for role, requested_name in zip(_COLUMN_WORDS, requested_names, strict=True)
             )
             if cpu_column is None or not any(rate_columns):
                 raise InputError(
                     f"cannot find CPU usage and request rates among the columns {_check.quoted(list(table.names))}: "
                     "name them with --cpu, --read-rate and --write-rate"
                 )
-            blocks.append(_read_columns(file, table, cpu_column, rate_columns, sources, sum(map(np.size, blocks)) // 3))
+            rows_read = sum(block.shape[1] for block in blocks)
+            blocks.append(_read_columns(file, table, cpu_column, rate_columns, sources, rows_read))
     return np.concatenate(blocks, axis=1)
 
 

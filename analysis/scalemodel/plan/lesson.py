@@ -75,12 +75,16 @@ class Lesson:
         return Answer(f"*Example, not your plan.* {text}" if self.is_example else text)
 
     def plot(self, part: str = "") -> None:
-        """Draw the answer or one of its parts. The title says so if the plan is an example."""
+        """Draw the answer or one of its parts at once. The title says so if the plan is an example."""
         source: Any = self.answer.part(part) if part else self.answer
         ax = source.plot()
         if ax is not None and self.is_example:
             title = " ".join(ax.get_title().split())
             ax.set_title(f"Example: {title}")
+        if ax is not None:
+            from ..charts import _show_now  # imported late, because it is slow to load
+
+            _show_now(ax.figure.figure)
 
     @property
     def _notice(self) -> Answer:

@@ -237,10 +237,11 @@ class ResponseTimes:
         downstream = downstream.with_probability(miss_ratio(part, part.name in self.cold))
         if part.name == self._instant:
             return downstream
-        waits = self._thread_wait(part) * self.wait(part)
-        if not waits.any():
+        wait_transform = self._thread_wait(part) * self.wait(part)  # a product of transforms adds the two waits
+        is_overloaded = not wait_transform.any()  # no wait ever ends
+        if is_overloaded:
             return OVERLOADED
-        return downstream.delayed_by(waits * discretize(latency or part.latency, self.width).transform)
+        return downstream.delayed_by(wait_transform * discretize(latency or part.latency, self.width).transform)
 
     def downstream(self, part: Part) -> Outcome:
         """Return the outcome of the calls that a component makes for every request."""

@@ -1,6 +1,13 @@
 """Which columns of a log hold the arrival of its requests.
 
 Names alone do not decide. `time` can be a response time or a time of day, and `created_at` can belong to the object.
+The times are the first of these that the first rows show:
+
+1. Full dates or Unix times in a column such as `timestamp` or `time`.
+2. A `date` with a time of day, or a clock that counts from any start.
+3. Dates under another name, such as `created_at`, unless each key has only one.
+4. A `date` alone.
+5. Unordered numbers in `time`. If they look like response times, the log keeps its order, with a warning.
 """
 
 import re

@@ -18,7 +18,6 @@ CONTENTS = ("methods.md", "accuracy.md", "stores.md", "api.md", "upgrading.md", 
 
 OUTSIDE_DOCS = (
     "CONTRIBUTING.md",
-    "OLDER_RELEASES.md",
     "data/ATTRIBUTION.md",
     "analysis/README.md",
     "analysis/benchmarks/README.md",

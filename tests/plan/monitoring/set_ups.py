@@ -186,6 +186,21 @@ def datacenters(recording):
             recording.counter("org_apache_cassandra_metrics_client_request_latency_count", rate, request_type=side)
 
 
+def topics(recording):
+    """One topic of four partitions has all the traffic, beside some idle ones or a reassignment's copies."""
+    prefix = "kafka_server_brokertopicmetrics"
+    for case, idle_topics, copied_bytes in (("idle-topics", 5, 2e5), ("reassignment", 0, 2.4e5)):
+        for broker in range(4):
+            node(recording, case, f"{case}-{broker}:9404")
+            recording.gauge("kafka_server_replicamanager_leadercount", 1 + idle_topics)
+            for name, rate in {"messagesin": 100, "bytesin": 1e5, "bytesout": 1e5}.items():
+                recording.counter(f"{prefix}_{name}_total", rate, topic="clicks")
+            recording.counter(f"{prefix}_replicationbytesout_total", copied_bytes)
+            for topic in ("clicks", *(f"idle-{number}" for number in range(idle_topics))):
+                for copy in range(3):
+                    recording.gauge("kafka_log_log_size", 1e9, topic=topic, partition=(broker + copy) % 4)
+
+
 def record_set_ups(recording):
     for record in (
         memory_limits,
@@ -196,5 +211,6 @@ def record_set_ups(recording):
         several_clusters,
         former_jobs,
         datacenters,
+        topics,
     ):
         record(recording)

@@ -359,6 +359,14 @@ def test_the_selector_stays_text(prometheus, tmp_path):
     subprocess.run([find("promtool"), "check", "rules", tmp_path / "rules.yml"], check=True, capture_output=True)
 
 
+@pytest.mark.parametrize("case", ["idle-topics", "reassignment"])
+def test_idle_topics_and_past_copies_do_not_change_the_placement(prometheus, tmp_path, case):
+    result = init(prometheus, tmp_path, "kafka", f'instance=~"{case}.*"')
+    assert result.exit_code == 0, result.output
+    plan = tomllib.loads((tmp_path / "db.toml").read_text(encoding="utf-8"))
+    assert plan["placement"] == {"replicas": 3, "partitions": 4, "topics": 1}
+
+
 def test_init_reads_the_scrapes_of_real_brokers(prometheus, tmp_path):
     plan = first_plan(prometheus, tmp_path, "kafka", 'job="real-kafka"')
     assert plan["placement"] == {"replicas": 3, "partitions": 8, "topics": 2}

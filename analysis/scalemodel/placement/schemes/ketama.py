@@ -34,7 +34,8 @@ class Ketama(PointRing):
     A key belongs to the first point at or after its hash. The default port ``:11211`` is removed from names. If two
     points are equal, the node listed first owns the keys. In ``"weighted"`` mode, a node's points depend on the total
     weight, so adding or removing a node also moves keys between the others. A node with less than 1/40 of the average
-    weight has no points and gets no keys.
+    weight has no points and gets no keys. libketama and uhashring keep ``:11211`` in a name, so they place most keys
+    differently on that port.
 
     Integer keys are hashed as 8 bytes, but a memcached client sends text. To match a client, convert integers to text,
     including those that `Trace.read` returns for a column of numbers.

@@ -32,7 +32,7 @@ class Maglev(SlotTable):
 
     With equal weights, slot counts differ by at most one. When a node is removed, a few slots also move between the
     surviving nodes, and fewer with a larger table. The table depends on the order of the nodes, so every load balancer
-    must use the same order.
+    must use the same order. Envoy has sorted its hosts since 2023, which ``sorted(nodes)`` matches.
 
     Parameters
     ----------

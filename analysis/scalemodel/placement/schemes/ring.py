@@ -97,7 +97,8 @@ class HashRing(PointRing):
     The points are the XXH64 hashes of ``"name_0"``, ``"name_1"``, …. Keys are also hashed with XXH64, and both use
     `seed`. This matches Envoy's ring hash load balancer when all hosts have the same number of points. A node of weight
     w has ``round(vnodes * w)`` points (at least one), regardless of the other weights, so adding or removing a node
-    moves no keys between the others.
+    moves no keys between the others. By default, Envoy instead gives each of n equal hosts ``ceil(1024 / n)`` points.
+    To follow its resize, build a new ring with that many `vnodes`, which also moves keys between the other hosts.
 
     Parameters
     ----------

@@ -248,24 +248,29 @@ def is_burstable(part: Part) -> bool:
     return isinstance(part.rules, StoreRules) and part.rules.design.node.sustained_vcpu is not None
 
 
+def _rules_of(store: Part) -> StoreRules:
+    assert isinstance(store.rules, StoreRules)
+    return store.rules
+
+
 def with_peak(part: Part, peak: float) -> Part:
     """Return a store whose load has the daily peak of its system, even if the store has a plan of its own."""
-    assert isinstance(part.rules, StoreRules)
-    return with_workload(part, rate=load_shape(part.rules.workload.load.mean(), peak))
+    rules = _rules_of(part)
+    return with_workload(part, rate=load_shape(rules.workload.load.mean(), peak))
 
 
 def with_workload(part: Part, **fields: Any) -> Part:
     """Return a store with some fields of its workload changed."""
-    assert isinstance(part.rules, StoreRules)
-    return replace(part, rules=replace(part.rules, workload=replace(part.rules.workload, **fields)))
+    rules = _rules_of(part)
+    return replace(part, rules=replace(rules, workload=replace(rules.workload, **fields)))
 
 
 def with_design(part: Part, design: Design) -> Part:
     """Return a store with another design."""
-    assert isinstance(part.rules, StoreRules)
-    spreads_to = part.rules.spreads_to if design.zones == part.rules.design.zones else 0
+    rules = _rules_of(part)
+    spreads_to = rules.spreads_to if design.zones == rules.design.zones else 0
     return replace(
-        part, nodes=design.nodes, zones=design.zones, rules=replace(part.rules, design=design, spreads_to=spreads_to)
+        part, nodes=design.nodes, zones=design.zones, rules=replace(rules, design=design, spreads_to=spreads_to)
     )
 
 
@@ -289,8 +294,7 @@ def with_earlier_shards(part: Part, earlier_part: Part | None) -> Part:
 
 def store_cluster(system: System, name: str) -> MeasuredCluster:
     """Return a store as a cluster of its own, with the load and the targets that it has in a system."""
-    rules = system.parts[name].rules
-    assert isinstance(rules, StoreRules)
+    rules = _rules_of(system.parts[name])
     mean_load = loads_of(system, [name]).get(name, IDLE_LOAD)
     load = load_shape(mean_load["rate"], system.peak)
     workload = replace(

@@ -14,7 +14,7 @@ VALUE_BACKGROUND = {"facecolor": "white", "edgecolor": "none", "pad": 0.4}
 """Background of a value, so that the line of the limit does not cross it."""
 
 NEAR_LIMIT_LENGTH = 0.8
-"""The value of a longer bar is written beyond the line of the limit, which would otherwise cross it."""
+"""The value of a longer bar is written inside it, because the line of the limit would cross it."""
 
 VALUE_COLOUR = "#333333"
 """Values would be hard to read in the colours of the bars."""
@@ -45,8 +45,12 @@ def overview(title: str, rows: Sequence[Sequence[TableEntry]], ax: "Axes | None"
             colour = {table.MET_MARK: MET_COLOUR, table.MISSED_MARK: MISSED_COLOUR}.get(mark, UNMARKED_COLOUR)
             ax.barh(y, length, height=0.72, color=colour, alpha=1.0 if mark else 0.4)
             label = f"{text} ▸" if used_share > MAX_BAR_LENGTH else text
-            label_x = 1.0 if NEAR_LIMIT_LENGTH < length < 1 else length
-            ax.text(label_x + 0.015, y, label, va="center", fontsize=9, color=VALUE_COLOUR, bbox=VALUE_BACKGROUND)
+            if NEAR_LIMIT_LENGTH < length <= 1:
+                ax.text(
+                    length - 0.015, y, label, va="center", ha="right", fontsize=9, color="white" if mark else "black"
+                )
+            else:
+                ax.text(length + 0.015, y, label, va="center", fontsize=9, color=VALUE_COLOUR, bbox=VALUE_BACKGROUND)
             ax.text(-0.012, y, _short_label(situation), va="center", ha="right", fontsize=9)
             y += 1
         y += 0.35

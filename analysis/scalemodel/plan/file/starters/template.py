@@ -7,23 +7,29 @@ system = "cassandra"        # or redis, etcd, postgresql, kafka, ...
 
 [workload]
 rate = 40_000               # mean requests per second
-peak = 2.2                  # peak rate, as a multiple of the mean
-read_fraction = 0.7
-objects = 400_000_000
-alpha = 0.99                # Zipf exponent of key popularity; 0 is uniform
+peak = 2                    # daily peak, as a multiple of the mean
+read_fraction = "70%"
+objects = 2_000_000_000
+object_bytes = "1 kB"
+alpha = 0.5                 # Zipf exponent of key popularity; 0 is uniform
+growth = "30%"              # per year
 
 [cluster]
-nodes = 36
+nodes = 12
 zones = 3
-capacity = 15_000           # replica reads and writes per second, per node
+machine = "i4i.2xlarge"
+
+# [observed]                # one reading of your dashboard, at the peak
+# rate = 80_000
+# nodes = 12
+# machine = "i4i.2xlarge"
+# cpu = "45%"
+# read_p99 = "9 ms"
 
 [targets]
 read_p99 = "20 ms"
 utilisation = "70%"         # of the busiest node
 tolerate = "zone"           # meet the targets at peak with one zone down
-
-[events]
-"Black Friday" = 3.0        # load, as a multiple of the mean
 """
 
 

@@ -35,12 +35,14 @@ from ...values.text import joined, listed
 from .alternatives import ComparedOption, check_count, options_of_plans, with_alternatives, with_varied_values
 from .comparison_chart import comparison_chart
 from .comparison_frame import frame_of, guarantee_values, size_and_downtime
-from .comparison_rows import REGION_LABELS, has_regions, rows_of
+from .comparison_rows import DOWNTIME_LABEL, REGION_LABELS, has_regions, rows_of
 from .comparison_wording import (
     cause_notes,
     costs_the_same,
+    downtime_notes,
     failure_details,
     failure_text,
+    lost_write_notes,
     notes_on_terms,
     offer_texts,
     ranking_caveat,
@@ -95,6 +97,7 @@ class Comparison(Shown, Taught):
         "title",
         "decision",
         "reasons",
+        "caveats",
         "best",
         "options",
         "checks",
@@ -218,6 +221,11 @@ class Comparison(Shown, Taught):
         """The option to choose, followed by the `reasons`."""
         return joined(f"{self.title}.", *self.reasons)
 
+    @property
+    def caveats(self) -> tuple[str, ...]:
+        """Whether the best option can lose writes in a failure that it survives, and the assumed downtimes."""
+        return *lost_write_notes(self._passing[:1]), *downtime_notes(self._records)
+
     @cached_property
     def notes(self) -> tuple[str, ...]:
         """The combinations that are left out, the defaults that the figures depend on, and how to read the table."""
@@ -269,6 +277,8 @@ class Comparison(Shown, Taught):
         """The table without what goes without saying: a row a second time, and the loss of the only region."""
         hidden_labels = ["cluster.nodes", *(() if has_regions(self._records) else REGION_LABELS)]
         rows = rows_of(self._distinct, self._first_inputs) if self._repeat_notes else self._rows
+        downtime = TableEntry(f"{self._records[0].downtime_label}/year")  # `in_words` keeps its label for programs
+        rows = [[downtime, *row[1:]] if row[0].text == DOWNTIME_LABEL else row for row in rows]
         return [row for i, row in enumerate(rows) if row[0].text not in hidden_labels and row not in rows[:i]]
 
     @cached_property

@@ -64,7 +64,9 @@ def comparison_chart(
     """Draw the figures that differ, and return the first axes. Given axes get the one with most distinct values."""
     styles = [_style_of(option, can_lose_writes=option in weaker, is_best=option.name == best) for option in options]
     expense = _expense(options)
-    downtime = PlottedFigure("downtime per year", [option.figures.downtime for option in options], format_time)
+    downtime = PlottedFigure(
+        f"{options[0].downtime_label} per year", [option.figures.downtime for option in options], format_time
+    )
     has_all_points = None not in expense.values and all(downtime.values) and len(options) <= len(MARKERS)
     if has_all_points and expense.differs and downtime.differs:
         subject = "size against downtime" if expense.label == "nodes" else "cost against downtime"
@@ -156,7 +158,7 @@ def _scatter(
             allowed_minutes = (1 - target) * years / 60
             ax.axhline(allowed_minutes, color="black", linestyle=":", linewidth=1.2)
             ax.text(0.01, allowed_minutes, "target", va="bottom", transform=ax.get_yaxis_transform())
-        ax.set(xlabel=expense.label, ylabel="downtime per year (minutes)", yscale="log")
+        ax.set(xlabel=expense.label, ylabel=f"{downtime.label} (min)", yscale="log")
         ax.margins(0.12)
         low, high = ax.get_ylim()
         ax.set_ylim(10.0 ** math.floor(math.log10(low)), 10.0 ** math.ceil(math.log10(high)))

@@ -26,6 +26,7 @@ from .evaluated_option import EvaluatedOption
 NO_SIZE_MARK = "–"
 """The figures of an option for which no size carries the load."""
 
+DOWNTIME_LABEL = "downtime per year"
 REGION_LABELS = ("region fails: data lost", "region fails: recovery")
 
 LabelledCells = tuple[str, list[str]]
@@ -95,7 +96,7 @@ def _results(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
             )
             yield joined(store, "fullest", "memory" if is_memory else "disk"), cells
     yield "availability", [option_availability_text(option) for option in options]
-    yield f"{options[0].downtime_label}/year", [downtime_text(option) for option in options]
+    yield DOWNTIME_LABEL, [downtime_text(option) for option in options]
 
 
 def _guarantees(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:

@@ -295,8 +295,15 @@ def sizing_text(moves: Sequence[str]) -> str:
     return f"The sizing could change these settings of each option: {listed(moves)}." if moves else ""
 
 
-def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
-    """Say on which terms the options are compared, and where these are unequal."""
+def lost_write_notes(options: Sequence[EvaluatedOption]) -> Iterator[str]:
+    """Name the failure that a cluster survives, but in which it can lose writes."""
+    for guarantees in filter(None, (option.guarantees.get("") for option in options)):
+        if (level := guarantees.writes_lost_with) and guarantees.survived[level]:
+            yield f"The failure of a {level} can lose the latest writes."
+
+
+def downtime_notes(options: Sequence[EvaluatedOption]) -> Iterator[str]:
+    """State the downtimes that the availability assumes."""
     downtimes = list(map(_downtimes, options))
     share_texts = []
     for level in LEVELS:
@@ -307,6 +314,11 @@ def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
         yield f"Availability assumes a downtime of {listed(share_texts)} (risks.down)."
     if has_regions(options) and not all(down.get("region") for down in downtimes):
         yield "Without risks.down.region, regions are assumed never to fail."
+
+
+def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
+    """Say on which terms the options are compared, and where these are unequal."""
+    yield from downtime_notes(options)
     stores = [design for option in options for design in option.figures.stores.values()]
     clusters = [design for option in options if (design := option.figures.stores.get("")) and design.in_groups]
     has_same_nodes = len({design.nodes for design in clusters}) == 1
