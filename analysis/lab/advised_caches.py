@@ -1,5 +1,6 @@
 """The hits of Redis and memcached with the memory that a plan advises.
 
+The plan predicts the hits from the number, the size and the popularity of the objects.
 A read that misses stores its value with a TTL of a day. Redis has `allkeys-lru`, and gets what it uses when empty on
 top of the advice. The requests are spread over a minute, because its LRU clock counts whole seconds.
 """

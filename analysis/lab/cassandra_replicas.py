@@ -1,5 +1,6 @@
 """The CPU time of a write in Cassandra with 1, 3 and 5 replicas, including flushes, compaction and collections.
 
+A plan that was observed with three replicas predicts the other two costs.
 Five nodes hold one keyspace for each replication factor. In each window, a node applies the same number of writes to
 new keys, so that all tables flush and compact alike. The memtables are small, so that both happen in every window.
 """

@@ -56,8 +56,9 @@ def test_the_settings_of_every_question_leave_a_passing_plan_passing(seed, syste
                 assert plan.with_values(settings).evaluate().holds, (question, options, settings)
 
 
-@pytest.mark.slow(after=1)
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.slow
+@pytest.mark.weekly(after=1)
+@pytest.mark.parametrize("seed", [2, 0, 1, 3])
 def test_a_larger_budget_gives_a_hedge_that_passes_and_is_no_slower(seed):
     plan = passing_plan(seed)
     best_p99 = plan.tail_latency().read_p99

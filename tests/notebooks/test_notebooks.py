@@ -100,7 +100,9 @@ def test_the_full_answer_follows_the_lesson(path):
     cells = nbformat.read(path, 4).cells
     (position,) = (index for index, cell in enumerate(cells) if "## Your plan" in cell.source)
     assert not [cell for cell in cells[position:] if "## The trade-off" in cell.source]
-    assert re.fullmatch(r"answer|Answer\(evaluation.verdict\)|Answer\(.*options.reasons.*", cells[position + 1].source)
+    assert re.fullmatch(
+        r"answer|Answer\(evaluation.verdict\)|#.*\nAnswer\(.*options.reasons.*", cells[position + 1].source
+    )
 
 
 @each_notebook

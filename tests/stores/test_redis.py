@@ -26,7 +26,9 @@ def test_memory_for_a_hundred_million_small_pairs():
     """85 MB for a million pairs of 20 B: 8.5 GB, twice, on 3 + 3 servers of 3.78 GB are 75% of their memory."""
     data = {"objects": 100_000_000, "object_bytes": 20}
     answer = ask("redis", 100, 0.5, 6, 3, cluster={"disk": 17e9 / 6 / 0.75}, workload=data, targets={"disk": "75 %"})
-    assert answer.model.disk_use == pytest.approx(0.75, rel=0.01)
+    assert answer.model.disk_use == pytest.approx(0.75 * 142 / 85, rel=0.01)  # the default has longer keys, and TTLs
+    tables = {"cluster": {"disk": 17e9 / 6 / 0.75}, "workload": data, "placement": {"object_overhead": 63}}
+    assert ask("redis", 100, 0.5, 6, 3, **tables).model.disk_use == pytest.approx(0.75, rel=0.01)
 
 
 def test_replicas_add_no_writes():

@@ -204,11 +204,11 @@ def test_five_nodes_in_uneven_zones_are_enough():
 
 
 def test_redis_keeps_its_data_in_memory():
-    """100 million keys of 1,065 B, twice, on 6 nodes: 35.5 GB each. An r6id.large has 16 GiB, and an SSD of 118 GB."""
+    """100 million keys of 1,220 B, twice, on 6 nodes: 40.7 GB each. An r6id.large has 16 GiB, and an SSD of 118 GB."""
     cluster = {"machine": "r6id.large", "capacity": 80_000}
     workload = {"objects": 100_000_000, "object_bytes": "1 kB"}
     answer = ask("redis", 10_000, 0.8, 6, 3, cluster=cluster, workload=workload, targets={"disk": "80 %"})
-    assert answer.model.disk_use == pytest.approx(106.5e9 * 2 / 6 / (16 * 2**30), rel=0.05)
+    assert answer.model.disk_use == pytest.approx(122e9 * 2 / 6 / (16 * 2**30), rel=0.05)
     assert not answer.holds
 
 

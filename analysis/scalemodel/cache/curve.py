@@ -321,7 +321,7 @@ def _resolvable_sizes(trace: Trace, grid: Ints, by: By, share: float) -> Ints:
 
 
 def _keeps_sizes(trace: Trace, by: By) -> bool:
-    return by != "bytes" or bool((trace.sizes == trace.object_sizes[trace.ids]).all())
+    return by != "bytes" or bool(np.all(trace.sizes == trace.object_sizes[trace.ids]))
 
 
 def _lru_misses_at(trace: Trace, by: By, sizes: Ints | None) -> tuple[Ints, Ints]:

@@ -109,7 +109,7 @@ def read_cpu_table(files: Sequence[File], sources: Sources) -> Floats:
 
     Each file gets a note on the columns and their units.
     """
-    requested_names = sources[: len(_COLUMN_WORDS)]  # of the columns for the CPU, the reads and the writes
+    requested_names = (sources.cpu, sources.read_rate, sources.write_rate)
     blocks: list[Floats] = [np.empty((3, 0))]
     for file in files:
         with prefixed(f"{file.path}: "):

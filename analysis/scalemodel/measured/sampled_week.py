@@ -118,7 +118,7 @@ class SampledWeek:
         is_restated = np.isin(days_ago, restated_days)
         for key in restated.columns.difference(["rate", "nodes"]):
             factors = self._factors_until_today(key).rolling(3, center=True).median().ffill().fillna(1.0)
-            restated[key] *= np.where(is_restated, factors.loc[days_ago], 1.0)
+            restated[key] *= np.where(is_restated, factors.reindex(days_ago), 1.0)
             if key in self.context:
                 restated[key] = restated[key].clip(upper=self.measured[key].max())
         if "cpu" in restated:  # the nodes would serve only the requests that fit

@@ -31,8 +31,8 @@ def exponential(milliseconds):
 )
 def test_the_cache_of_a_region_sees_its_own_reads_and_all_writes(writes, stores, valid_share):
     model = round_model(cluster=TWO_REGIONS, cache={"bytes": "100 GB", "ttl": "1000 s", "writes": writes})
-    assert cached_objects(model.design.cache, model.workload) == 5e7
-    assert model._cache_load(30_000).use == pytest.approx((0.05, 10_500 / 1e6, stores / 1e6, valid_share))
+    assert cached_objects(model.design.cache, model.workload) == pytest.approx(100e9 / 2320)
+    assert model._cache_load(30_000).use == pytest.approx((100 / 2320, 10_500 / 1e6, stores / 1e6, valid_share))
 
 
 @pytest.mark.parametrize(("hit_ratio", "hot", "cold"), [(0.9, 1, 0.75), (0.64, 1, 0.1), (0.3, 0.5, 0)])

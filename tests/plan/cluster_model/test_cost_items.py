@@ -130,12 +130,12 @@ def test_a_global_table_bills_a_read_once_and_a_write_in_each_region(pricing, re
 @pytest.mark.parametrize(
     ("changes", "gigabytes"),
     [
-        ({"cache": CACHE}, 400),
+        ({"cache": CACHE}, 400 * 1.16),  # a value of 2,000 B takes 2,320 B
         ({"cache": {"bytes": "30 GB"}}, 30),
-        ({"cache": {"ttl": "100 s"}}, 6),  # what 30,000 requests/s can insert within the TTL
-        ({"cache": {"ttl": "1 day"}}, 2000),  # all objects
+        ({"cache": {"ttl": "100 s"}}, 6 * 1.16),  # what 30,000 requests/s can insert within the TTL
+        ({"cache": {"ttl": "1 day"}}, 2320),  # all objects
         ({"cache": {"bytes": "30 GB"}, "cluster": TWO_REGIONS}, 60),
-        ({"cache": {"ttl": "100 s"}, "cluster": TWO_REGIONS}, 7.8),  # each has 10,500 reads/s, and all 9,000 writes
+        ({"cache": {"ttl": "100 s"}, "cluster": TWO_REGIONS}, 7.8 * 1.16),  # 10,500 reads/s each, and all 9,000 writes
     ],
 )
 def test_the_cache_of_each_region_costs_the_cheapest_memory(changes, gigabytes):

@@ -211,14 +211,14 @@ def test_the_database_follows_the_misses(read):
 def test_a_refill_takes_one_miss_for_each_object(read):
     refill = read(CLUSTER).cold_cache().worst
     times = np.linspace(0, refill.time_to(0.99999), 5000)
-    assert np.trapezoid(58_800 * (1 - refill.hit_ratio(times)), times) == pytest.approx(26e6, rel=0.01)
+    assert np.trapezoid(58_800 * (1 - refill.hit_ratio(times)), times) == pytest.approx(26e9 / 1220, rel=0.01)
 
 
 @pytest.mark.parametrize(
     ("values", "hits"),
     [
         ({"workload.objects": 800_000_000}, by_rule(0.87, 0.5)),
-        ({"object_bytes": 500}, by_rule(0.87, 2)),
+        ({"object_bytes": 500}, by_rule(0.87, 1220 / 670)),  # the memory of an object, with its overhead
         ({"read_fraction": 0.49}, 0.435),
         ({"read_fraction": 1}, 0.87),
         ({"rate": 6000}, 0.87),

@@ -71,9 +71,9 @@ def test_cassandra_needs_room_for_compaction():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.parametrize(("system", "nodes"), [("redis", 18), ("elasticache", 26)])
+@pytest.mark.parametrize(("system", "nodes"), [("redis", 30), ("elasticache", 42)])
 def test_small_keys_take_more_memory_than_their_values(system, nodes):
-    """1.5 billion keys of 85 B are 127.5 GB. A shard holds 90% of 16.4 GB, or 75% of 14 GB in ElastiCache."""
+    """1.5 billion keys of 142 B are 213 GB. A shard holds 90% of 16.4 GB, or 75% of 14 GB in ElastiCache."""
     answer = plan(system, 30_000, 0.9, 1_500_000_000, "20 B", 6, "r7a.large").evaluate()
     assert "memory" in answer.finding
     assert fixed_nodes(answer) == nodes

@@ -150,7 +150,9 @@ def test_a_table_gives_sizes_and_writes(keys, tmp_path):
         encoding="utf-8",
     )
     plan = read_plan(tmp_path / "plan.toml")
-    expected = freshness(Trace(keys, sizes, writes=writes), 10_000, by="bytes", strategy="cache-aside")
+    expected = freshness(
+        Trace(keys, sizes + sizes // 10 + 120, writes=writes), 10_000, by="bytes", strategy="cache-aside"
+    )
     assert plan.workload.read_fraction == pytest.approx(1 - writes.mean())
     assert plan.workload.mean_object_size == pytest.approx(250, rel=0.01)
     assert hits_of(plan).hit_ratio == pytest.approx(expected.hits / expected.reads)

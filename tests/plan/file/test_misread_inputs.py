@@ -81,10 +81,10 @@ def test_one_replica_of_elasticsearch_is_explained(replicas, notes):
 
 
 def test_a_single_redis_node_holds_one_copy():
-    """300 million keys of 8 + 65 bytes are 21.9 GB."""
+    """300 million keys of 8.8 + 120 bytes are 38.64 GB."""
     workload = {"rate": 5000, "objects": 300e6, "object_bytes": 8}
     plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 1, "memory": "17 GB"})
-    assert plan._model.model.disk_use == pytest.approx(21.9 / 17)
+    assert plan._model.model.disk_use == pytest.approx(38.64 / 17)
 
 
 def test_the_fix_for_a_single_node_keeps_its_single_copy():

@@ -103,7 +103,8 @@ def test_a_history_gives_the_month_of_the_true_crossing(traffic):
     highest = np.maximum.accumulate(answer.paths, axis=1)
     assert column(answer, "probability") == pytest.approx((highest > 12 * PER_NODE).mean(axis=0), abs=0.002)
     needed = np.maximum(np.ceil(highest / PER_NODE), 12)
-    assert column(answer, "nodes") == np.quantile(needed, 0.95, axis=0, method="inverted_cdf").tolist()
+    firm, provisional = np.quantile(needed, [0.95, 0.8], axis=0, method="inverted_cdf")
+    assert column(answer, "nodes") == [*firm[:3], *provisional[3:].clip(min=firm[2])]
     assert numbers["cost_on_demand"] == pytest.approx(1200 * 2.1 * needed.mean(), rel=0.01)
     assert any("September 2024" in note for note in answer.notes)
     assert 0 < numbers["backtest_error"] < 0.15
@@ -193,7 +194,7 @@ def test_a_system_grows_each_component(traffic):
     rates = [request.rate for request in plan.system.requests]
     assert rates == pytest.approx([0.75 * 9870, 0.25 * 9870], rel=0.01)
     answer = plan.forecast()
-    highest = np.quantile(answer.paths.max(axis=1), 0.95)
+    highest = np.quantile(answer.paths.max(axis=1), 0.8)
     last = answer.to_dict()["table"][-1]
     assert (last["nodes of web"], last["nodes of db"]) == (math.ceil(highest / 1600), math.ceil(0.75 * highest / 3200))
     assert (answer.numbers["component"], answer.numbers["limit"]) == ("web", pytest.approx(16_000, rel=0.006))

@@ -308,14 +308,14 @@ def test_the_highest_peak_of_the_last_year_is_compared_with_the_limit(tmp_path):
     assert outlook({"history": history}, nodes=11).past_excess is None
 
 
-def test_a_history_is_sized_for_the_95th_percentile_of_its_highest_month(tmp_path):
+def test_a_history_is_sized_for_the_95th_percentile_of_three_months_and_the_80th_of_all(tmp_path):
     plan = simple({"history": history_file(tmp_path, [8000] * 6)}, events={"Sale": {"times": 3, "in": "2 months"}})
     answer = plan.forecast()
     assert answer.past_peaks == pytest.approx([8000] * 6)
     assert np.median(answer.paths, axis=0) == pytest.approx([8000] * 12, rel=0.002)
     future = plan_outlook(plan)
     model = future.ahead(future.model, 5 * MONTH)
-    peak = np.sort(answer.paths[:, :5].max(axis=1))[1899]
+    peak = max(np.sort(answer.paths[:, :3].max(axis=1))[1899], np.sort(answer.paths[:, :5].max(axis=1))[1599])
     assert (model.rate, 5000 * future.retained_until(5 * MONTH)) == pytest.approx([peak / 1.6] * 2, rel=0.002)
     assert model.rate * model.demand.events["Sale"] == pytest.approx(3 / 1.6 * np.sort(answer.paths[:, 1])[1899])
 

@@ -17,8 +17,9 @@ from scalemodel.plan.history.trend import MAX_PAST_MONTHS
 
 BACKTEST = runpy.run_path(str(ROOT / "analysis/benchmarks/forecast.py"))
 
-MAX_SHORTAGES = 0.08
-"""The share of the orders at 95% confidence that may fall short."""
+MIN_SHORTAGES = 0.02
+MAX_SHORTAGES = 0.1
+"""The share of the orders at 95% confidence that fall short. Fewer shortages mean orders that are too large."""
 
 SERIES_PER_CASE = 250
 
@@ -41,7 +42,7 @@ def test_orders_for_random_series_fall_short_as_rarely_as_stated(case, lengths):
         for weeks in lengths
         for outcome in BACKTEST["order_trials"](history, history.usable_months[MAX_PAST_MONTHS], weeks)
     )
-    assert shortages(outcomes, ["confidence", "months", "weeks"])[0.95, 3].max() <= MAX_SHORTAGES
+    assert shortages(outcomes, ["confidence", "months", "weeks"])[0.95, 3].between(MIN_SHORTAGES, MAX_SHORTAGES).all()
     shares = shortages(outcomes, ["confidence", "months"])
     for confidence in (0.8, 0.9, 0.95):
         risk = 1 - confidence
@@ -58,6 +59,8 @@ def test_orders_for_the_held_out_series_fall_short_as_the_manual_says(capsys):
     rows = re.findall(r"^\| (\d+%?) \| (\d+)% .* \| (\d+)% \(", output, re.MULTILINE)
     worst_percent = {label: max(int(near), int(far)) for label, near, far in rows}
     assert max(worst_percent[str(weeks)] for weeks in BACKTEST["HISTORY_WEEKS"]) <= 100 * MAX_SHORTAGES
+    assert min(int(near) for label, near, _ in rows if label.isdigit()) >= 100 * MIN_SHORTAGES
+    assert abs(int(re.search(r"^\| 12 \| 148 .* ([-+]\d+)% \|$", output, re.MULTILINE)[1])) <= 20
     assert f"fell short in {worst_percent['99%']}% of" in cluster(steady(60, 0.5), confidence="99%").evaluate().finding
 
 
@@ -110,7 +113,7 @@ def test_the_verdict_gives_both_rates_of_the_data():
 
 
 def test_the_early_date_has_its_own_chance():
-    plan = cluster(steady(20, 0.5))
+    plan = cluster(steady(16, 0.5))
     chance = next(chance for chance in plan.forecast().to_frame()["probability"] if chance >= 0.05)
     assert chance > 0.06
     assert f"({chance:.0%} chance by" in plan.evaluate().finding

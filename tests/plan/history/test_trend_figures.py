@@ -79,7 +79,9 @@ def test_a_draw_of_the_highest_month_sets_a_record():
     excess = np.log(paths.peak / paths.mean / 1.6)
     record_steps = excess[excess > 0.5] - 0.5
     assert record_steps.size / excess.size == pytest.approx(1 / 4, rel=0.05)
-    assert (record_steps.mean(), record_steps.std()) == pytest.approx((1.5 * 0.2, 1.5 * 0.2), rel=0.05)
+    assert (record_steps.mean(), record_steps.std()) == pytest.approx(
+        [1.5 * np.std([0.1, 0.5, 0.2, 0.2])] * 2, rel=0.05
+    )
 
 
 @pytest.mark.parametrize(("scatter", "excess", "spikes"), [(0, 0.25, 0), (0, 0.27, 1), (0.1, 0.58, 0), (0.1, 0.61, 1)])

@@ -6,6 +6,7 @@ from scalemodel.plan import Metrics, Plan, export, read_plan
 from scalemodel.plan.file.starters.starters import store_kind
 from scalemodel.plan.monitoring.survey import Log, Peak, Survey, TimeSeries
 from scalemodel.plan.monitoring.survey_plan import _PlanWriter
+from scalemodel.plan.monitoring.topics import BusyTopics
 
 TIMES = 1.79e9 + 300.0 * np.arange(50)
 
@@ -45,7 +46,7 @@ def test_unequal_racks_may_have_grown_since_the_peak(tmp_path):
 
 def test_the_bytes_sent_are_the_observed_network_only_if_they_exceed_the_bytes_received(tmp_path):
     def network(reads_per_byte):
-        log = Log(4, 36, reads_per_byte, 2.0)
+        log = Log(BusyTopics(4, 36, 3.0, 0), reads_per_byte, 2.0)
         return written_plan(tmp_path, "kafka", 9, {"sent_bytes": 3e7}, log=log).value("observed.network")
 
     assert network(2.0) == 3e7

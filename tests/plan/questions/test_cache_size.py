@@ -96,7 +96,7 @@ def even_store(**changes):
         "workload": {"rate": 60_000, "peak": 1.5, "objects": 10**6, "object_bytes": 2000},
         "cluster": {"nodes": 18, "zones": 3, "capacity": 10_000, "price": 1000, "traffic_prices": {}},
         "placement": {"replicas": 1},
-        "cache": {"bytes": 4e8, "price": 1000},
+        "cache": {"bytes": 4.64e8, "price": 1000},  # a fifth of the objects, at 2,320 B each
         "targets": {"utilisation": 0.52},
     }
     return Plan.of(**tables | changes)
@@ -109,17 +109,17 @@ def test_each_size_costs_its_share_of_the_cache_price_and_the_nodes_for_its_miss
     nodes = 3 * np.maximum(np.ceil(90_000 * (1 - shares) / 5200 / 3), 1)
     assert sizes["hit_ratio"].tolist() == pytest.approx(shares, abs=1e-3)
     assert sizes["nodes"].tolist() == nodes.tolist()
-    assert sizes["bytes"].tolist() == pytest.approx(2e9 * shares)
+    assert sizes["bytes"].tolist() == pytest.approx(2.32e9 * shares)
     assert sizes["cache_cost"].tolist() == pytest.approx(5000 * shares)
     assert sizes["cost"].tolist() == pytest.approx(1000 * nodes + 5000 * shares, abs=0.01)
     assert dict(answer.numbers) == pytest.approx(
-        {"pays": True, "cache_objects": 1e6, "cache_bytes": 2e9, "hit_ratio": 1, "nodes": 3, "cost": 8000}
+        {"pays": True, "cache_objects": 1e6, "cache_bytes": 2.32e9, "hit_ratio": 1, "nodes": 3, "cost": 8000}
         | {"nodes_without_cache": 18, "cost_without_cache": 18_000}
     )
-    assert answer.to_frame().iloc[-1].tolist() == pytest.approx([2e9 / 2**30, 100, 3, 8000])
+    assert answer.to_frame().iloc[-1].tolist() == pytest.approx([2.32e9 / 2**30, 100, 3, 8000])
     assert [option.objects for option in answer.around] == sizes["objects"].iloc[[-4, -1]].tolist()
-    assert answer.change == {"cache.bytes": 2e9, "cache.price": 5000, "cluster.nodes": 3}
-    assert answer._gist.figure == 2e9
+    assert answer.change == {"cache.bytes": 2.32e9, "cache.price": 5000, "cluster.nodes": 3}
+    assert answer._gist.figure == 2.32e9
 
 
 def test_more_nodes_share_all_load_but_that_of_the_hottest_key():

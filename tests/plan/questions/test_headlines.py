@@ -169,6 +169,6 @@ def test_a_comparison_describes_its_best_option_and_the_limit_of_its_write_laten
     comparison = store().compare(replicas=[3, 5])
     assert comparison.title.startswith('"replicas 3" is')
     named = compare({"current": store(), "larger": store().replace(nodes=9)})
-    assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, 41 min of downtime per year)')
+    assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, downtime of a key: 41 min per year)')
     assert says(" ".join(str(comparison).split()), snapshot("twice as high with five replicas"))
     assert "twice as high with five replicas" not in " ".join(store().compare(nodes=[6, 9]).notes)

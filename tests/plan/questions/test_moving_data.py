@@ -37,13 +37,13 @@ def a_store(**changes):
 
 
 def test_a_shard_is_copied_as_a_whole():
-    # 5 million keys of 800 + 65 B in three shards, 25 MB/s: a third is copied again; a fourth shard gets a quarter
+    # 5 million keys of 880 + 120 B in three shards, 25 MB/s: a third is copied again; a fourth shard gets a quarter
     answer = read_plan(PLANS / "redis.toml").moving_data()
     numbers = answer.numbers
-    assert answer.growth.seconds == pytest.approx([4.325e9 / 25e6 / parts for parts in (12, 12, 12, 4)])
-    assert answer.to_frame().iloc[1].tolist()[1:] == pytest.approx([2 * 4.325e9 / 4 / 2**30, 43.25 / 60, 4])
-    assert numbers["failure_seconds"] == pytest.approx(4.325e9 / 3 / 25e6)
-    assert numbers["growth_seconds"] == pytest.approx(4.325e9 / 4 / 25e6)
+    assert answer.growth.seconds == pytest.approx([5e9 / 25e6 / parts for parts in (12, 12, 12, 4)])
+    assert answer.to_frame().iloc[1].tolist()[1:] == pytest.approx([2 * 5e9 / 4 / 2**30, 50 / 60, 4])
+    assert numbers["failure_seconds"] == pytest.approx(5e9 / 3 / 25e6)
+    assert numbers["growth_seconds"] == pytest.approx(5e9 / 4 / 25e6)
 
 
 @pytest.mark.parametrize(("nodes", "tokens"), [(24, 16), (12, 16), (18, 4), (9, 256)])

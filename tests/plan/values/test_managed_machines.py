@@ -90,7 +90,7 @@ def test_a_class_and_its_ec2_name_have_the_products_price(system, name, ec2_name
 def test_elasticache_holds_only_maxmemory():
     cache = plan("elasticache", "r7g.large", nodes=6, objects=33e6)
     assert cache.design.disk == pytest.approx(14_037_181_030, rel=1e-4)
-    assert cache.evaluate().model.fullest_disk == pytest.approx(0.83 / 0.75, abs=0.01)
+    assert cache.evaluate().model.fullest_disk == pytest.approx(11e6 * 1220 / (0.75 * 14_037_181_030), abs=0.01)
     assert not cache.evaluate().holds
     assert cache.with_values({"system": "redis"}).evaluate().holds
 

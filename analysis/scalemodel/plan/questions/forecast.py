@@ -92,7 +92,7 @@ class ForecastAnalysis(Analysis):
         if not outlook.schedule.is_provisional(outlook.months - 1):
             return outlook
         firm_plan = self.plan.with_values({"targets.confidence": outlook.confidence})
-        return replace(shared_evaluation(firm_plan).outlook, asked_months=outlook.months)
+        return replace(shared_evaluation(firm_plan).outlook or outlook, asked_months=outlook.months)
 
     @cached_property
     def reservation(self) -> Reservation | None:

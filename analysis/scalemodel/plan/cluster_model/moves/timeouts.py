@@ -24,7 +24,7 @@ def longer_timeout(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield the shortest timeout that hardly counts against any target, or else the longest, if the plan's counts."""
     clients = cluster.design.clients
     target = cluster.limits.availability
-    if clients is None or clients._timeout is None:
+    if clients is None or (stated_timeout := clients._timeout) is None:
         return
 
     def is_enough(timeout: float) -> bool:
@@ -35,8 +35,8 @@ def longer_timeout(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
         failed_share = model._with_timeouts(0.0, cluster.workload.load.mean()) or 0.0
         return target is None or failed_share <= MAX_TIMEOUT_SHARE * (1 - target)
 
-    longer_timeouts = [timeout for timeout in TIMEOUTS if timeout > clients._timeout]
-    if longer_timeouts and not is_enough(clients._timeout):
+    longer_timeouts = [timeout for timeout in TIMEOUTS if timeout > stated_timeout]
+    if longer_timeouts and not is_enough(stated_timeout):
         timeout = next(filter(is_enough, longer_timeouts), longer_timeouts[-1])
         text = format_time(timeout)
         change = {"clients.timeout": text}

@@ -45,8 +45,9 @@ def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
     shares = {before.resource: _drift(before, after, new) for before, after in pairs if after is not None}
     if "disk" in shares:  # the same bytes may now stand for other objects
         shares["disk"] = max(shares["disk"], abs(data_ratio(old, new.design_tables) - 1))
-    if old._hits is not None and new._hits is not None:  # the misses are the load
-        shares["hits"] = abs((1 - old._hits.at(new._hits.use)) / (1 - new._hits.hit_ratio) - 1)
+    old_hits, new_hits = old._hits, new._hits
+    if old_hits is not None and new_hits is not None:  # the misses are the load
+        shares["hits"] = abs((1 - old_hits.at(new_hits.use)) / (1 - new_hits.hit_ratio) - 1)
     return shares
 
 

@@ -164,4 +164,5 @@ def _with_advised_cache(sizing: Result, lost: float) -> Result:
     plan = sizing.plan
     if not isinstance(sizing, CacheSize):
         return DoesNotApply(plan, "the plan has no cache", instead="headroom")
-    return ColdCache(plan, sizing._analysis.design_with_best_cache, lost, sizing._analysis.advises_cache)
+    analysis = sizing._analysis
+    return ColdCache(plan, analysis.design_with_best_cache, lost, analysis.advises_cache)

@@ -69,7 +69,7 @@ NEGLIGIBLE_SHARE = 1e-6
 """The histogram of a node's latency has this many buckets, and omits this share at each end."""
 
 
-class Hedge(NamedTuple):
+class HedgeSetting(NamedTuple):
     """The seconds until a speculative read, and whether the clients also get a retry budget."""
 
     delay: float
@@ -183,7 +183,7 @@ class TailAnalysis(SubjectAnalysis):
         hedge = clients_of(self.plan.design)._hedge()
         return None if hedge is None else hedge.delay
 
-    def peak_with(self, hedge: Hedge | None) -> State:
+    def peak_with(self, hedge: HedgeSetting | None) -> State:
         """Return the cluster at peak with a hedge, or with none."""
         delay, adds_budget = hedge or (None, False)
         design = with_correlation(with_hedge(self.plan.design, delay, adds_budget=adds_budget), self.correlation)
@@ -230,43 +230,43 @@ class TailAnalysis(SubjectAnalysis):
         nodes_only_fix = nodes_alone(decision)
         return fix if fix is not None and (nodes_only_fix is None or fix.nodes < nodes_only_fix.nodes) else None
 
-    def hedge_for(self, budget: float) -> Hedge | None:
+    def hedge_for(self, budget: float) -> HedgeSetting | None:
         """Return the earliest hedge that adds at most a share of load at peak. It is not checked."""
         delay = hedge_delay(self.unhedged, budget) if self.speculative else None
         adds_budget = needs_retry_budget(clients_of(self.plan.design), self.unhedged.utilisation.median)
-        return None if delay is None else Hedge(delay, adds_budget)
+        return None if delay is None else HedgeSetting(delay, adds_budget)
 
-    def missed_with(self, hedge: Hedge) -> Check | None:
+    def missed_with(self, hedge: HedgeSetting) -> Check | None:
         """Return a check that the plan meets without a hedge, but misses with it."""
         already_missed = [(check.target, check.situation.name) for check in self.decision.missed]
         missed = missed_checks(replace(self.decision.planned, model=self.peak_with(hedge).model))
         return next((check for check in missed if (check.target, check.situation.name) not in already_missed), None)
 
-    def _passes(self, hedge: Hedge) -> bool:
+    def _passes(self, hedge: HedgeSetting) -> bool:
         if self.missed_with(hedge) is not None:
             return False
         looks_further = self.decision.timeline.lead_time is not None or self.plan.targets.confidence is not None
         change = {"clients.hedge": hedge.delay, **({"clients.budget": "tokens"} if hedge.adds_budget else {})}
         return not (looks_further and self.decision.holds) or holds_with(self.plan, change)
 
-    def _variants(self, hedge: Hedge) -> list[Hedge]:
+    def _variants(self, hedge: HedgeSetting) -> list[HedgeSetting]:
         """Return a hedge, and the same with a retry budget if it has none."""
         has_budget = hedge.adds_budget or clients_of(self.plan.design).policy.budget is not None
         return [hedge] if has_budget else [hedge, hedge._replace(adds_budget=True)]
 
-    def _checked(self, hedge: Hedge) -> Hedge | None:
+    def _checked(self, hedge: HedgeSetting) -> HedgeSetting | None:
         return next(filter(self._passes, self._variants(hedge)), None)
 
-    def _fastest_passing(self, earliest: Hedge, delays: list[float]) -> Hedge | None:
+    def _fastest_passing(self, earliest: HedgeSetting, delays: list[float]) -> HedgeSetting | None:
         hedges = [hedge for delay in delays for hedge in self._variants(earliest._replace(delay=delay))]
         hedges.sort(key=lambda hedge: round(p99_of(self.peak_with(hedge), "read"), 6))
         return next(filter(self._passes, hedges), None)
 
     @cached_property
-    def hedge(self) -> Hedge | None:
+    def hedge(self) -> HedgeSetting | None:
         """The fastest hedge within the load budget that misses no further target. None if there is none."""
         if (fix := self.proposed_fix) is not None:
-            return Hedge(clients_of(fix.model.design).policy.hedge or 0.0, "clients.budget" in fix.change)
+            return HedgeSetting(clients_of(fix.model.design).policy.hedge or 0.0, "clients.budget" in fix.change)
         earliest = self.hedge_for(self.budget)
         if earliest is None or (self.budget <= MAX_SMALL_BUDGET and self._passes(earliest)):
             return earliest

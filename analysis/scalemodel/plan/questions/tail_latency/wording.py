@@ -6,6 +6,7 @@ from ...._base.mapping import without_none
 from ...._planner.situations import down
 from ....display import format_count, format_share, format_time
 from ...cluster_model.design.design import Design
+from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.hedges import MIN_HEDGE_DELAY, is_forwarded, never_asks_spare
 from ...cluster_model.state.state import State
 from ...cluster_model.wording.wording import ClusterWording
@@ -125,7 +126,9 @@ def _hedge_text(tail: TailAnalysis) -> str:
         return "Speculative reads do not apply, because no spare replica can serve a read."
     if not tail.hedge_is_faster and (hedge := tail.hedge_for(tail.budget)) and (tail.hedge_delay != hedge.delay):
         check = tail.missed_with(hedge)
-        breach = f": {ClusterWording(check.model).breach(check)}" if check else ""
+        breach = ""
+        if check and isinstance(check.model, ClusterModel):
+            breach = f": {ClusterWording(check.model).breach(check)}"
         if check or tail.hedge is None:
             return Essential(
                 f"Speculative reads are not advised, because they would make the plan miss a target{breach}."
