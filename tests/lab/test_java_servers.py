@@ -20,7 +20,7 @@ def test_without_java_the_lab_says_what_to_install(monkeypatch, capsys, store):
     assert main([store]) == 0
     advice = "Run: sudo apt-get install openjdk-17-jre-headless maven"
     output = capsys.readouterr().out
-    assert output.count(f"{advice}\n") == (5 if store == "cassandra" else 3)
+    assert output.count(f"{advice}\n") == (4 if store == "cassandra" else 3)
     assert output.count(f"{advice} iproute2\n") == (store == "kafka")
 
 

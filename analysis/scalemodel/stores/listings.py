@@ -14,7 +14,7 @@ from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from ..cluster import Shards
-from ..cluster.placing import add_close_neighbour
+from ..cluster.placing import with_close_neighbours
 from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_fullest_share
 from ..errors import InputError
 from ..hashing import hash_keys
@@ -261,16 +261,11 @@ class Listing:
         simulated_counts = np.ceil(counts * SIMULATED_TOKENS / counts.sum()).astype(int)
         owners = streams.stream(0).permutation(np.repeat(np.arange(len(counts)), simulated_counts))
         ranges = self._replicas_on_ring(owners.tolist(), replicas)
+        zone_sizes = [size for sizes in self.sizes for size in sizes]
+        zone = np.repeat(np.arange(len(zone_sizes)), zone_sizes)
+        region = np.repeat(np.arange(len(self.sizes)), list(map(sum, self.sizes)))
         tokens = self._num_tokens or min(self.token_counts, default=0)
-        first_node = 0
-        for sizes, in_region in zip(self.sizes, np.hsplit(ranges, np.cumsum(replicas)[:-1]), strict=True):
-            if in_region.shape[1] > 1:
-                local_ranges = in_region - first_node
-                add_close_neighbour(local_ranges, np.repeat(np.arange(len(sizes)), sizes), tokens)
-                in_region[:] = local_ranges + first_node
-            first_node += sum(sizes)
-        members, range_counts = np.unique(ranges, axis=0, return_counts=True)
-        shares = range_counts / range_counts.sum()
+        members, shares = with_close_neighbours(ranges, zone, region, tokens)
         if self.ownership:
             shares = self._fitted_to_ownership(members, shares, replicas)
         return Shards(members, shares)

@@ -15,7 +15,7 @@ import numpy as np
 from ...._base.array_cache import array_cache
 from ...._base.arrays import Floats, Ints
 from ....cluster import Cluster
-from ....cluster.placing import SINGLE_RACK_EXCESS
+from ....cluster.placing import SINGLE_RACK_EXCESS, with_close_neighbours
 from ....cluster.shares import (
     fitted_shares,
     node_shares,
@@ -30,6 +30,9 @@ from ....topology import Topology
 
 if TYPE_CHECKING:
     from ....placement import Placement
+
+PIECES_PER_RANGE = 8
+"""On average, when uneven ranges are cut into equal ones."""
 
 MAX_EVEN_RATIO = 1.04
 """A scheme counts as even if its fullest node holds less than this multiple of the mean."""
@@ -165,7 +168,18 @@ def _like_listing(cluster: Cluster, listing: Listing, replicas: tuple[int, ...],
             shares = np.concatenate([listed_racks[rack] for rack in pool])
             ownership[nodes] = cluster.held[nodes].mean() * resampled(shares, len(nodes))
         first_rack += len(sizes)
-    return _with_ownership(cluster, ownership)
+    cluster = _with_ownership(cluster, ownership)
+    if keeps_tokens:
+        return cluster
+    return _with_ownership(_with_close_pairs(cluster, min(listing.token_counts, default=0)), ownership)
+
+
+def _with_close_pairs(cluster: Cluster, tokens: int) -> Cluster:
+    """Cut the ranges into nearly equal pieces, and give the fullest node of each region its close neighbour."""
+    shards = cluster.shards
+    pieces = np.repeat(shards.members, np.ceil(shards.share * PIECES_PER_RANGE * len(shards)).astype(int), axis=0)
+    members, shares = with_close_neighbours(pieces, cluster.nodes.zone, cluster.nodes.region, tokens)
+    return replace(cluster, shards=replace(shards, members=members, share=shares))
 
 
 def _remaining_nodes(cluster: Cluster, listed_racks: list[Floats]) -> list[int]:
