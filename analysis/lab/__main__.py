@@ -50,7 +50,7 @@ EXPERIMENTS = (
     "cassandra_ring",
     "cassandra_held_out",
     "cassandra_failures",
-    "cassandra_replicas",
+    "replica_cost",
     "kafka_acks",
     "kafka_partitions",
     "kafka_held_out",

@@ -84,7 +84,7 @@ def sections(results: Path) -> list[str]:
             speculation=_speculation_table(cassandra),
             ring=_figures_table(pd.concat([ring, stale_reads])),
             failures=_work_table(cassandra),
-            write_costs=_figures_table(cassandra[cassandra["experiment"] == "cassandra_replicas"]),
+            write_costs=_figures_table(table[table["experiment"] == "replica_cost"].set_index("quantity")),
             replay=_cell(cassandra, cassandra_model.HINT_REPLAY),
         ),
         KAFKA.format(

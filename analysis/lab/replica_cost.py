@@ -20,7 +20,7 @@ from .servers import Servers
 
 PROGRAMS = java.PROGRAMS
 RELEASES = cassandra_cluster.RELEASES
-SECONDS = 300
+SECONDS = 370
 
 WRITES_PER_NODE = 20_000
 WARM_UP_WRITES_PER_NODE = 5000

@@ -57,6 +57,11 @@ def test_replays_and_plans_count_fills_and_warn_of_them(tmp_path):
     assert "fills" in str(plan.evaluate())
 
 
+def test_a_streamed_curve_ignores_a_write_column_that_has_no_booleans(tmp_path):
+    (tmp_path / "a.csv").write_text("key,write\na,4096\nb,512\na,0\nb,0\n", encoding="utf-8")
+    assert read_lru_curve(tmp_path / "a.csv").at(2) == pytest.approx(0.5)
+
+
 @pytest.mark.parametrize("alpha", [0, 0.8, 1.3])
 @pytest.mark.parametrize("write_share", [0.01, 0.5])
 def test_independent_writes_are_no_fills(alpha, write_share):

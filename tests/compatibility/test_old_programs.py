@@ -42,11 +42,14 @@ OVERRIDES_FOR_ADVICE = {
     "pareto --json small.toml": SET_CACHE_PAYS,
     "evaluate --json passive.toml semisync.toml": "--set rate=4000",
     "evaluate --json stretched.toml contended.toml": "--set rate=3000",
+    "evaluate --json scraped.toml": "--set targets.confidence=0.99",
+    "forecast --json scraped.toml --set workload.read_fraction=0.9": "--set targets.confidence=0.99",
 }
-"""Commands whose recorded fields belong to a cache or to fewer nodes, which are now advised at other values."""
+"""Commands whose recorded fields belong to a cache, to fewer nodes or to replica reads, which need other values now."""
 
 WITHDRAWN_ADVICE = re.compile(
     r"(\.change\.(cache|cluster\.nodes) is gone|has the column cache|has an empty cache|has cost of cache|has hit ratio"
+    r"|\.change\.(observed\.)?placement\.reads_from is gone"
     r"|has load while it is empty|has time to nine tenths of the hits|cache_size\(\)\.cost is null, and was number)$"
 )
 """What those calls may lack with their recorded values, because it describes a change that is no longer advised."""

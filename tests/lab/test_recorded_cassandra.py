@@ -115,5 +115,5 @@ def test_the_p99_of_a_quorum_write_follows_from_a_reading_at_one(condition):
 
 
 def test_five_replicas_cost_as_much_more_than_three_as_on_real_servers():
-    recorded = measured("cassandra_replicas").loc[model.WRITE_COST.format(5), "measured"]
+    recorded = measured("replica_cost").loc[model.WRITE_COST.format(5), "measured"]
     assert factor(model.write_cost_ratios()[5], recorded) < 1.15

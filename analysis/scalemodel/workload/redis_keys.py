@@ -46,5 +46,5 @@ def keys_of(command: str, arguments: list[str]) -> list[str]:
         destination = arguments[:1] if command.endswith("STORE") else []
         return destination + others[: int(count)] if count.isdecimal() else []
     options = arguments[_FIRST_OPTIONS[command] :]
-    keys_and_ids = options[[*map(str.upper, options), "STREAMS"].index("STREAMS") + 1 :]
+    keys_and_ids = options[[str(word).upper() for word in (*options, "STREAMS")].index("STREAMS") + 1 :]
     return keys_and_ids[: len(keys_and_ids) // 2]

@@ -266,13 +266,14 @@ def read_csv(
     column_by_role, time_columns = choose_times(column_by_role, requested, table.names, table.blocks, dates)
     text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role] + time_columns.inferred
     numeric_columns = [column_by_role[role] for role in ("size", "ttl") if role in column_by_role]
+    parse_booleans = _parse_booleans if "size" in requested else _booleans_if_valid
     time_unit = None  # one for all blocks, or a clock that gains a digit would seem to jump back
     for block in table.blocks(
         text_columns, numeric_columns, [column_by_role["time"]] if "time" in column_by_role else []
     ):
         columns = {role: block[name] for role, name in column_by_role.items()}
         if "write" in column_by_role:
-            parse = _parse_booleans if operation_column is None else logs.is_write
+            parse = parse_booleans if operation_column is None else logs.is_write
             columns["write"] = parse(columns["write"])
         if "time" in column_by_role:
             time_unit = time_unit or epoch_unit(columns["time"])
@@ -339,6 +340,14 @@ def _parse_booleans(column: Any) -> Any:
     if invalid_words := [word for word in words if word not in _TRUE_WORDS and word not in _FALSE_WORDS]:
         raise InputError(f"the write column must contain true/false or 1/0 (got {quoted(invalid_words[0])})")
     return np.array([word in _TRUE_WORDS for word in words] + [False])[encoded.indices.fill_null(-1).to_numpy()]
+
+
+def _booleans_if_valid(column: Any) -> Any:
+    """Return None for other values. A curve of the keys needs the writes only to recognise fills."""
+    try:
+        return _parse_booleans(column)
+    except InputError:
+        return None
 
 
 def _line_blocks(source: Source) -> Iterator[Any]:

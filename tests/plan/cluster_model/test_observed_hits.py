@@ -284,7 +284,7 @@ def test_a_new_cache_must_beat_the_recommended_option():
     answer = plan.cache_size()
     assert answer.best.cost > plan.evaluate().options[0].cost
     assert not answer.pays
-    assert not plan.cold_cache().applies
+    assert "not advised" in " ".join(plan.cold_cache().reasons)
 
 
 @pytest.mark.slow

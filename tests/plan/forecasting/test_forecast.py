@@ -128,7 +128,9 @@ def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     assert answer.numbers["first_missed"] == "disk"
     assert answer.numbers["runs_out"] in ("2026-05", "2026-06")  # 12 log2(8 / 6) is 5.0 months
     assert column(answer, "data_p50")[0] == pytest.approx(6.35e12, rel=0.02)
-    assert column(answer, "nodes")[-1] == pytest.approx(column(answer, "data_p95")[-1] / 400e9, abs=1)
+    firm_nodes = int(answer.table.to_frame()["nodes needed (p95)"].iloc[-1])
+    assert firm_nodes == pytest.approx(column(answer, "data_p95")[-1] / 400e9, abs=1)
+    assert column(answer, "data_p50")[-1] / 400e9 < column(answer, "nodes")[-1] < firm_nodes
     assert len(answer.plot().figure.axes) == 2
 
 

@@ -271,7 +271,7 @@ def test_the_command_fits_one_screen(options):
     text = run("forecast", GROWING, *options).output
     lines = text.splitlines()
     assert fits_one_screen(text)
-    assert lines[0].startswith("Order 3 nodes by 2026-12-30")
+    assert lines[0].startswith("Order 3 nodes by 2027-01-30 (provisional)")
 
 
 @pytest.mark.slow

@@ -62,7 +62,7 @@ def test_object_bytes_overrides_the_default_object_size():
     assert "workload.object_bytes" in plan.cache_size().full_text()
     assert "workload.object_bytes" not in " ".join(plan.cache_size(object_bytes=4096).reasons)
     found = plan.cache_size(object_bytes=4096).numbers
-    assert found["cache_bytes"] == 4096 * found["cache_objects"]
+    assert found["cache_bytes"] == pytest.approx((1.1 * 4096 + 120) * found["cache_objects"])
 
 
 @pytest.mark.parametrize(

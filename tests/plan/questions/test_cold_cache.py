@@ -59,8 +59,8 @@ def test_a_plan_without_a_cache_uses_the_recommended_cache():
 
 
 @pytest.mark.slow
-def test_does_not_apply_if_no_cache_is_recommended():
-    assert not read_plan(PLANS / "dynamodb.toml").cold_cache().applies
+def test_applies_even_if_no_cache_is_recommended():
+    assert read_plan(PLANS / "dynamodb.toml").cold_cache().applies
 
 
 @pytest.mark.slow

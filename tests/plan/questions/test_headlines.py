@@ -79,7 +79,7 @@ def test_all_commands_prefer_a_hot_key_cache_to_nodes_that_pass_half_of_the_time
 def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
     plan = example("products")
     answer = plan.cache_size()
-    assert starts_with(answer.decision, snapshot("Enlarge the cache to 80 GB for a hit ratio of about 92% (now 87%)."))
+    assert starts_with(answer.decision, snapshot("Enlarge the cache to 104 GB for a hit ratio of about 93% (now 87%)."))
     assert says(answer.decision, snapshot("If a measurement confirms that, you can resize to 9 nodes"))
     without_gain = plan.replace(nodes=answer.nodes).evaluate()
     utilisation = max(state.utilisation.median for situation, state in without_gain.states.items() if situation.asked)
@@ -100,10 +100,10 @@ def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit
 @pytest.mark.slow
 def test_the_chart_of_an_observed_cache_shows_the_sizes_of_its_rule_and_its_table():
     answer = example("products").cache_size()
-    assert "180 GB" in str(answer.table)
+    assert "488 GB" in str(answer.table)
     ax = answer.plot()
     sizes = ax.lines[0].get_xdata()
-    assert (sizes[0], sizes[-1]) == pytest.approx((26 / 4, 180))
+    assert (sizes[0], sizes[-1]) == pytest.approx((26 / 4, 488))
     assert {"likely hit ratios", "today (26 GB)"} <= set(ax.get_legend_handles_labels()[1])
 
 

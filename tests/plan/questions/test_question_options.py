@@ -4,7 +4,7 @@ import pytest
 from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
 from shared_plans import shared_plan
-from wording import ends_with, says
+from wording import says
 
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.evaluation import decision
@@ -52,7 +52,7 @@ def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
     assert cache.cost < recommended.cost
     assert answer.moves == ["nodes", "cache"]
     assert answer.decision.startswith("The best cache")
-    assert recommended.label in " ".join(answer.reasons)
+    assert recommended.label in answer.decision
 
 
 @pytest.mark.slow
@@ -148,7 +148,7 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
 @pytest.mark.slow
 def test_sizes_for_a_later_load_name_its_month():
     answer = shared_plan(ROOT / "notebooks" / "growing.toml").cache_size()
-    assert ends_with(answer.decision, snapshot("(now {}) for the load until November {}"), 9, 2027)
+    assert says(answer.decision, snapshot("(now {}) for the load until November {}."), 9, 2027)
 
 
 def test_a_question_that_does_not_apply_has_no_options():

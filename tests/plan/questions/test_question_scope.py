@@ -50,7 +50,7 @@ def test_a_passing_availability_shows_the_downtime_that_misses_it():
     caveat = example("baskets").replicas_and_zones().reasons[0]
     assert says(
         caveat,
-        snapshot("With twice the downtime, the lowest availability of any key is {} and the plan needs {} replicas"),
+        snapshot("With twice the downtime, the lowest availability of a key is {} and the plan needs {} replicas"),
         "99.969%",
         5,
     )
@@ -93,7 +93,7 @@ def test_the_headroom_names_a_past_peak_that_exceeds_it():
 @pytest.mark.parametrize(
     ("name", "figure"),
     [
-        ("availability", "lowest availability of any key is 99.99"),
+        ("availability", "lowest availability of a key is 99.99"),
         ("Replication factor", "3 replicas"),
         ("hit_rate", "has a hit ratio of"),
         ("quorum-latency", "reads and writes have a p99 of"),

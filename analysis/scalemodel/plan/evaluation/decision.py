@@ -167,7 +167,8 @@ class Decision(Watched, Generic[M]):
     @property
     def headroom(self) -> float:
         """The share by which the load can grow within its targets. Negative if the load or the data is too much."""
-        data_factors = [1 / check.used for check in self.missed if check.target.metric.name == "disk"]
+        disk_uses = [check.used for check in self.missed if check.target.metric.name == "disk"]
+        data_factors = [1 / use for use in disk_uses if use > 1]  # a target without a figure is missed too
         return float(min(data_factors) if data_factors and self.limit.factor >= 1 else self.limit.factor) - 1
 
     @property

@@ -192,7 +192,7 @@ def revision(outlook: Outlook) -> str:
 def revision_advice(outlook: Outlook) -> str:
     """Add to `revision` how to make all orders firm."""
     text = revision(outlook)
-    return text and paragraph(text, f'To order only once, set targets.confidence = "{outlook.confidence:.0%}".')
+    return text and paragraph(text, Detail(f'To order only once, set targets.confidence = "{outlook.confidence:.0%}".'))
 
 
 def _last_step(outlook: Outlook) -> str:

@@ -79,6 +79,16 @@ def blind_spots(trend: Trend) -> list[str]:
     return notes
 
 
+def spike_months(trend: Trend) -> list[str]:
+    """Name the months that have a spike every year."""
+    return [MONTH_NAMES[month] for month in np.flatnonzero(trend.yearly_excess > np.log(MIN_SPIKE))]
+
+
+def spike_note(trend: Trend) -> str:
+    """Say that these spikes return."""
+    return f"The forecast assumes that traffic spikes every year in {first_few(spike_months(trend))}."
+
+
 def irregularities(trend: Trend) -> list[str]:
     """Name the missing months, the level shifts and the spikes of a history."""
     notes = []
@@ -90,8 +100,8 @@ def irregularities(trend: Trend) -> list[str]:
     if trend.shifts:
         shifts = [f"{np.expm1(change):+.0%} in {month_name(month)}" for month, change in trend.shifts.items()]
         notes.append(f"Level shifts are not counted as growth: {first_few(shifts)}.")
-    if spike_month_names := [MONTH_NAMES[month] for month in np.flatnonzero(trend.yearly_excess > np.log(MIN_SPIKE))]:
-        notes.append(f"The forecast assumes that traffic spikes every year in {first_few(spike_month_names)}.")
+    if spike_months(trend):
+        notes.append(spike_note(trend))
     if trend.spikes:
         spikes = [f"{date_of(spike.day)} ({spike.times:.1f} times the mean)" for spike in trend.spikes]
         notes.append(f"Past spikes widen the forecast interval: {first_few(spikes)}. Add recurring spikes to [events].")

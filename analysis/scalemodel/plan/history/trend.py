@@ -48,7 +48,7 @@ GRID = np.array(
 SPREAD = 1.5
 """The factor on each level's distance from the mean path. It allows for level shifts and changes of growth."""
 
-SHORT_SPREAD = 1.1
+SHORT_SPREAD = 1.25
 SHORT_WEEKS = (12, 26)
 """Between these lengths, the factor rises from `SHORT_SPREAD` to `SPREAD`. A short history has a wide band anyway."""
 

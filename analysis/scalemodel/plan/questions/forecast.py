@@ -21,9 +21,9 @@ from ..forecasting.budget import DEFAULT_ON_DEMAND_RATIO, budget, on_demand_rati
 from ..forecasting.chart import draw
 from ..forecasting.outlook import EARLY_PROBABILITY, LATE_PROBABILITY, MEDIAN_PROBABILITY, Outlook
 from ..forecasting.reservation import Reservation
-from ..forecasting.step_wording import COST_LABELS, MAX_STEPS_SHOWN, key_steps, shown_step_columns, step_columns
+from ..forecasting.step_wording import COST_LABELS, MAX_STEPS_SHOWN, key_steps, reason, shown_step_columns, step_columns
 from ..forecasting.steps import Step
-from ..history.notes import backtest_note, number
+from ..history.notes import backtest_note, number, spike_months, spike_note
 from ..history.trend import Backtest, backtest
 from ..values.note import texts_of
 from ..values.shape import Detail, brief, paragraph
@@ -341,6 +341,8 @@ class Forecast(ForecastFigures, inherits_names=False):
             "date": pd.Series(map(outlook.calendar.date, months), dtype=DATE_TYPE),
             "cost": pd.Series([outlook.model.cost, *(step.cost for step in self._analysis.steps)], dtype=float),
         }
+        if "reason" not in columns:  # the frame has it even without steps
+            figures["reason"] = pd.Series([""] * len(months))
         return {"steps": TitledTable("", pd.DataFrame(columns), _labels=COST_LABELS, _figures=figures)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
@@ -358,10 +360,14 @@ class Forecast(ForecastFigures, inherits_names=False):
 
     @property
     def _summary_notes(self) -> list[str]:
-        """The notes of the summary. The backtest is left out if it confirms the forecast."""
+        """The notes of the summary. A backtest that agrees is left out, and so are spikes that the steps name."""
         notes = [*self.file_notes, *self._accuracy_notes]
         if self._analysis.backtest is not None and self._analysis.backtest.inside >= MIN_GOOD_COVERAGE:
             notes.remove(backtest_note(self._analysis.backtest))
+        if (trend := self._outlook.timeline.load) is not None and spike_months(trend):
+            reasons = " ".join(reason(self._outlook, step) for step in key_steps(self._outlook))
+            if all(name in reasons for name in spike_months(trend)):
+                notes = [note for note in notes if note != spike_note(trend)]
         return notes
 
     def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:

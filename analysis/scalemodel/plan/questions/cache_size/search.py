@@ -261,8 +261,9 @@ class CacheSearch(SubjectAnalysis):
         if workload.object_size is not None:
             sizes.update(fine_cache_sizes(workload.popularity.n))
         if self.current_objects and observed_hits(self.plan.design) is not None:
-            multiples = (math.ceil(factor * self.current_objects) for factor in RESIZE_FACTORS)
-            sizes.update(size for size in multiples if size <= workload.popularity.n)
+            for multiple in (math.ceil(factor * self.current_objects) for factor in RESIZE_FACTORS):
+                if multiple <= workload.popularity.n:  # the verdict tries it too, so it replaces nearly equal sizes
+                    sizes = {multiple, *(size for size in sizes if not 0.9 * multiple < size < multiple)}
         return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
 
     def estimate_of(self, objects: float) -> CacheOption:

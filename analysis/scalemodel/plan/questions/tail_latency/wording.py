@@ -130,9 +130,8 @@ def _hedge_text(tail: TailAnalysis) -> str:
         if check and isinstance(check.model, ClusterModel):
             breach = f": {ClusterWording(check.model).breach(check)}"
         if check or tail.hedge is None:
-            return Essential(
-                f"Speculative reads are not advised, because they would make the plan miss a target{breach}."
-            )
+            refusal = f"Speculative reads are not advised, because they would make the plan miss a target{breach}."
+            return Essential(refusal) if tail.decision.holds else refusal
     if not tail.hedge_is_faster:
         budget_clause = f"With at most {format_share(tail.budget)} more load"
         effect = f"{budget_clause}, speculative reads lower the read p99 by less than {format_share(0.01)}."
