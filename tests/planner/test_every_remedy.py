@@ -170,8 +170,8 @@ def test_the_verdict_lists_each_named_change_or_one_that_ranks_higher(seed):
     for named in named_options(plan):
         assert is_matched(named, options), f"{named.label} is not among\n{options}"
     hedge = plan.tail_latency()
-    if "clients.hedge" in hedge.change:  # a less disruptive option must not hide it where it is clearly cheaper
-        safe_costs = [option.cost for option in options if rank_of(option.disruption) <= rank_of("redesign")]
+    if "clients.hedge" in hedge.change:  # weaker reads must not hide it, nor must clearly dearer nodes
+        safe_costs = [option.cost for option in options if not any("consistency" in key for key in option.change)]
         assert min(safe_costs) <= TIE_COST_RATIO * hedge.cost / (1 - MIN_SHARE_SAVED)
     writes = plan.design.consistency.writes
     if plan.with_values({"consistency": {"reads": "ONE", "writes": writes}}).evaluate().holds:
