@@ -113,7 +113,7 @@ def test_the_verdict_gives_both_rates_of_the_data():
 
 
 def test_the_early_date_has_its_own_chance():
-    plan = cluster(steady(16, 0.5))
+    plan = cluster(steady(12, 0.5))
     chance = next(chance for chance in plan.forecast().to_frame()["probability"] if chance >= 0.05)
     assert chance > 0.06
     assert f"({chance:.0%} chance by" in plan.evaluate().finding
