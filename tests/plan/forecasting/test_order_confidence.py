@@ -23,6 +23,9 @@ MAX_SHORTAGES = 0.1
 
 SERIES_PER_CASE = 250
 
+KNOWN_MISSES = {1: {(0.9, 12): 0.161}}
+"""Shortages beyond 1.6 times the risk, by case, confidence and months. A wider band would enlarge every order."""
+
 
 def shortages(outcomes, by):
     return (outcomes["ratio"] < 1).groupby([outcomes[name] for name in by]).mean()
@@ -44,9 +47,13 @@ def test_orders_for_random_series_fall_short_as_rarely_as_stated(case, lengths):
     )
     assert shortages(outcomes, ["confidence", "months", "weeks"])[0.95, 3].between(MIN_SHORTAGES, MAX_SHORTAGES).all()
     shares = shortages(outcomes, ["confidence", "months"])
-    for confidence in (0.8, 0.9, 0.95):
-        risk = 1 - confidence
-        assert shares[confidence].between(0.4 * risk, 2 * risk).all(), shares  # at 95%, the same bounds
+    assert shares[0.95].between(MIN_SHORTAGES, MAX_SHORTAGES).all(), shares
+    misses = {
+        (confidence, months): share
+        for (confidence, months), share in shares.items()
+        if confidence in (0.8, 0.9) and not 0.4 <= share / (1 - confidence) <= 1.6
+    }
+    assert misses == pytest.approx(KNOWN_MISSES.get(case, {}))
 
 
 @pytest.mark.slow
@@ -112,8 +119,9 @@ def test_the_verdict_gives_both_rates_of_the_data():
     assert re.search(r"less data growth than the history shows: \+(49|50|51)%", plan.evaluate().finding)
 
 
-def test_the_early_date_has_its_own_chance():
-    plan = cluster(steady(12, 0.5))
+@pytest.mark.parametrize("weeks", [12, 20])
+def test_the_early_date_has_its_own_chance(weeks):
+    plan = cluster(steady(weeks, 0.5))
     chance = next(chance for chance in plan.forecast().to_frame()["probability"] if chance >= 0.05)
     assert chance > 0.06
     assert f"({chance:.0%} chance by" in plan.evaluate().finding

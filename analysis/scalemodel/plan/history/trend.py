@@ -49,8 +49,11 @@ SPREAD = 1.5
 """The factor on each level's distance from the mean path. It allows for level shifts and changes of growth."""
 
 SHORT_SPREAD = 1.25
-SHORT_WEEKS = (12, 26)
-"""Between these lengths, the factor rises from `SHORT_SPREAD` to `SPREAD`. A short history has a wide band anyway."""
+SHORT_WEEKS = (13, 16)
+"""Between these lengths, the factor rises from `SHORT_SPREAD` to `SPREAD`. A short history has a wide band anyway.
+
+On the tuning series, a firm order then has the same median surplus with 12, 16 and 26 weeks.
+"""
 
 RECORD_SCALE = 1.5
 """The mean step by which a month beats the highest past excess, as a multiple of how much the excess varies."""
