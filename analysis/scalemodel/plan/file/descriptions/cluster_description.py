@@ -45,8 +45,9 @@ from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note, speed_of
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import models_in, validate
 from ..tables.events import with_events
+from ..tables.observed import MEASUREMENTS
 from ..tables.timeline import Timeline
-from .calibrating import Calibrator, in_force, unsettled, with_defined_values, with_observed_limits
+from .calibrating import Calibrator, in_force, rivals_of, unsettled, with_defined_values, with_observed_limits
 from .observed_design import value_of, with_context
 
 TABLES_WITH_REPEATED_KEYS = ("explore", "tables", "events", "observed")
@@ -176,7 +177,7 @@ class ClusterDescription(BaseDescription):
     def _of_tables(self, tables: Mapping[str, Any]) -> Self:
         calibration = self.design.node.calibration
         if calibration is not None and tables.get("observed") is not None:
-            tables = {**tables, "observed": renewed(calibration, tables["observed"])}
+            tables = {**tables, "observed": renewed(calibration, tables)}
         return type(self).of(**tables)._with_shards_of(self)
 
     def _with_calibrations(self, calibrations: Mapping[str, Calibration]) -> Self:
@@ -315,11 +316,18 @@ def calibration_of(tables: Mapping[str, Any]) -> Calibration:
     return replace(calibration, observation=tables["observed"], _uncertain_keys=tuple(medians))
 
 
-def renewed(calibration: Calibration, observed: Any) -> Calibration:
-    """Return the calibration for a changed plan. Only another observation calibrates again, from the plan as read."""
+def renewed(calibration: Calibration, tables: Mapping[str, Any]) -> Calibration:
+    """Return the calibration for a changed plan. Only another observation calibrates again, from the plan as read.
+
+    A new measurement can take the place of a key that has been removed since.
+    """
+    observed = tables["observed"]
     if observed == calibration.observation:
         return calibration
-    return calibration_of({**calibration.plan_tables, "observed": observed})
+    measurements = [name for name in MEASUREMENTS if value_of(tables, f"observed.{name}") is not None]
+    rival_keys = [key for name in measurements for key in rivals_of(name, calibration.plan_tables)]
+    removals = {key: None for key in rival_keys if value_of(tables, key) is None}
+    return calibration_of({**edited(calibration.plan_tables, removals), "observed": observed})
 
 
 def with_facts_of(tables: Mapping[str, Any], calibration: Calibration) -> Calibration:

@@ -212,7 +212,7 @@ def observing_reader(
         if not has_observation(tables):
             return reader(source)
         if earlier is not None:
-            return reader({**tables, "observed": renewed(earlier, tables["observed"])})
+            return reader({**tables, "observed": renewed(earlier, tables)})
         if not has_observation(table):  # the store's own plan has the observation, and the workload that belongs to it
             return reader(source)
         if load is None:
