@@ -3,11 +3,13 @@
 import math
 import re
 
+import numpy as np
 import pytest
 from inline_snapshot import snapshot
+from paths import ROOT
 from wording import ends_with, says
 
-from scalemodel.plan import Plan
+from scalemodel.plan import Plan, read_plan
 
 
 def cluster(system: str, rate: float) -> Plan:
@@ -185,9 +187,19 @@ def test_speculative_reads_start_from_the_stretched_latency_of_any_shape(latency
 @pytest.mark.slow
 def test_the_chart_of_speculative_reads_follows_the_model():
     """A page is late unless all of its reads are on time."""
-    answer = Plan.of(workload={"rate": 900}, cluster={"nodes": 3, "capacity": 5000}).tail_latency(page_reads=200)
-    _, latency = answer.speculative.choice(answer.speculative.best)
+    plan = Plan.of(workload={"rate": 900}, cluster={"nodes": 3, "capacity": 5000})
+    answer = plan.tail_latency(page_reads=200)
+    latency = plan.replace(hedge=answer.ask_one_more_after).evaluate().model.under(900).reads
     curves = {line.get_label(): line.get_xydata()[::20] for line in answer.plot().get_lines()}
     for label, reads in [("with speculative reads", 1), ("page with speculative reads", 200)]:
         seconds, late_shares = curves[label].T
         assert late_shares == pytest.approx(1 - latency.cdf(seconds) ** reads, rel=0.01)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("budget", [0.07, 0.15])
+def test_the_chart_draws_the_advised_hedge(budget):
+    answer = read_plan(ROOT / "notebooks/timelines.toml").tail_latency(budget=budget)
+    curves = {line.get_label(): line.get_data() for line in answer.plot().lines}
+    for label, p99 in [("single read", answer.read_p99), ("with speculative reads", answer.read_p99_with_one_more)]:
+        assert np.interp(p99, *curves[label]) == pytest.approx(0.01, rel=0.05)

@@ -2,12 +2,13 @@
 
 import math
 
+import numpy as np
+
 from ...._base.lazy import Axes
 from ...._base.mapping import without_none
 from ....display import axes
-from ....latency import Latency, fan_out
-from ....latency.table import piecewise_linear_table
-from .analysis import TailAnalysis
+from ....latency import Histogram, Latency, fan_out
+from .analysis import LATENCY_BUCKETS, TailAnalysis
 
 DEEPEST_SHARE = 1e-3
 """The chart ends at the p99.9."""
@@ -17,7 +18,10 @@ def draw_latencies(tail: TailAnalysis, ax: "Axes | None") -> "Axes | None":
     """Draw the latency of a read and of a page at peak. Return None if reads go unanswered."""
     if tail.peak.reads is None or math.isinf(tail.read_p99):
         return None
-    plain_read, hedged_read = _plain_and_hedged(tail, tail.peak.reads)
+    plain_read = tail.peak.reads
+    hedged_read = tail.hedged.reads if tail.recommends_hedge else None
+    if hedged_read is not None:
+        hedged_read = _as_histogram(hedged_read, tail.page_reads)
     latencies = {
         "single read": plain_read,
         "with speculative reads": hedged_read,
@@ -31,14 +35,12 @@ def draw_latencies(tail: TailAnalysis, ax: "Axes | None") -> "Axes | None":
     return ax
 
 
-def _plain_and_hedged(tail: TailAnalysis, planned_read: Latency) -> tuple[Latency, Latency | None]:
-    """Return the latency of a read without a hedge, and with one if that is recommended."""
-    choices = tail.speculative
-    if choices is None or not tail.recommends_hedge:
-        return planned_read, None
-    _, hedged_read = choices.choice(choices.best)
-    if hedged_read is None:
-        return planned_read, None
-    _, plain_read = choices.choice(1.0)  # a hedge after the p100 is never sent
-    # Tabulated distributions are quick to draw, and make the reads of a page independent of each other.
-    return piecewise_linear_table(plain_read or planned_read), piecewise_linear_table(hedged_read)
+def _as_histogram(read: Latency, page_reads: int) -> Latency:
+    """Return a latency that is quick to draw, and that reaches beyond the chart even for a page."""
+    omitted_share = DEEPEST_SHARE / (10 * page_reads)
+    start, stop = read.quantile([omitted_share, 1 - omitted_share])
+    if not 0 < start < stop < math.inf:
+        return read
+    edges = np.geomspace(start, stop, LATENCY_BUCKETS + 1)
+    late_shares = np.minimum.accumulate(read.sf(edges[1:-1]))
+    return Histogram(edges, -np.diff(late_shares, prepend=1.0, append=0.0))
