@@ -359,7 +359,7 @@ MEASURES: Mapping[str, Measure] = {
     "availability": Measure(
         words="lowest availability of a key",
         target_template="availability per key ≥ {}",
-        breach_template="the availability of some keys is below {}",
+        breach_template="the availability of a key is below {}",
         unit="share",
         at_least=True,
         of=lambda state, _: state.uptime,
