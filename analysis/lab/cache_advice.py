@@ -49,7 +49,8 @@ class CacheWorkload(NamedTuple):
 
     def sizes(self) -> Ints:
         """Return the size of each value."""
-        factors = np.random.default_rng(0).lognormal(0, SIZE_SIGMA * self.is_mixed, self.objects)
+        sigma = SIZE_SIGMA if self.is_mixed else 0.0
+        factors = np.random.default_rng(0).lognormal(0, sigma, self.objects)
         return np.rint(self.value_bytes * factors / factors.mean()).astype(np.int64)
 
     def advice(self) -> Advice:
@@ -62,7 +63,8 @@ class CacheWorkload(NamedTuple):
         )
         offers = plan.cache_size().sizes
         offer = offers[offers["hit_ratio"] >= self.wanted_hits].iloc[0]
-        memory = int(MiB * math.ceil(max(offer["bytes"], MIN_MEMORY_FOR_MIXED_SIZES * self.is_mixed) / MiB))
+        min_memory = MIN_MEMORY_FOR_MIXED_SIZES if self.is_mixed else 0
+        memory = int(MiB * math.ceil(max(offer["bytes"], min_memory) / MiB))
         state = plan.with_values({"cache.bytes": memory}).evaluate().model.under(1000)
         return Advice(memory, state.hit_ratio, offer["bytes"] / offer["objects"])
 

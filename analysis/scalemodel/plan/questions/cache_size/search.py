@@ -32,6 +32,9 @@ NEIGHBOUR_STEPS = 3
 RESIZE_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
 """The multiples of its size that are tried for a cache with an observed hit ratio."""
 
+MAX_RATIO_OF_DISTINCT_SIZES = 0.9
+"""A smaller size above this share of such a multiple would give nearly the same advice as the verdict."""
+
 MAX_COST_RATIO = 1 - MIN_SHARE_SAVED
 """A cache pays if the total cost with it is below this share of the cost without it."""
 
@@ -263,7 +266,10 @@ class CacheSearch(SubjectAnalysis):
         if self.current_objects and observed_hits(self.plan.design) is not None:
             for multiple in (math.ceil(factor * self.current_objects) for factor in RESIZE_FACTORS):
                 if multiple <= workload.popularity.n:  # the verdict tries it too, so it replaces nearly equal sizes
-                    sizes = {multiple, *(size for size in sizes if not 0.9 * multiple < size < multiple)}
+                    sizes = {
+                        multiple,
+                        *(size for size in sizes if not MAX_RATIO_OF_DISTINCT_SIZES * multiple < size < multiple),
+                    }
         return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
 
     def estimate_of(self, objects: float) -> CacheOption:

@@ -106,9 +106,12 @@ class TailLatency(Result):
         spends_budget = math.isclose(loads[quantile], tail.budget, rel_tol=0.02)  # its quantile is rounded
         hedge = tail.hedge_for(tail.budget if spends_budget else loads[quantile])
         state = tail.hedged if hedge and hedge.delay == tail.hedge_delay else tail.peak_with(hedge)
+        delay = math.inf
+        if hedge is not None:
+            delay = 0.0 if quantile == 0 else hedge.delay  # at quantile 0, both replicas are asked at once
         return {
             "one more replica": label,
-            "delay_ms": math.inf if hedge is None else 1e3 * hedge.delay * bool(quantile),
+            "delay_ms": 1e3 * delay,
             "node_utilisation_percent": 100 * state.utilisation.median,
             "p50_ms": 1e3 * percentile(state.reads, 0.5),
             "p99_ms": 1e3 * percentile(state.reads, 0.99),
