@@ -61,7 +61,7 @@ def shop(**store):
 
 
 @pytest.mark.slow
-@settings(max_examples=4)
+@settings(max_examples=12)
 @given(STORES, st.floats(0.004, 0.05), st.sampled_from([None, 0.2, 0.7]))
 def test_the_observed_p99_holds_at_both_ends_of_every_guess(system, seconds, cpu):
     cluster = {"nodes": 6 if system != "etcd" else 3, "machine": "r6id.2xlarge"}
