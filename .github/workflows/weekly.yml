@@ -14,7 +14,7 @@ jobs:
       matrix:
         command: ["test --all --hypothesis-profile=search", "elsewhere --all"]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-python@v6
