@@ -11,8 +11,7 @@ from .latency_page import markdown_table
 STANDBYS = """\
 ## Synchronous standbys
 
-`./dev measure synchronous_standby` predicts PostgreSQL's commits from those without a standby. Cells are measured, with
-the prediction in parentheses.
+`./dev measure synchronous_standby` predicts PostgreSQL's commits from those without a standby.
 
 {table}
 
@@ -22,7 +21,7 @@ RESIZED_CACHE = """\
 ## A resized cache
 
 `./dev measure resized_cache` replays 75,000 requests through Redis with `allkeys-lru`, of which 25,000 are a warm-up.
-It observes the hit ratio with 24 MB, and predicts it (in parentheses) for other sizes.
+It observes the hit ratio with 24 MB, and predicts it for other sizes.
 
 {table}"""
 
@@ -31,7 +30,7 @@ ADVISED_CACHES = """\
 
 `./dev measure advised_caches` takes a size from `ask cache-size`, gives that memory to Redis 7.0 and memcached 1.6, and
 counts the hits of independent Zipf reads, in one run. Keys have 30 to 45 B and a TTL. None of these workloads chose
-[the rule for a server's memory](../methods/cache.md#a-servers-memory). Cells have the promise in parentheses.
+[the rule for a server's memory](../methods/cache.md#a-servers-memory).
 
 {table}"""
 
@@ -39,7 +38,7 @@ CAPACITY = """\
 ## Benchmarks and load tests
 
 `./dev measure node_capacity` predicts the capacity of one core for objects of 10 kB, and then saturates it. `bench`
-measures at 1 kB (or 4 kB) and 100 kB. A positive error is an overestimate.
+measures at 1 kB (or 4 kB) and 100 kB.
 
 {table}
 

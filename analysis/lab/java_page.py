@@ -14,7 +14,7 @@ CASSANDRA = """\
 ## Cassandra
 
 `./dev measure cassandra` runs {release} on two shared cores, three times per figure. The plan gets the p50, p90
-and p99 at ONE. Cells have the measured p50/p99 in ms, with the prediction in parentheses. The slow network takes 20 ms
+and p99 at ONE. Cells have the measured p50/p99 in ms. The slow network takes 20 ms
 per round trip. Slow storage has a p50 of 20 ms and a p99 of 100 ms. Pauses stop each process for 200 ms, 3% of the
 time.
 

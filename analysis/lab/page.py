@@ -41,13 +41,11 @@ OBSERVED_METHOD = f"""\
 Poisson, on loopback. The server has one core, and the client another.
 
 "From 1 to 2" predicts twice the rate in the column *observed*. Each cell is the error against the median run, with the
-range of the runs. A positive error is an overestimate.
+range of the runs.
 """
 
 OBSERVED_LIMITS = """
 On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups.
-Observe at the daily peak, which is closest to the load that you plan for.
-
 On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target. These are the
 sizes for 70% CPU from one reading, in published and own series of CPU against load:
 
@@ -79,12 +77,13 @@ def section(results: Path = RESULTS) -> str:
             f"{near} of {len(table)} figures are within {FAR:.0%}, and {agree} of {len(rows)} behaviours match.",
             "These counts leave out [latency under load](#latency-under-load).",
             "[Notebook 80](../../notebooks/80_why_believe_it.ipynb) shows the errors; `data/measured/` has the data.",
+            "A positive error is an overestimate. Unless a section says otherwise, predictions are in parentheses.",
             "",
             f"Besides [Cassandra](#cassandra) and [Kafka](#kafka), the clusters are {', '.join(clusters)}.",
             "The members of these are 100 ms apart, and are stopped with SIGKILL. The client is next to the",
             "leader, or next to another member. `data/measured/rules/` records who responds, the round trips, the lost",
             "writes, and what is served without a member, a zone or a majority.",
-            f"The errors of the failover times range from {failover_errors}. A positive error is an overestimate.",
+            f"The errors of the failover times range from {failover_errors}.",
             "",
             "The small system has a service, a cache, a store and a queue:",
             "",

@@ -204,17 +204,17 @@ def _store_section(store: Store) -> str:
     omitted_keys = ONLY_IN_FILE if store.base else ONLY_IN_FILE | IN_OVERVIEW
     rules = [rule for rule in all_rules(store) if rule.key.rpartition(".")[2] not in omitted_keys]
     quotas = store.quotas
-    if parent is None:
-        sentences.append(f"[{DEFAULTS_FILE.name}]({DEFAULTS_FILE.name}) has all defaults.")
-    else:
+    caveats = [store.caveat, store.price_caveat]
+    if parent is not None:
         sentences.append(_inheritance_text(store, parent))
         inherited = [(rule.key, rule.value) for rule in all_rules(parent)]
         rules = [rule for rule in rules if (rule.key, rule.value) not in inherited]
         quotas = tuple(quota for quota in quotas if quota not in parent.quotas)
+        caveats = [caveat for caveat in caveats if caveat not in (parent.caveat, parent.price_caveat)]
     if versions := dict.fromkeys(rule.measured for rule in rules if rule.measured):
         sentences.append(f"✓ marks what was [measured](../accuracy/real_servers.md) with {' and '.join(versions)}.")
     rows = [*_rule_rows(rules), *map(_quota_row, quotas)]
-    text = "\n".join(filter(None, [*sentences, store.caveat, store.price_caveat])) + "\n"
+    text = "\n".join(filter(None, [*sentences, *caveats])) + "\n"
     return f"{text}\n{_table(('default', 'reason'), rows)}" if rows else text
 
 
