@@ -51,6 +51,19 @@ def test_help_everywhere(command):
     assert "Usage" in result.output
 
 
+def test_short_help_works_after_a_command_ran_without_the_group():
+    """This needs a new process, because click keeps the help option of a command's first run."""
+    program = """
+from scalemodel.cli import main
+for name, command in main.commands.items():
+    command.main(["--help"], standalone_mode=False)
+    main.main([name, "-h"], standalone_mode=False)
+"""
+    result = subprocess.run([sys.executable, "-X", "utf8", "-c", program], capture_output=True, encoding="utf-8")
+    assert result.returncode == 0, result.stderr
+    assert result.stdout.count("-h, --help") == 2 * len(main.commands)
+
+
 def test_init_writes_a_plan_and_never_over_one(tmp_path):
     path = tmp_path / "my_orders.toml"
     assert run("init", path).exit_code == 0

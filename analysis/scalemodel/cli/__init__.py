@@ -10,7 +10,7 @@ from typing import Any
 import click
 
 from .arguments import SURE
-from .base import LONGEST
+from .base import HELP_SETTINGS, LONGEST
 from .benchmark import bench
 from .catalogue import machines
 from .comparison import compare
@@ -99,7 +99,7 @@ class _Group(click.Group):
                 formatter.write_dl(rows)
 
 
-@click.group(cls=_Group, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(cls=_Group, context_settings=HELP_SETTINGS)
 @click.version_option(None, "--version", "-V", package_name="scalemodel")
 def main() -> None:
     """Capacity planning for distributed systems.

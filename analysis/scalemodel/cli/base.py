@@ -23,6 +23,9 @@ LONGEST = 1000
 BUG_STATUS = 70
 """Exit status for a bug: EX_SOFTWARE in sysexits.h."""
 
+HELP_SETTINGS = {"help_option_names": ["-h", "--help"]}
+"""Each command has these itself: click keeps the help option of its first run, which may be without the group."""
+
 
 class Command(click.Command):
     """A command that reports bad input in one sentence with status 2, and a bug with its traceback."""
@@ -94,5 +97,5 @@ def _print_problem(sentence: str) -> None:
     echo(message, err=True)
 
 
-command: Any = partial(click.command, cls=Command)
+command: Any = partial(click.command, cls=Command, context_settings=HELP_SETTINGS)
 """Decorator that makes a function a command."""
