@@ -179,6 +179,14 @@ def test_a_trace_is_too_short_if_filling_the_cache_takes_much_of_it(path):
     assert says(note(10**7), snapshot("never fill the cache"))
 
 
+def test_a_comparison_and_the_json_keep_the_warning_of_a_short_trace(path):
+    plan = plan_of(path, {"objects": 1000})
+    (warning,) = (text for text in plan.evaluate().to_dict()["warnings"] if "too short" in text)
+    comparison = plan.compare(**{"cache.objects": [300, 1000]})
+    assert [note for note in comparison.notes if "too short" in note] == [f'"objects 1,000": {warning}']
+    assert "too short" in " ".join(str(comparison).split())
+
+
 def test_a_long_trace_is_read_up_to_the_limit(path, tmp_path, monkeypatch):
     monkeypatch.setattr(traced, "MAX_REQUESTS", 500)
     (tmp_path / "long.txt").write_bytes(path.read_bytes())

@@ -12,6 +12,7 @@ from ..._planner.checks import Check, Target, first_failure, missed_checks
 from ..._planner.fix import Rebuild
 from ...display import format_count
 from ...stores import store_of
+from ...workload.traced import Traced
 from ..cluster_model.checks.explanation import Explanation, explain
 from ..cluster_model.checks.measurements import SURVIVAL_TARGET
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
@@ -269,11 +270,16 @@ class Evaluation(Verdict[ClusterModel]):
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation as JSON-compatible values. Unknown and infinite values are None."""
         answer = super().to_dict()
+        design = self.model.design
+        warnings = [*self.words.risks, *self._calibration_warnings, *timeout_warnings(self.planned)]
+        if isinstance(popularity := self.model.workload.popularity, Traced):
+            hit_ratio_warning = hit_ratio_note(design, self.model.workload, design.cache).text
+            warnings += filter(None, [popularity.recording._fills_warning, hit_ratio_warning])
         return answer | {
             "advice": self.change.to_dict() | answer["advice"],
             "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
             "resources": self.resources.to_rows(),
-            "warnings": [*self.words.risks, *self._calibration_warnings, *timeout_warnings(self.planned)],
+            "warnings": warnings,
             "unchecked_resources": list(self.model.unchecked),
             "numbers": [
                 {"subject": number.subject, "name": number.name, "value": finite(number.value), "unit": number.unit}

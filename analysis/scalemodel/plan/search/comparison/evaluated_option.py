@@ -15,6 +15,7 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.bill import Bill
 from ...cluster_model.state.guarantees import Guarantees
+from ...cluster_model.wording.notes import hit_ratio_note
 from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.decision import Decision
 from ...evaluation.display.wording import Wording
@@ -158,6 +159,8 @@ class EvaluatedOption(Watched):
             sizing_notes = [f"The nodes are sized for growth {basis}."]
         reading_warnings = self.evaluation.file_warnings if self.decision.calibrated else []
         warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
+        if isinstance(model := self.evaluation.planned, ClusterModel):
+            warnings.append(hit_ratio_note(model.design, model.workload, model.design.cache).text)
         return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
 
     @cached_property
