@@ -34,9 +34,55 @@ def test_a_pair_takes_its_rounded_value_and_the_overhead_of_its_key():
     assert memory_per_small_pair(object_overhead=50) == pytest.approx(1.1 * 20 + 50, rel=0.01)
 
 
-@pytest.mark.xfail(raises=AssertionError, reason="the default is 67% higher: it assumes longer keys, and an expiry")
-def test_a_million_small_pairs_take_the_85_mb_of_the_redis_faq():
-    assert memory_per_small_pair() == pytest.approx(85, rel=0.15)
+def small_pairs(memory, **workload):
+    """Evaluate a million values of 20 B on one server. They take 142 MB by default, and 85 MB in the FAQ of Redis."""
+    workload = {"object_bytes": 20, **workload}
+    return ask("redis-sentinel", 100, 0.5, 1, cluster={"disk": memory}, workload=workload, targets={"disk": 1.0})
+
+
+@pytest.mark.parametrize(
+    ("memory", "passes", "decides"),
+    [(60e6, False, False), (85e6, False, True), (150e6, True, True), (3e8, True, False)],
+)
+def test_the_key_length_is_named_where_it_decides_the_memory_check(memory, passes, decides):
+    answer = small_pairs(memory)
+    estimates = answer.to_dict()["estimates"]
+    assert answer.holds == passes
+    assert ({"default": "key_length", "components": [], "decides": "verdict"} in estimates) == decides
+    assert not decides or "This assumes keys of about 35 bytes" in str(answer)
+
+
+def test_the_key_length_is_no_guess_if_the_size_of_the_data_is_stated():
+    assert not small_pairs(150e6, objects=None, data="142 MB").to_dict()["estimates"]
+
+
+def limited(objects, disk="4 GiB", system="redis-sentinel", nodes=3, machine="r6g.xlarge"):
+    """Evaluate values of 1 kB under a memory limit, by default on machines with 32.7 GB."""
+    cluster = {"capacity": None, "machine": machine, "disk": disk}
+    workload = {"objects": objects, "object_bytes": 1000}
+    return ask(system, 5000, 0.9, nodes, 3, cluster=cluster, workload=workload, targets={"disk": "90%"})
+
+
+@pytest.mark.parametrize(("system", "nodes", "objects"), [("redis-sentinel", 3, 4e6), ("redis", 6, 12e6)])
+def test_idle_memory_is_used_before_more_is_bought(system, nodes, objects):
+    answer = limited(int(objects), system=system, nodes=nodes)
+    assert answer.recommended.change == {"cluster.disk": 24.5e9}  # snapshots need the last quarter
+    assert answer.recommended.cost == answer.model.cost
+
+
+def test_a_larger_machine_gets_the_higher_limit_too():
+    """36.6 GB need the next size. With today's eighth of the memory, they would need 12 times the machine."""
+    assert limited(30_000_000).recommended.change == {"cluster.machine": "r6g.2xlarge", "cluster.disk": 49e9}
+
+
+def test_the_memory_limit_stays_where_it_is_enough_or_has_no_room():
+    assert not limited(1_000_000).recommended.change
+    assert limited(22_000_000, disk="28 GB").recommended.change == {
+        "cluster.machine": "r6g.2xlarge",
+        "cluster.disk": 56e9,
+    }
+    managed = limited(4_000_000, system="elasticache", nodes=3, machine="cache.r6g.xlarge")
+    assert not any("maxmemory" in option.label for option in managed.options)
 
 
 def test_replicas_add_no_writes():

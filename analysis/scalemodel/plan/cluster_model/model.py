@@ -12,7 +12,7 @@ from typing import Any, Self
 from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.fix import alternative_remedies
 from ..._planner.interface import CapacityModel, Change, Knob, LostGuarantee, Remedy, SizeMove
-from ..._planner.moves import CONNECTION_SETTINGS, HEDGE, NODES, QUOTA, UNEVEN_ZONES, Move, MoveChoice
+from ..._planner.moves import CONNECTION_SETTINGS, HEDGE, NODES, QUOTA, UNEVEN_ZONES, VOLUME, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
 from ...capacity import fewest_enough
 from ...errors import InputError
@@ -28,7 +28,7 @@ from .moves.caches import cheaper_caches
 from .moves.changes import lost_guarantees, size_moves, size_with_guarantees
 from .moves.connection_remedies import connection_remedies, new_poolers
 from .moves.hedges import can_hedge, hedges, read_latency_targets
-from .moves.larger_nodes import larger_node_moves, larger_nodes
+from .moves.larger_nodes import higher_memory_limit, larger_node_moves, larger_nodes
 from .moves.levels import weaker_reads
 from .moves.moves import remedies, savings, write_safeguards, zones_for_standbys
 from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
@@ -114,6 +114,7 @@ class ClusterModel(MeasuredCluster):
             NODES,
             *hardware_moves(self.design),
             *larger_node_moves(self.design),
+            *([VOLUME] if higher_memory_limit(self.design) else []),
             *connection_moves,
             *design_moves,
             *hedge_moves,
@@ -274,8 +275,12 @@ class ClusterModel(MeasuredCluster):
         return list(map(self.remedy_of, chain(standbys, raised_defaults(self))))
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Iterator[Sequence[Remedy[Any]]]:
-        """Propose the best machines and volumes of each class."""
-        return upgrades(self, choice, max_cost)
+        """Propose the best machines and volumes of each class. A store that lacks memory first gets what is idle."""
+        edit = higher_memory_limit(self.design)
+        if edit is None or not choice.allows(edit.move) or holds(self, [self.target("disk")]):
+            return upgrades(self, choice, max_cost)
+        hardware = chain([()], upgrades(self._edited(edit), choice, max_cost))
+        return ([self.remedy_of(edit), *upgrade] for upgrade in hardware)
 
     def savings(self, resized: Self) -> Iterator[Remedy[Self]]:
         """Propose a hedge, a cache, weaker reads, other settings, fewer shards, a pooler, or uneven zones."""

@@ -1,5 +1,6 @@
-"""A larger volume and more vCPUs for a cluster that states them without naming a machine."""
+"""More of what a plan states for its nodes: a volume or vCPUs without a machine, and the limit on memory."""
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial
@@ -7,10 +8,12 @@ from functools import partial
 from ...._planner.checks import holds
 from ...._planner.interface import Remedy
 from ...._planner.moves import MACHINE_SIZE, VOLUME, Move
+from ....stores import store_of
+from ....units import GB
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
 from ..state.state import Model
-from .changes import design_remedy, keeps_data_on_nodes
+from .changes import design_remedy, is_managed, keeps_data_on_nodes
 from .moves import volume_remedy, with_node
 from .volumes import VOLUME_MARGINS, needed_size
 
@@ -27,6 +30,21 @@ def larger_node_moves(design: Design) -> list[Move]:
         return []
     volume_moves = [VOLUME] if node.disk and keeps_data_on_nodes(design) else []
     return [*volume_moves, MACHINE_SIZE] if node.vcpu and not node.given_capacity else volume_moves
+
+
+def higher_memory_limit(design: Design) -> Remedy[Design] | None:
+    """Return the change that lets an in-memory store use the idle memory of its machine. A provider sets it itself."""
+    node = design.node
+    placing = design.placing
+    if not (placing.in_memory and node.disk and node.usable_memory) or placing.has_reserve or is_managed(design):
+        return None
+    limit = math.floor(10 * node.usable_memory * (placing.advised_fill or placing.max_fill) / GB) * GB // 10
+    if limit <= node.disk:
+        return None
+    summary = (
+        "a higher memory limit (maxmemory)" if store_of(placing.system).serves_as_cache else "a higher memory limit"
+    )
+    return design_remedy(VOLUME, summary, {"cluster.disk": limit}, partial(with_node, disk=limit))
 
 
 def larger_nodes(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
