@@ -253,6 +253,7 @@ CHANGES = {
     "cache.ttl": (60, CACHE),
     "cache.writes": ("write-through", CACHE),
     "cache.price": (900, CACHE),
+    "cache.object_overhead": (400, CACHE),
     "clients.processes": (8, {"clients.processes": 4, "clients.pool": 2}),
     "clients.timeout": (0.001, AVAILABLE | {"clients.timeout": 1, "clients.attempts": 1}),
     "clients.attempts": (1, CLIENTS),

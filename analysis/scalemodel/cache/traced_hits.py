@@ -7,7 +7,7 @@ import numpy as np
 
 from .. import streams
 from .._base.arrays import Bools, Floats
-from .._base.server_memory import server_bytes
+from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace
 from ..workload.traced import Traced
@@ -35,6 +35,7 @@ def replayed_hits(
     ttl: float = math.inf,
     writes: str = "write-through",
     object_size: ObjectSize | None = None,
+    overhead: float = KEY_OVERHEAD,
 ) -> CheResult:
     """Replay a trace through a cache that starts empty, and return the hits of its reads in the form of Che's model.
 
@@ -45,9 +46,9 @@ def replayed_hits(
     trace = popularity.recording.trace
     # Replay by bytes only if the plan uses the object size of the trace.
     by_bytes = object_size is not None and object_size.mean() == recording.object_bytes
-    objects = size if object_size is None else size / server_bytes(object_size.mean())
+    objects = size if object_size is None else size / server_bytes(object_size.mean(), overhead=overhead)
     if by_bytes:
-        trace = as_stored(trace)
+        trace = as_stored(trace, overhead)
     capacity = min(max(round((size if by_bytes else objects) / popularity.growth), 1), MAX_CACHE_SIZE)
     is_write = _write_mask(trace, recording.read_fraction, read_fraction)
 
@@ -75,9 +76,10 @@ def replayed_hits(
     )
 
 
-def as_stored(trace: Trace) -> Trace:
+def as_stored(trace: Trace, overhead: float = KEY_OVERHEAD) -> Trace:
     """Return a trace whose sizes are those in the memory of a server."""
-    return trace._with_columns(sizes=np.rint(server_bytes(np.asarray(trace.sizes, float))).astype(np.int64))
+    sizes = server_bytes(np.asarray(trace.sizes, float), overhead=overhead)
+    return trace._with_columns(sizes=np.rint(sizes).astype(np.int64))
 
 
 def short_trace_warning(popularity: Traced, objects: float) -> str:

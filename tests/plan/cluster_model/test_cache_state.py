@@ -31,7 +31,7 @@ def exponential(milliseconds):
 )
 def test_the_cache_of_a_region_sees_its_own_reads_and_all_writes(writes, stores, valid_share):
     model = round_model(cluster=TWO_REGIONS, cache={"bytes": "100 GB", "ttl": "1000 s", "writes": writes})
-    assert cached_objects(model.design.cache, model.workload) == pytest.approx(100e9 / 2320)
+    assert cached_objects(model.design.cache, model.workload, 120) == pytest.approx(100e9 / 2320)
     assert model._cache_load(30_000).use == pytest.approx((100 / 2320, 10_500 / 1e6, stores / 1e6, valid_share))
 
 

@@ -39,6 +39,39 @@ def test_objects_and_their_memory_have_the_same_hits_and_price():
     assert by_bytes.under(1000).hit_ratio == pytest.approx(by_objects.under(1000).hit_ratio)
 
 
+def test_the_overhead_of_long_keys_lowers_the_hits_and_raises_the_price():
+    assert hits({"bytes": 20_000 * 300, "object_overhead": 190}) == pytest.approx(hits({"objects": 20_000}))
+    usual, long_keys = (cached({"objects": 20_000, "object_overhead": size}).model for size in (120, 190))
+    assert long_keys.costs["cache"] / usual.costs["cache"] == pytest.approx(300 / 230)
+
+
+@pytest.mark.parametrize(("overhead", "hit_ratio"), [(120, 0.99), (190, 0.0)])
+def test_a_replay_counts_the_overhead(overhead, hit_ratio):
+    """A loop over ten values of 100 B fits 2,500 B at 230 B each, but not at 300 B."""
+    plan = Plan.of(
+        workload={"rate": 100, "trace": pd.DataFrame({"key": list(range(10)) * 100, "size": 100}), "read_fraction": 1},
+        cluster={"nodes": 3, "capacity": 10_000},
+        cache={"bytes": 2500, "object_overhead": overhead},
+    )
+    assert plan.evaluate().model.under(100).hit_ratio == pytest.approx(hit_ratio)
+
+
+def test_a_search_keeps_the_overhead_in_the_cache_that_it_adds():
+    plan = Plan.of(
+        workload={"rate": 60_000, "objects": 10**6, "object_bytes": 100, "alpha": 0.8},
+        cluster={"nodes": 12, "capacity": 10_000, "price": 1000},
+        placement={"replicas": 1},
+        cache={"object_overhead": 400},
+        explore={"cache": [500_000]},
+    )
+    assert plan.with_values(plan.optimize().change).design.cache_overhead == 400
+
+
+def test_the_short_name_of_the_overhead_means_that_of_the_store():
+    plan = Plan.of(system="redis", workload={"rate": 100}, cluster={"nodes": 6, "capacity": 10_000})
+    assert plan.replace(object_overhead=50).design.placing.object_overhead == 50
+
+
 def test_lfu_gains_only_in_a_cache_that_fits_a_client():
     assert hits({"bytes": "5 MiB", "policy": "lfu"}, 300) == pytest.approx(hits({"bytes": "5 MiB"}, 300))
     ratios = [hits({"objects": objects, "policy": "lfu"}) for objects in (100, 1000, 1001, 3000, 30_000)]

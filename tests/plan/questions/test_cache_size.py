@@ -5,6 +5,7 @@ import pytest
 from paths import TEST_PLANS
 
 from scalemodel.plan import Plan, read_plan
+from scalemodel.plan.questions import QUESTIONS
 
 PLANS = TEST_PLANS / "questions"
 
@@ -112,14 +113,17 @@ def test_each_size_costs_its_share_of_the_cache_price_and_the_nodes_for_its_miss
     assert sizes["bytes"].tolist() == pytest.approx(2.32e9 * shares)
     assert sizes["cache_cost"].tolist() == pytest.approx(5000 * shares)
     assert sizes["cost"].tolist() == pytest.approx(1000 * nodes + 5000 * shares, abs=0.01)
+    share = answer.cache_objects / 1e6
+    memory, price = 2.32e9 * share, 5000 * share
     assert dict(answer.numbers) == pytest.approx(
-        {"pays": True, "cache_objects": 1e6, "cache_bytes": 2.32e9, "hit_ratio": 1, "nodes": 3, "cost": 8000}
+        {"pays": True, "cache_objects": 1e6 * share, "cache_bytes": memory, "hit_ratio": share, "nodes": 3}
+        | {"cost": 3000 + price}
         | {"nodes_without_cache": 18, "cost_without_cache": 18_000}
     )
-    assert answer.to_frame().iloc[-1].tolist() == pytest.approx([2.32e9 / 2**30, 100, 3, 8000])
-    assert [option.objects for option in answer.around] == sizes["objects"].iloc[[-4, -1]].tolist()
-    assert answer.change == {"cache.bytes": 2.32e9, "cache.price": 5000, "cluster.nodes": 3}
-    assert answer._gist.figure == 2.32e9
+    assert answer.to_frame().iloc[-1].tolist()[:4] == pytest.approx([2.32e9 / 2**30, 100, 3, 8000])
+    assert {option.objects for option in answer.around} == set(sizes["objects"][~sizes["estimated"]])
+    assert answer.change == pytest.approx({"cache.bytes": memory, "cache.price": price, "cluster.nodes": 3})
+    assert answer._gist.figure == pytest.approx(memory)
 
 
 def test_more_nodes_share_all_load_but_that_of_the_hottest_key():
@@ -151,3 +155,71 @@ def test_no_cache_lets_the_disks_fill_beyond_the_advice_of_the_vendor():
     ).cache_size()
     nodes = [option.nodes for option in answer.curve]
     assert nodes[-1] == min(nodes) == 15
+
+
+def test_the_cheapest_size_is_within_a_tenth_of_the_least_that_saves_its_nodes():
+    """Three nodes serve 15,600 of the 90,000 reads/s, so the cache must hold 82.7% of the objects."""
+    answer = even_store().cache_size()
+    assert 826_667 <= answer.cache_objects < 826_667 / 0.9
+    size = answer._analysis.size_label(answer.cache_objects)
+    (dot,) = (line for line in answer.plot().lines if line.get_label() == f"cheapest ({size})")
+    assert size in answer.decision
+    assert dot.get_ydata()[0] == answer.sizes["cost"].min()
+
+
+def skewed_store(**changes):
+    """Return a store whose main cost is the traffic between zones, which hits in the clients avoid."""
+    workload = {"rate": 20_000, "read_fraction": 1, "objects": 10**6, "object_bytes": 2000, "alpha": 1}
+    return a_store(workload=workload, cluster={"nodes": 15, "zones": 3, "capacity": 10_000, "price": 1000}, **changes)
+
+
+@pytest.mark.parametrize("tables", [{}, {"cache": {"objects": 10, "policy": "lfu"}}])
+def test_the_best_cache_is_a_service_and_one_in_the_clients_is_offered_as_such(tables):
+    plan = skewed_store(**tables)
+    answer = plan.cache_size()
+    service = {"cache.objects": None, "cache.bytes": answer.cache_bytes, "cluster.nodes": answer.nodes}
+    assert plan.with_values(service).evaluate().model.cost == pytest.approx(answer.best.cost)
+    offer = answer._analysis.client_cache_fix
+    assert plan.with_values(offer.change).evaluate().model.cost == offer.model.cost < 0.95 * answer.best.cost
+    assert any("inside each client" in reason and "cache.objects = 1000" in reason for reason in answer.reasons)
+    assert any("in each client" in size for size in answer.table["cache size"]) == bool(tables)
+
+
+def test_no_cache_in_the_clients_is_offered_for_equally_popular_keys():
+    assert even_store().with_values({"cache": None}).cache_size()._analysis.client_cache_fix is None
+
+
+def roomy_store(cache):
+    return Plan.of(
+        system="postgresql",
+        workload={"rate": 8_000, "objects": 1_000_000, "object_bytes": "1 kB", "alpha": 0.9},
+        cluster={"nodes": 2, "machine": "r6i.xlarge"},
+        cache=cache,
+        targets={"utilisation": "70%"},
+    )
+
+
+@pytest.mark.parametrize("cache", [{"bytes": "4 GB"}, {"objects": 5_000_000, "policy": "fifo"}])
+def test_a_cache_that_is_larger_than_its_data_has_a_row(cache):
+    plan = roomy_store(cache)
+    today = plan.cache_size().table.to_frame().iloc[-1]
+    assert today["hit_ratio_percent"] == pytest.approx(100)
+    assert today["cache_gib"] * 2**30 == pytest.approx(4e9 if "bytes" in cache else 5e6 * 1220)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("question", QUESTIONS)
+def test_every_question_answers_for_a_cache_that_is_larger_than_its_data(question):
+    answer = roomy_store({"objects": 5_000_000}).ask(question)
+    assert answer.decision in " ".join(str(answer).split())
+
+
+def test_the_overhead_alone_applies_to_the_advised_cache():
+    plan = even_store().with_values({"cache": None})
+    assert "keys of about 35 bytes (set cache.object_overhead)" in " ".join(plan.cache_size().caveats)
+    long_keys = plan.with_values({"cache.object_overhead": "400 B"})
+    answer = long_keys.cache_size()
+    assert long_keys.design.cache is None
+    assert answer.cache_bytes == pytest.approx(2600 * answer.cache_objects)
+    assert long_keys.with_values(answer.change).evaluate().model.cost == pytest.approx(answer.best.cost)
+    assert "35 bytes" not in " ".join(answer.caveats)

@@ -11,6 +11,7 @@ import numpy as np
 from ...._base import check as _check
 from ...._base.mapping import FrozenMapping
 from ...._base.reprs import summarised
+from ...._base.server_memory import KEY_OVERHEAD
 from ....capacity.load_curve import stretch
 from ....cluster import Cluster, HotKey, Need
 from ....errors import InputError
@@ -275,6 +276,7 @@ class Design(EvenCluster):
     has_default_single_copy: bool = False
     connections: Connections = DEFAULT_CONNECTIONS
     has_default_group: bool = False
+    cache_overhead: float = KEY_OVERHEAD  # bytes per cached object besides its value, also in a cache that is added
 
     def __post_init__(self) -> None:
         for name in ("nodes", "zones", "replicas"):

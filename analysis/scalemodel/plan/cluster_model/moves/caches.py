@@ -114,7 +114,7 @@ def _size_factors(design: Design, workload: Workload, *, may_shrink: bool) -> li
     cache = design.cache
     if cache is None or workload.popularity is None or cache.size == cache.default_size:
         return []
-    cached_share = cached_objects(cache, workload) / workload.popularity.n
+    cached_share = cached_objects(cache, workload, design.cache_overhead) / workload.popularity.n
     return [factor for factor in CACHE_FACTORS if (may_shrink if factor < 1 else cached_share * factor / 2 < 1)]
 
 

@@ -15,7 +15,7 @@ from ....workload import Workload
 from ...values.text import counted, listed
 from ..design.design import Cache, Design
 from ..design.machine_families import architecture_of, family_of, is_successor
-from ..state.cache_hits import has_measured_hits
+from ..state.cache_hits import has_measured_hits, is_in_clients
 from ..state.consistency import always_fresh
 from ..state.guarantees import (
     LOST_WRITES,
@@ -185,7 +185,7 @@ def cache_move(current: Design, cache: Cache | None, workload: Workload) -> Clas
     """Return the move to another cache. Another size is routine only if the hit ratio is measured."""
     if cache is None:
         return ClassedMove(moves.CACHE, NO_CACHE_TRADEOFF)
-    if current.cache is None:
+    if current.cache is None or (is_in_clients(current.cache) and not is_in_clients(cache)):
         return ClassedMove(moves.CACHE, CACHE_TRADEOFF)
     behaves_alike = replace(cache, size=current.cache.size, by=current.cache.by, price=current.cache.price)
     is_routine = behaves_alike == current.cache and has_measured_hits(current, workload.popularity)

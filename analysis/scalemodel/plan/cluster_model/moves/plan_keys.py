@@ -4,6 +4,7 @@ import math
 from collections.abc import Callable
 from typing import Any
 
+from ...._base.server_memory import KEY_OVERHEAD
 from ..design.design import Cache, Design
 from .moves import machine_change
 from .sizes import resized
@@ -85,11 +86,11 @@ def _hardware_keys(current: Design, design: Design, stated_value: Callable[[str]
         if key == "cluster.machine" or stated_value(key) is not None
     }
     if design.cache != current.cache:
-        change["cache"] = None if design.cache is None else _cache_table(design.cache)
+        change["cache"] = None if design.cache is None else _cache_table(design.cache, design.cache_overhead)
     return change
 
 
-def _cache_table(cache: Cache) -> dict[str, Any]:
+def _cache_table(cache: Cache, overhead: float) -> dict[str, Any]:
     """Return a cache as the table of a plan, without the defaults."""
     table = WholeTable({cache.by: math.ceil(cache.size)})
     if cache.policy != "lru":
@@ -100,4 +101,6 @@ def _cache_table(cache: Cache) -> dict[str, Any]:
         table["ttl"] = cache.ttl
     if cache.price is not None:
         table["price"] = cache.price
+    if overhead != KEY_OVERHEAD:
+        table["object_overhead"] = overhead
     return table

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from ...._base.array_cache import array_cache
-from ...._base.server_memory import server_bytes
+from ...._base.server_memory import KEY_OVERHEAD, server_bytes
 from ....cache import STRATEGIES, CheResult, che, expiring_lru
 from ....cache.observed_hits import CacheUse, ObservedHits
 from ....workload import ObjectSize, Popularity, Workload
@@ -15,7 +15,7 @@ from ....workload.traced import Traced
 from ..design.design import Cache, Design
 
 MAX_OBJECTS_IN_CLIENT = 1000
-"""A cache of at most this many objects is kept in each client."""
+"""The most keys that each client can cache."""
 
 
 class CacheLoad(NamedTuple):
@@ -26,11 +26,13 @@ class CacheLoad(NamedTuple):
     read_fraction: float
     rate: float
     object_size: ObjectSize | None
+    overhead: float = KEY_OVERHEAD
 
     @property
     def objects(self) -> float:
         """The objects that fit."""
-        return self.cache.size / (1.0 if self.object_size is None else server_bytes(self.object_size.mean()))
+        size = self.object_size
+        return self.cache.size / (1.0 if size is None else server_bytes(size.mean(), overhead=self.overhead))
 
     @property
     def use(self) -> CacheUse:
@@ -47,11 +49,16 @@ class CacheLoad(NamedTuple):
         )
 
 
-def cached_objects(cache: Cache | None, workload: Workload) -> float:
+def is_in_clients(cache: Cache | None) -> bool:
+    """Return whether a cache holds only the hottest keys, which every client can keep. Any other is a service."""
+    return cache is not None and (cache.policy, cache.by) == ("lfu", "objects") and cache.size <= MAX_OBJECTS_IN_CLIENT
+
+
+def cached_objects(cache: Cache | None, workload: Workload, overhead: float) -> float:
     """Return the size of a cache in objects; 0 without a cache."""
     if cache is None:
         return 0.0
-    return cache.size / server_bytes(workload.mean_object_size) if cache.by == "bytes" else cache.size
+    return cache.size / (server_bytes(workload.mean_object_size, overhead=overhead) if cache.by == "bytes" else 1)
 
 
 def observed_hits(design: Design) -> ObservedHits | None:
@@ -76,20 +83,26 @@ def cache_hits(load: CacheLoad, observed: ObservedHits | None) -> CheResult:
     """Return the hit ratio of a cache, and that of each group of keys."""
     if observed is not None:
         return _with_hit_ratio(cache_hits(load, None), observed.at(load.use))
-    cache, popularity, read_fraction, rate, size = load
-    behaviour: dict[str, Any] = {"ttl": cache.ttl, "writes": cache.writes, "object_size": size}
+    cache, popularity, read_fraction, rate, size, overhead = load
+    behaviour: dict[str, Any] = {
+        "read_fraction": read_fraction,
+        "ttl": cache.ttl,
+        "writes": cache.writes,
+        "object_size": size,
+    }
     if isinstance(popularity, Traced):
         from ....cache.traced_hits import replayed_hits  # imported on use: most plans have no trace
 
-        return replayed_hits(popularity, cache.size, cache.policy, read_fraction=read_fraction, rate=rate, **behaviour)
+        return replayed_hits(popularity, cache.size, cache.policy, rate=rate, overhead=overhead, **behaviour)
+    objects = min(load.objects, popularity.n)
     per_object = 1.0 if size is None else size.mean()  # the formulas count only the bytes of the values
-    if cache.policy not in ("lru", "lfu") or (cache.policy == "lfu" and load.objects <= MAX_OBJECTS_IN_CLIENT):
-        return che(popularity, load.objects * per_object, cache.policy, object_size=size)
-    lru_hits = expiring_lru(popularity, load.objects * per_object, rate, read_fraction=read_fraction, **behaviour)
+    if cache.policy not in ("lru", "lfu") or (cache.policy == "lfu" and objects <= MAX_OBJECTS_IN_CLIENT):
+        return che(popularity, objects * per_object, cache.policy, object_size=size)
+    lru_hits = expiring_lru(popularity, objects * per_object, rate, **behaviour)
     if cache.policy == "lru":
         return lru_hits
     # The counters of Redis decay, so its LFU is sure to keep only the hottest keys.
-    hottest_hits = che(popularity, min(MAX_OBJECTS_IN_CLIENT, popularity.n) * per_object, "lfu", object_size=size)
+    hottest_hits = che(popularity, MAX_OBJECTS_IN_CLIENT * per_object, "lfu", object_size=size)
     return max(lru_hits, hottest_hits, key=lambda hits: hits.hit_ratio)
 
 

@@ -15,7 +15,7 @@ from ...values.catalogue import Volume
 from ...values.price_list import VOLUME_PRICE, machines, memory_price
 from ..design.design import Design
 from ..design.load_profiles import overall_read_fraction
-from .cache_hits import MAX_OBJECTS_IN_CLIENT
+from .cache_hits import is_in_clients
 from .resources import (
     DISK_BANDWIDTH,
     DISK_OPERATIONS,
@@ -86,7 +86,9 @@ def _cache_cost(design: Design, workload: Workload) -> float:
     if cache.size == cache.default_size:  # a read fills one cache, and a write reaches all
         insertions = workload.load.peak() * (1 + (regions - 1) * (1 - workload.read_fraction))
         size = min(size, insertions * cache.ttl)
-    return size * (1.0 if cache.by == "bytes" else server_bytes(workload.mean_object_size)) * memory_price()
+    if cache.by == "objects":
+        size *= server_bytes(workload.mean_object_size, overhead=design.cache_overhead)
+    return size * memory_price()
 
 
 def service_terms(design: Design) -> ServiceTerms:
@@ -226,17 +228,11 @@ def _traffic_price(design: Design, read_fraction: float, miss_ratio: float) -> f
     write_fraction = 1 - read_fraction
     free_copies = writes.replicated if service_terms(design).free_replication else 0.0
     cross_zone_transfers = node_read_fraction * reads.zones + write_fraction * (writes.zones - free_copies)
-    if _has_shared_cache(design):
+    if not is_in_clients(design.cache):  # the zones of a region share a cache
         cross_zone_transfers += (read_fraction - node_read_fraction) * (1 - 1 / design.zones)
     cross_region_transfers = node_read_fraction * reads.regions + write_fraction * writes.regions
     prices = design.traffic_prices
     return cross_zone_transfers * prices.get("zone", 0.0) + cross_region_transfers * prices.get("region", 0.0)
-
-
-def _has_shared_cache(design: Design) -> bool:
-    """Return whether the zones of a region share a cache, so that its hits cross zones."""
-    cache = design.cache
-    return cache is not None and not (cache.by == "objects" and cache.size <= MAX_OBJECTS_IN_CLIENT)
 
 
 def billed_by_units(design: Design) -> bool:

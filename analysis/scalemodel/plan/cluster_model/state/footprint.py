@@ -67,6 +67,7 @@ class Footprint:
             read_fraction=1 - (1 - workload.read_fraction) / self.seen,
             rate=rate * self.seen if self.expires else 1.0,
             object_size=size if cache.by == "bytes" and isinstance(size, ObjectSize) else None,
+            overhead=self.design.cache_overhead,
         )
 
     @property

@@ -395,7 +395,7 @@ def full_key(name: str) -> str:
     """
     if "." in name or canonical_key(name) in PlanTables.model_fields:
         return canonical_key(name)
-    all_keys = set(_keys())
+    all_keys = set(_keys()) - {"cache.object_overhead"}  # the short name means that of [placement]
     matches = [key for table in PlanTables.model_fields if (key := canonical_key(f"{table}.{name}")) in all_keys]
     if len(matches) > 1:
         raise AmbiguousKey(with_current_names(f"{name} is ambiguous: write {' or '.join(matches)}"))

@@ -8,6 +8,7 @@ from typing import Annotated, Any, Literal, get_args
 
 from pydantic import AfterValidator, ConfigDict, Field
 
+from ...._base.server_memory import KEY_OVERHEAD
 from ....cluster.tables import Coordinator, Storage
 from ....errors import InputError
 from ....failures import FAILOVERS_PER_YEAR, Failures
@@ -223,9 +224,12 @@ class CacheTable(StrictTable):
     ttl: Seconds | None = None
     writes: Literal["cache-aside", "read-through", "write-through", "write-back", "write-around"] | None = None
     price: Price | None = None
+    object_overhead: Overhead = KEY_OVERHEAD
 
-    def build(self, *, traced: bool, all_objects: float | None = None) -> Cache:
+    def build(self, *, traced: bool, all_objects: float | None = None) -> Cache | None:
         """Return the cache, given whether the plan has a trace to replay. With only a TTL, it holds `all_objects`."""
+        if self.model_fields_set == {"object_overhead"}:  # for a cache that is yet to be sized
+            return None
         if not traced and self.policy not in get_args(CachePolicy):
             raise InputError(
                 f'cache.policy is "{self.policy}", which needs a trace: set workload.trace, or use "klru", '

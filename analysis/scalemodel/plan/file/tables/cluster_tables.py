@@ -201,6 +201,7 @@ class PlanTables(StrictTable):
             consistency=consistency,
             latency=self.latency.build(),
             cache=self._cache(),
+            cache_overhead=(self.cache or CacheTable()).object_overhead,
             placing=placing,
             risks=self.risks.build(levels),
             price=node.yearly_price,

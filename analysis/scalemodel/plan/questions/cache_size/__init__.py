@@ -8,6 +8,7 @@ from typing import Any
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
+from ...._planner.fix import Fix
 from ....display import Shown
 from ....units import GiB
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
@@ -23,7 +24,7 @@ from ..tables import ExtraTable, TitledTable
 from .analysis import WRITE_THROUGH_CASE, CacheAnalysis, CheckedCacheAnalysis
 from .chart import draw_costs
 from .search import CacheOption
-from .wording import WORDING
+from .wording import WORDING, row_conditions
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -44,7 +45,7 @@ class CacheSize(Result):
     _documented_names = ("pays", "cost", "sizes")
     cache_objects = Figure[float]("The objects in the cheapest cache.")
     cache_bytes = Figure[float]("The memory of that cache, as `maxmemory` in Redis.")
-    hit_ratio = Figure[float]("The share of the reads that it serves.")
+    hit_ratio = Figure[float]("The share of the reads that it serves at peak.")
     nodes = Figure[int]("The nodes needed behind it.")
     nodes_without_cache = Figure[int | None]("The nodes needed without a cache.")
     cost_without_cache = Figure[float | None]("The cost per year without a cache.")
@@ -99,10 +100,15 @@ class CacheSize(Result):
 
     @property
     def sizes(self) -> "pd.DataFrame":
-        """A row for each size that meets the targets: `objects nodes cost hit_ratio bytes cache_cost`."""
+        """A row for each size that was tried: `objects nodes cost hit_ratio bytes cache_cost estimated`.
+
+        The nodes of an estimated row are enough for the load and the data, but may miss another target.
+        """
+        estimated = [option not in self._analysis.fixes for option in self.curve]
         frame = pd.DataFrame(self.curve).query("cost < inf")
         object_cost = self._analysis.cost_per_object
-        return frame.assign(bytes=frame.objects * self._analysis.object_memory, cache_cost=frame.objects * object_cost)
+        memory = frame.objects * self._analysis.object_memory
+        return frame.assign(bytes=memory, cache_cost=frame.objects * object_cost, estimated=pd.Series(estimated))
 
     @property
     def table(self) -> Shown:
@@ -115,14 +121,20 @@ class CacheSize(Result):
         frame.insert(0, "cache size", labels)
         return TitledTable("", frame, _figures={"cache_gib": sizes})
 
-    def _table(self, rows: Iterable[CacheOption | None]) -> "pd.DataFrame":
+    def _table(self, rows: Iterable[CacheOption | None], fixes: Iterable[Fix[Any] | None] = ()) -> "pd.DataFrame":
         feasible_options = [option for option in rows if option is not None and math.isfinite(option.cost)]
+        notes = [
+            row_conditions(self._analysis, fix)
+            for fix in fixes or map(self._analysis.fixes.get, feasible_options)
+            if fix
+        ]
         return pd.DataFrame(
             {
                 "cache_gib": [option.objects * self._analysis.object_memory / GiB for option in feasible_options],
                 "hit_ratio_percent": [100 * option.hit_ratio for option in feasible_options],
                 self._analysis.backend_units: [math.ceil(option.nodes) for option in feasible_options],
                 "cost_per_year": [option.cost for option in feasible_options],
+                **({"note": notes} if any(notes) else {}),
             }
         )
 
@@ -160,9 +172,9 @@ class CacheSensitivity(ExtraTable):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each case."""
-        cases = {name: option for name, option in self.answer.cases.items() if math.isfinite(option.cost)}
+        cases = {name: cache for name, cache in self.answer._analysis.caches_by_assumption.items() if cache.fix}
         cases.pop(WRITE_THROUGH_CASE.format("lfu"), None)
-        frame = self.answer._table(cases.values())
+        frame = self.answer._table([cache.option for cache in cases.values()], [cache.fix for cache in cases.values()])
         frame.insert(0, "case", list(cases))
         return frame
 

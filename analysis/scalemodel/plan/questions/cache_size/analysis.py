@@ -7,20 +7,22 @@ from functools import cached_property
 from typing import Any, NamedTuple
 
 from ...._planner.fix import Fix
+from ...._planner.moves import KeyChange
 from ...._planner.situations import Situation
 from ....cache.observed_hits import CacheUse
-from ....workload import Workload, Zipf
+from ....workload import Zipf
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
 from ...cluster_model.model import ClusterModel
-from ...cluster_model.state.cache_hits import has_measured_hits, observed_hits
+from ...cluster_model.moves.caches import hot_key_cache
+from ...cluster_model.state.cache_hits import MAX_OBJECTS_IN_CLIENT, has_measured_hits, is_in_clients, observed_hits
 from ...cluster_model.state.state import State
 from ...cluster_model.state.uncertain_defaults import Variation
 from ...evaluation.decision import Decision
 from ...evaluation.evaluate import decide
 from ..analysis import first_missed_target
-from ..subject_search import advised_fix, holds_with
-from .search import MAX_COST_RATIO, CacheOption, CacheSearch, SizedCache
+from ..subject_search import advised_fix, holds_with, search_with
+from .search import MAX_COST_RATIO, MAX_RATIO_OF_DISTINCT_SIZES, CacheOption, CacheSearch, SizedCache
 
 SMALL_CACHE_SHARE = 0.01
 """The share of the objects in the cache whose hit ratio shows whether caching is promising."""
@@ -59,12 +61,6 @@ class CacheAnalysis(CacheSearch):
         """Whether the plan states the hit ratio of a running cache."""
         return observed_hits(self.plan.design) is not None
 
-    @property
-    def cost_per_object(self) -> float:
-        """The yearly cost of keeping one object in the best cache."""
-        costs = self.cluster_with(self.cache, self.workload).model.costs or {}
-        return costs["cache"] / self.cache.size
-
     # ---- the decision
 
     @property
@@ -101,7 +97,7 @@ class CacheAnalysis(CacheSearch):
         """
         if self.has_assumed_hits and not self.pays:
             return None
-        if self.has_unknown_load and self.best.objects <= math.ceil(self.current_objects):
+        if self.has_unknown_load and MAX_RATIO_OF_DISTINCT_SIZES * self.best.objects <= self.current_objects:
             return None
         return advised_fix(self.decision, (self.best_cache if self.pays else self.no_cache).search)
 
@@ -122,7 +118,7 @@ class CacheAnalysis(CacheSearch):
     @property
     def design_with_best_cache(self) -> Design:
         """The best cache with the nodes that it needs, or with today's if none are enough. It may not pay."""
-        fix = self.proposed_fix or self.best_cache.search.recommended or self.best_cache.search.over_budget
+        fix = self.proposed_fix or self.best_cache.fix
         return replace(self.plan.design, cache=self.cache) if fix is None else fix.model.design
 
     @property
@@ -168,6 +164,23 @@ class CacheAnalysis(CacheSearch):
     # ---- other sizes and assumptions
 
     @cached_property
+    def client_cache_fix(self) -> Fix[ClusterModel] | None:
+        """The hottest keys in each client, if that is clearly cheaper than the best shared cache and than none."""
+        design = self.plan.design
+        has_shared_cache = design.cache is not None and not is_in_clients(design.cache)
+        if has_shared_cache or self.has_observed_hits or self.cheaper_fix is not None:
+            return None
+        remedy = hot_key_cache(MAX_OBJECTS_IN_CLIENT)
+        max_cost = MAX_COST_RATIO * min(self.best.cost, self._uncached_cost)
+        if self.estimate_for(self.cluster_with(remedy.apply(design).cache, self.workload)).cost >= max_cost:
+            return None
+        suggestion = KeyChange(remedy.move, remedy.summary, remedy.change, remedy.tradeoff)
+        search = search_with(self.decision, suggestion, shrink=True)
+        fix = advised_fix(self.decision, search)
+        is_cheaper = fix is not None and search.lasts_horizon and (fix.model.cost or 0.0) < max_cost
+        return fix if fix is not None and is_cheaper and holds_with(self.plan, fix.change) else None
+
+    @cached_property
     def decision_without_cache(self) -> Decision[Any]:
         """The figures of the plan with no cache and today's nodes."""
         return self.decision if self.plan.design.cache is None else decide(self.plan.with_values({"cache": None}))
@@ -197,47 +210,60 @@ class CacheAnalysis(CacheSearch):
         load = self.cluster_with(self.cache_of(option.objects), self.workload).model._cache_load(self.peak.rate)
         return None if load is None else load.use
 
-    @cached_property
+    @property
     def best_by_assumption(self) -> Mapping[str, CacheOption]:
         """The cheapest cache for other key popularities, with write-through, and for other eviction policies."""
+        return {case: cache.option for case, cache in self.caches_by_assumption.items()}
+
+    @cached_property
+    def caches_by_assumption(self) -> Mapping[str, SizedCache]:
+        """The same caches with their searches. An estimate picks each size."""
+        caches = {"as planned": self.best_cache}
         if self.has_observed_hits:  # every policy would get the observed hits
-            return {"as planned": self.best}
-        return {
-            "as planned": self.best,
-            **self.options_by_skew,
-            WRITE_THROUGH_CASE.format("lru"): self.write_through_option,
-            WRITE_THROUGH_CASE.format("klru"): self._cheapest(self.workload, "klru"),
-            WRITE_THROUGH_CASE.format("lfu"): self.write_through_option,  # Redis gains nothing from it
+            return caches
+        for direction, (alpha, estimate) in zip(("less", "more"), self.options_by_skew.items(), strict=False):
+            caches[f"popularity {direction} skewed"] = self.sized(estimate, {"workload.alpha": alpha})
+        klru_keys: dict[str, Any] = {"cache.writes": "write-through", "cache.policy": "klru"}
+        if math.isfinite(self.cache.ttl):
+            klru_keys["cache.ttl"] = None
+        return caches | {
+            WRITE_THROUGH_CASE.format("lru"): self.write_through_cache,
+            WRITE_THROUGH_CASE.format("klru"): self.sized(self.cheapest_estimate(self.workload, "klru"), klru_keys),
+            WRITE_THROUGH_CASE.format("lfu"): self.write_through_cache,  # Redis gains nothing from it
         }
 
     @cached_property
-    def options_by_skew(self) -> Mapping[str, CacheOption]:
-        """The cheapest caches if the Zipf exponent of the key popularity is lower or higher."""
-        current_popularity = self.workload.popularity
-        if not isinstance(current_popularity, Zipf) or self.has_observed_hits:
+    def options_by_skew(self) -> Mapping[float, CacheOption]:
+        """The estimates of the cheapest cache for a lower and a higher Zipf exponent."""
+        popularity = self.workload.popularity
+        if not isinstance(popularity, Zipf) or self.has_observed_hits:
             return {}
-        variants = {
-            "less": Zipf(current_popularity.n, max(current_popularity.alpha - ALPHA_ERROR, 0.0)),
-            "more": Zipf(current_popularity.n, current_popularity.alpha + ALPHA_ERROR),
-        }
+        alphas = (round(max(popularity.alpha + error, 0.0), 3) for error in (-ALPHA_ERROR, ALPHA_ERROR))
         return {
-            f"popularity {direction} skewed": self._cheapest(replace(self.workload, popularity=popularity))
-            for direction, popularity in variants.items()
+            alpha: self.cheapest_estimate(replace(self.workload, popularity=Zipf(popularity.n, alpha)))
+            for alpha in alphas
         }
 
     @cached_property
-    def write_through_option(self) -> CacheOption:
-        """The cheapest write-through LRU cache."""
-        return self._cheapest(self.workload, "lru")
+    def _write_through_estimate(self) -> CacheOption:
+        return self.cheapest_estimate(self.workload, "lru")
 
-    def _cheapest(self, workload: Workload, policy: str | None = None) -> CacheOption:
-        return min(self.estimated_curve(workload, policy), key=lambda option: option.cost)
+    @cached_property
+    def write_through_cache(self) -> SizedCache:
+        """The cheapest write-through LRU cache."""
+        keys = {"cache.writes": "write-through"} | ({} if self.cache.policy == "lru" else {"cache.policy": "lru"})
+        return self.sized(self._write_through_estimate, keys)
 
     @property
     def write_through_pays(self) -> bool:
         """Whether the plan's cache drops an entry on a write, and refreshing it would cost clearly less."""
         drops_entries = self.cache.writes in ("cache-aside", "write-around")
-        return drops_entries and self.write_through_option.cost < MAX_WRITE_THROUGH_RATIO * self.best.cost
+        max_cost = MAX_WRITE_THROUGH_RATIO * self.best.cost
+        return (
+            drops_entries
+            and self._write_through_estimate.cost < max_cost
+            and self.write_through_cache.option.cost < max_cost
+        )
 
     @property
     def own_variations(self) -> list[Variation[Any]]:

@@ -1,14 +1,15 @@
 """The total cost for each cache size. Estimates pick the sizes for which the planner finds the nodes."""
 
 import math
-from bisect import bisect_left
+from bisect import bisect_left, insort
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from ...._base.server_memory import server_bytes
-from ...._planner.fix import Search
-from ...._planner.moves import CACHE, KeyChange
+from ...._planner.fix import Fix, Search
+from ...._planner.moves import CACHE, Change, KeyChange
 from ...._planner.rule import MIN_SHARE_SAVED
 from ....display import format_bytes
 from ....workload import Workload
@@ -19,7 +20,14 @@ from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import CACHE_TRADEOFF, NO_CACHE_TRADEOFF, cache_move, is_in_decimal_units
 from ...cluster_model.moves.sizes import hottest_key, min_nodes_for_advised_fill, min_valid_size, nodes_if_balanced
 from ...cluster_model.moves.volumes import with_included_speeds
-from ...cluster_model.state.cache_hits import cached_objects, has_measured_hits, observed_hits, rests_on_assumed_hits
+from ...cluster_model.state.cache_hits import (
+    MAX_OBJECTS_IN_CLIENT,
+    cached_objects,
+    has_measured_hits,
+    is_in_clients,
+    observed_hits,
+    rests_on_assumed_hits,
+)
 from ...cluster_model.state.uncertain_defaults import hit_ratio_variations
 from ...values.price_list import memory_price
 from ...values.quantity import quantity
@@ -33,14 +41,18 @@ RESIZE_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
 """The multiples of its size that are tried for a cache with an observed hit ratio."""
 
 MAX_RATIO_OF_DISTINCT_SIZES = 0.9
-"""A smaller size above this share of such a multiple would give nearly the same advice as the verdict."""
+"""A smaller size above this share of another would give nearly the same advice."""
+
+MAX_ADDED_SIZES = 6
+MIN_VISIBLE_SAVING = 0.005
+"""Limits on the sizes that are tried between the others. A smaller share of the cost is lost in its rounding."""
 
 MAX_COST_RATIO = 1 - MIN_SHARE_SAVED
 """A cache pays if the total cost with it is below this share of the cost without it."""
 
 
 class CacheOption(NamedTuple):
-    """A cache size, the minimum node count behind it, and their total cost per year."""
+    """A cache size, the minimum node count behind it, their total cost per year, and the hit ratio at peak."""
 
     objects: float
     nodes: float
@@ -50,12 +62,11 @@ class CacheOption(NamedTuple):
 
 def _cache_option(cluster: ClusterModel) -> CacheOption:
     """Return the figures of a cluster with its cache."""
-    cache = cluster.design.cache
-    cache_hits = cluster.model.hits(cluster.workload.load.mean())
+    cache_hits = cluster.model.hits(cluster.workload.load.peak())
     cost = cluster.cost
     assert cost is not None  # `cache_size` does not apply to a plan without prices
     return CacheOption(
-        objects=0.0 if cache is None else cache.size,
+        objects=float(cached_objects(cluster.design.cache, cluster.workload, cluster.design.cache_overhead)),
         nodes=cluster.design.nodes,
         cost=cost,
         hit_ratio=0.0 if cache_hits is None else cache_hits.hit_ratio,
@@ -67,6 +78,11 @@ class SizedCache(NamedTuple):
 
     option: CacheOption
     search: Search[ClusterModel]
+
+    @property
+    def fix(self) -> Fix[ClusterModel] | None:
+        """The cache with its nodes, which may miss the cost target."""
+        return self.search.recommended or self.search.over_budget
 
     @property
     def rank(self) -> tuple[bool, float]:
@@ -109,7 +125,7 @@ class CacheSearch(SubjectAnalysis):
     @property
     def object_memory(self) -> float:
         """The bytes that an object takes in the cache."""
-        return server_bytes(self.object_bytes)
+        return server_bytes(self.object_bytes, overhead=self.plan.design.cache_overhead)
 
     @property
     def is_serverless(self) -> bool:
@@ -119,11 +135,13 @@ class CacheSearch(SubjectAnalysis):
     @property
     def current_objects(self) -> float:
         """The size of the plan's cache in objects; 0 without one."""
-        return cached_objects(self.plan.design.cache, self.workload)
+        return cached_objects(self.plan.design.cache, self.workload, self.plan.design.cache_overhead)
 
     def size_label(self, objects: float) -> str:
         """Write the size of a cache in the units of the plan: "26 GB"."""
-        return format_bytes(objects * self.object_memory, decimal=is_in_decimal_units(self.plan.design.cache))
+        cache = self.plan.design.cache
+        label = format_bytes(objects * self.object_memory, decimal=is_in_decimal_units(cache))
+        return f"{label} in each client" if cache and is_in_clients(replace(cache, size=round(objects))) else label
 
     @property
     def has_assumed_hits(self) -> bool:
@@ -154,23 +172,21 @@ class CacheSearch(SubjectAnalysis):
         return ClusterSituation.under(cluster.workload, situation)
 
     @cached_property
-    def _object_price(self) -> float | None:
-        """The yearly price of caching an object, or None where the plan's model derives it from the object size."""
+    def cost_per_object(self) -> float:
+        """The yearly price of caching an object."""
         current_cache = self.plan.design.cache
-        workload = self.workload
         if current_cache is not None and current_cache.price is not None:
             objects = current_cache.size / self.object_memory if current_cache.by == "bytes" else current_cache.size
             return current_cache.price / objects
-        if workload.object_size is not None and self.object_bytes == workload.mean_object_size:
-            return None
         return self.object_memory * memory_price() * max(len(self.plan.design.regions), 1)  # a cache per region
 
     def cache_of(self, objects: float, policy: str | None = None) -> Cache:
         """Return a cache like that of the plan with another size, or a write-through cache with another policy."""
         template = self.plan.design.cache or Cache(objects, writes="cache-aside")
+        is_planned_size = self.workload.object_size is not None and self.object_bytes == self.workload.mean_object_size
+        price = None if is_planned_size and template.price is None else round(objects * self.cost_per_object, 2)
         if policy is not None:
-            template = Cache(objects, policy=policy)
-        price = None if self._object_price is None else round(objects * self._object_price, 2)
+            template = Cache(objects, policy=policy, ttl=template.ttl if policy == "lru" else math.inf)
         return replace(template, size=objects, by="objects", price=price)
 
     def cluster_with(self, cache: Cache | None, workload: Workload) -> ClusterModel:
@@ -223,37 +239,46 @@ class CacheSearch(SubjectAnalysis):
         variation = next(hit_ratio_variations(cluster.model, self.plan.value))
         return [cluster.having(end.vary(cluster.model).design) for end in variation.ends[::-1] if end.vary]
 
-    def estimated_curve(self, workload: Workload, policy: str | None = None) -> list[CacheOption]:
-        """Return estimates for sizes from tiny to all objects, under another workload or policy."""
+    def cheapest_estimate(self, workload: Workload, policy: str | None = None) -> CacheOption:
+        """Return the lowest estimate among sizes from tiny to all objects, under another workload or policy."""
         assert workload.popularity is not None
-        sizes = spread_cache_sizes(workload.popularity.n)
-        return [self._estimate(self.cache_of(float(size), policy), workload) for size in sizes]
+        sizes = sorted({self.best.objects, *map(self.allowed_size, spread_cache_sizes(workload.popularity.n))})
+        estimates = (self._estimate(self.cache_of(float(size), policy), workload) for size in sizes)
+        return min(estimates, key=lambda option: option.cost)
 
-    def _suggestion(self, objects: float) -> KeyChange | None:
+    def _suggestion(self, objects: float, other_keys: Change) -> KeyChange | None:
         """Return the change of settings for a cache size. A size of 0 removes the cache, if there is one."""
         current_cache = self.plan.design.cache
         if not objects:
             return None if current_cache is None else KeyChange(CACHE, "no cache", {"cache": None}, NO_CACHE_TRADEOFF)
-        cache = self.cache_of(objects)
-        change: dict[str, Any] = {"cache.objects": round(objects)}
+        change: dict[str, Any] = {"cache.objects": round(objects), **other_keys}
         if current_cache is not None and current_cache.by == "bytes":
-            memory = objects * server_bytes(self.workload.mean_object_size)
-            printed_memory = format_bytes(memory, decimal=is_in_decimal_units(current_cache))
-            change = {"cache.bytes": round(quantity(printed_memory, "bytes", "cache.bytes"))}
+            object_memory = current_cache.size / self.current_objects
+            printed_memory = format_bytes(objects * object_memory, decimal=is_in_decimal_units(current_cache))
+            change = {"cache.bytes": round(quantity(printed_memory, "bytes", "cache.bytes")), **other_keys}
+            objects = change["cache.bytes"] / object_memory
+        cache = self.cache_of(objects)
         if cache.price is not None:
             change["cache.price"] = cache.price
         label = f"a cache of {self.size_label(objects)}"
-        if current_cache is None:
-            return KeyChange(CACHE, label, change, CACHE_TRADEOFF)
-        return KeyChange(cache_move(self.plan.design, cache, self.workload).move, label, change)
+        move, tradeoff = cache_move(self.plan.design, cache, self.workload)
+        return KeyChange(move, label, change, tradeoff if tradeoff == CACHE_TRADEOFF else "")
 
-    def sized(self, estimate: CacheOption) -> SizedCache:
+    def sized(self, estimate: CacheOption, other_keys: Change | None = None) -> SizedCache:
         """Replace an estimate with the fewest nodes that meet the targets, and the total cost at today's load."""
-        search = search_with(self.decision, self._suggestion(estimate.objects), shrink=True)
-        fix = search.recommended or search.over_budget
-        if fix is None:
-            return SizedCache(_infeasible(estimate), search)
-        return SizedCache(_cache_option(fix.model)._replace(objects=estimate.objects), search)
+        search = search_with(self.decision, self._suggestion(estimate.objects, other_keys or {}), shrink=True)
+        sized_cache = SizedCache(_infeasible(estimate), search)
+        if (fix := sized_cache.fix) is None:
+            return sized_cache
+        option = _cache_option(fix.model)
+        if not other_keys:
+            self.fixes[option] = fix
+        return SizedCache(option, search)
+
+    @cached_property
+    def fixes(self) -> dict[CacheOption, Fix[ClusterModel]]:
+        """The change of the plan behind each exact option, under the assumptions of the plan."""
+        return {}
 
     @cached_property
     def _estimates(self) -> list[CacheOption]:
@@ -270,16 +295,35 @@ class CacheSearch(SubjectAnalysis):
                         multiple,
                         *(size for size in sizes if not MAX_RATIO_OF_DISTINCT_SIZES * multiple < size < multiple),
                     }
-        return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
+        estimates = [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
+        for _ in range(MAX_ADDED_SIZES):
+            if size := self._size_to_add(estimates):
+                insort(estimates, self.estimate_of(size))
+        return estimates
+
+    def _size_to_add(self, estimates: list[CacheOption]) -> int | None:
+        """Return the middle of the gap that may hide the lowest cost: its upper end's nodes with less memory."""
+        cost_limit = (1 - MIN_VISIBLE_SAVING) * min(estimate.cost for estimate in estimates)
+        size = None
+        for smaller, larger in pairwise(estimates):
+            middle = round(math.sqrt(smaller.objects * larger.objects))
+            cost_bound = larger.cost - (larger.objects - smaller.objects) * self.cost_per_object
+            is_distinct = smaller.objects < MAX_RATIO_OF_DISTINCT_SIZES * larger.objects and smaller.objects < middle
+            if is_distinct and larger.nodes < smaller.nodes and cost_bound < cost_limit:
+                cost_limit = cost_bound
+                size = middle
+        return size
 
     def estimate_of(self, objects: float) -> CacheOption:
         """Return the estimate for a size of the plan's kind of cache."""
         return self._estimate(self.cache_of(float(objects)), self.workload)
 
     def allowed_size(self, objects: float) -> int:
-        """Return the nearest size that may be tried."""
+        """Return the nearest size that may be tried. It is that of a service, and not of a cache in the clients."""
         assert self.workload.popularity is not None
         min_size = math.ceil(self.current_objects) if self.has_unknown_load else 1
+        if is_in_clients(self.cache_of(min_size)):
+            min_size = MAX_OBJECTS_IN_CLIENT + 1
         return min(max(round(objects), min_size), self.workload.popularity.n)
 
     @cached_property
@@ -335,7 +379,7 @@ class CacheSearch(SubjectAnalysis):
 
     def _bound_exceeds(self, index: int, larger: SizedCache, cost: float) -> bool:
         """Return whether a rival exceeds a cost even with the nodes of a larger cache, which are a lower bound."""
-        fix = larger.search.recommended or larger.search.over_budget
+        fix = larger.fix
         if fix is None or not larger.lasts_horizon:
             return False
         design = replace(fix.model.design, cache=self.cache_of(self._estimates[index].objects))

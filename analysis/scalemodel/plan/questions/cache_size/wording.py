@@ -2,14 +2,21 @@
 
 import math
 
+from ...._planner.fix import Fix
 from ....display import format_share
-from ...cluster_model.state.cache_hits import observed_hits
+from ...cluster_model.model import ClusterModel
+from ...cluster_model.state.cache_hits import is_in_clients, observed_hits
+from ...evaluation.display.wording import context_text, without_context
 from ...evaluation.figures import amount
-from ...values.note import Note, NoteKind
-from ...values.shape import Detail, Essential
+from ...search.designs.search_result import keys_text
+from ...values.guesses import GUESSES
+from ...values.note import Note, NoteKind, assumed
+from ...values.shape import Detail, Essential, paragraph
 from ...values.text import counted, joined
+from ...values.tradeoffs import tradeoffs
 from ..advice import AnswerWording, horizon_clause, node_count_text, resize_clause, verdict_gist
 from ..answer_estimates import Gist
+from ..subject_search import holds_with
 from .analysis import ALPHA_ERROR, SMALL_CACHE_SHARE, CacheAnalysis
 from .search import MAX_COST_RATIO, CacheOption
 
@@ -37,7 +44,9 @@ def headline(sizing: CacheAnalysis) -> str:
     alternative = f"adding {sizing.backend_units}" if sizing.cheaper_fix is None else sizing.cheaper_fix.label
     if has_cache:
         return f"The cache has {_current_hits(sizing)}. Another size is not clearly cheaper than {alternative}"
-    return _sentences(f"A cache is not clearly cheaper than {alternative}", _best_hits_text(sizing))
+    rival_is_in_clients = sizing.cheaper_fix is not None and is_in_clients(sizing.cheaper_fix.model.design.cache)
+    subject = "A shared cache" if rival_is_in_clients else "A cache"
+    return _sentences(f"{subject} is not clearly cheaper than {alternative}", _best_hits_text(sizing))
 
 
 def _sentences(*texts: str) -> str:
@@ -112,7 +121,25 @@ def findings(sizing: CacheAnalysis) -> tuple[str, ...]:
         texts.append(_next_step(sizing))
     elif sizing.cheaper_fix is not None:
         texts.append(f"The recommended option costs {amount(sizing.cheaper_fix.model.cost or 0.0, sizing.evaluation)}.")
-    return tuple(filter(None, texts))
+    return tuple(filter(None, [*texts, _client_cache_text(sizing)]))
+
+
+def _client_cache_text(sizing: CacheAnalysis) -> str:
+    if (fix := sizing.client_cache_fix) is None:
+        return ""
+    cost = amount(fix.model.cost or 0.0, sizing.evaluation)
+    offer = f"A cache of the hottest keys inside each client would cost {cost}: {keys_text(without_context(fix))}."
+    return Essential(paragraph(offer, context_text(fix), Detail(f"Trade-off: {'; '.join(tradeoffs(fix))}.")))
+
+
+def row_conditions(sizing: CacheAnalysis, fix: Fix[ClusterModel]) -> str:
+    """Say what a row of a table sets besides its size and its nodes, and whether the plan then misses a target."""
+    shown_keys = {"cache", "cache.objects", "cache.bytes", *fix.model.resized(fix.original)}
+    other_keys = {key: value for key, value in without_context(fix).items() if key not in shown_keys}
+    missed_target = "misses a target" if fix.is_within_budget else "misses the cost target"
+    return "; ".join(
+        filter(None, [keys_text(other_keys), "" if holds_with(sizing.plan, fix.change) else missed_target])
+    )
 
 
 def _cost_text(sizing: CacheAnalysis, option: CacheOption) -> str:
@@ -171,7 +198,7 @@ def _resize_text(sizing: CacheAnalysis) -> str:
 def _next_step(sizing: CacheAnalysis) -> str:
     """Describe a further saving, or the sensitivity of the size to key popularity."""
     if sizing.write_through_pays:
-        cost = amount(sizing.write_through_option.cost, sizing.evaluation)
+        cost = amount(sizing.write_through_cache.option.cost, sizing.evaluation)
         return Detail(f'With cache.writes = "write-through", the total cost would be about {cost}.')
     sizes = [option.objects for option in (sizing.best, *sizing.options_by_skew.values())]
     if max(sizes) < MIN_SIZE_SPREAD * min(sizes):
@@ -213,10 +240,12 @@ def gist(sizing: CacheAnalysis) -> Gist:
 
 
 def assumptions(sizing: CacheAnalysis) -> list[Note]:
-    """Note if a cache is too much larger than the observed one to predict its hits. Warn for the best cache."""
+    """Name the key length behind the sizes. With observed hits, warn of a size too large to predict instead."""
     observed = observed_hits(sizing.plan.design)
     if observed is None:
-        return []
+        key = "cache.object_overhead"
+        guess = GUESSES["key_length"]
+        return [assumed(guess.label, key, guess.default)] if sizing.plan.value(key) is None else []
     largest = max(sizing.nearby_sizes, key=lambda option: option.objects)
     for option in (sizing.best, largest):
         if (use := sizing.use_of(option)) is not None and (text := observed.cap_warning(use)):

@@ -67,9 +67,9 @@ def _without_unknown_loads(space: Space, workload: Workload) -> Space:
     current = space.design.cache
     if current is None or space.cache is None or not rests_on_assumed_hits(space.design, workload.popularity):
         return space
-    min_objects = cached_objects(current, workload)
-    sizes = (cached_objects(cache, workload) if isinstance(cache, Cache) else cache or 0 for cache in space.cache)
-    larger_caches = [cache for cache, size in zip(space.cache, sizes, strict=True) if size > min_objects]
+    objects_in = partial(cached_objects, workload=workload, overhead=space.design.cache_overhead)
+    sizes = (objects_in(cache) if isinstance(cache, Cache) else cache or 0 for cache in space.cache)
+    larger_caches = [cache for cache, size in zip(space.cache, sizes, strict=True) if size > objects_in(current)]
     return space if len(larger_caches) == len(space.cache) else replace(space, cache=[current, *larger_caches])
 
 
