@@ -42,10 +42,10 @@ bursts of 600 requests, and are compared within one window. Requests that trickl
 Five replicas were not used to tune the model. Their healthy nodes served quorum reads unevenly, so a failure
 added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s.
 
-On five nodes with flushes and compaction running, a write of 1 kB took the following CPU time. The model agrees from
-three replicas to five. **From one replica to three, it is far too hopeful.** The nodes ran without the optimising
-compiler, on a busy machine. In [Microsoft's test](defaults.md#replicas-and-consistency-levels), the highest rates imply
-0.60 and 1.70, so the model is 15% too hopeful there for five replicas.
+On five nodes with flushes and compaction running, a write of 1 kB took the following CPU time. The nodes ran without
+the optimising compiler, on a busy machine. In [Microsoft's test](defaults.md#replicas-and-consistency-levels), the
+highest rates imply 0.60 and 1.70. The model's cost of one replica was chosen between the two sources, and that of five
+is 15% below Microsoft's. A plan therefore [treats the cost as a range](../reference/guesses.md).
 
 {write_costs}"""
 
@@ -84,7 +84,7 @@ def sections(results: Path) -> list[str]:
             speculation=_speculation_table(cassandra),
             ring=_figures_table(pd.concat([ring, stale_reads])),
             failures=_work_table(cassandra),
-            write_costs=_figures_table(table[table["experiment"] == "replica_cost"].set_index("quantity")),
+            write_costs=_figures_table(_write_costs(table)),
             replay=_cell(cassandra, cassandra_model.HINT_REPLAY),
         ),
         KAFKA.format(
@@ -98,6 +98,14 @@ def sections(results: Path) -> list[str]:
 
 def _release(figures: pd.DataFrame) -> str:
     return "version " + str(figures["made"].iloc[0]).rpartition(" ")[2]
+
+
+def _write_costs(table: pd.DataFrame) -> pd.DataFrame:
+    """Return the recorded CPU times of a write, with those that today's model predicts."""
+    figures = table[table["experiment"] == "replica_cost"].set_index("quantity")
+    for replicas, ratio in cassandra_model.write_cost_ratios().items():
+        figures.loc[cassandra_model.WRITE_COST.format(replicas), "predicted"] = ratio
+    return figures
 
 
 def _predicted_again(figures: pd.DataFrame, results: Path) -> pd.DataFrame:

@@ -121,7 +121,7 @@ def test_five_replicas_cost_as_much_more_than_three_as_on_real_servers():
 
 @pytest.mark.parametrize(
     "max_factor",
-    [1.8, pytest.param(1.15, marks=pytest.mark.xfail(raises=AssertionError, reason="the model is 76% too high"))],
+    [1.25, pytest.param(1.15, marks=pytest.mark.xfail(raises=AssertionError, reason="the model is 23% too high"))],
 )
 def test_one_replica_costs_as_much_less_than_three_as_on_real_servers(max_factor):
     recorded = measured("replica_cost").loc[model.WRITE_COST.format(1), "measured"]

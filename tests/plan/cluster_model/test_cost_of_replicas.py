@@ -144,3 +144,49 @@ def test_the_mean_latency_is_finite_until_a_node_is_overloaded():
     for latency in (peak(plan).reads, peak(plan).writes, peak(cached).reads):
         assert latency.mean() == pytest.approx(latency.quantile((np.arange(5_000) + 0.5) / 5_000).mean(), rel=0.02)
     assert peak(plan.replace(rate=1e6)).reads.mean() == peak(cached.replace(rate=1e6)).reads.mean() == math.inf
+
+
+def writing_ring(replicas, cpu, **tables):
+    """Five nodes that only write. Their tokens suit any number of replicas."""
+    placement = {"replicas": replicas, "scheme": "jump"}
+    measurements = {"cpu": cpu, "replicas": replicas}
+    return observed_plan("cassandra", 5_000, 0, {"nodes": 5}, measurements, placement=placement, **tables)
+
+
+@pytest.mark.parametrize(("observed", "planned", "ratio"), [(1, 3, 1.8 / 0.7), (3, 1, 0.7 / 1.8), (3, 5, 2.6 / 1.8)])
+def test_a_write_costs_a_step_from_one_replica_to_two_and_a_line_from_there(observed, planned, ratio):
+    plan = writing_ring(observed, "33%").replace(replicas=planned)
+    assert peak(plan).utilisation.median == pytest.approx(0.33 * ratio, rel=0.01)
+
+
+@pytest.mark.parametrize(("limit", "holds", "end"), [("90%", True, "3 times"), ("70%", False, "1.7 times")])
+def test_a_close_verdict_with_other_replicas_is_an_estimate_that_names_them(limit, holds, end):
+    evaluation = writing_ring(1, "33%", targets={"utilisation": limit}).replace(replicas=3).evaluate()
+    (estimate,) = evaluation._decision.verdict_estimates
+    assert evaluation.holds == holds
+    assert estimate.variation.subject == "the CPU with the new replicas"  # although the CPU more than doubles
+    assert estimate.end.value == f"{end} the observed CPU time"
+
+
+@pytest.mark.parametrize(("replicas", "limit"), [(3, "34%"), (5, "70%"), (5, "35%")])
+def test_the_observed_replicas_and_a_clear_verdict_need_no_caveat(replicas, limit):
+    assert guessed_keys(writing_ring(3, "33%", targets={"utilisation": limit}).replace(replicas=replicas)) == []
+
+
+def test_the_range_follows_the_replicas_of_every_table():
+    plan = writing_ring(3, "40%", targets={"utilisation": "52%"}, tables={"log": {"share": "50%", "replicas": 3}})
+    (estimate,) = plan.with_values({"tables.log.replicas": 5}).evaluate()._decision.verdict_estimates
+    assert estimate.end.value == "1.3 times the observed CPU time"  # the mean write has 4 replicas instead of 3
+
+
+def test_a_store_in_a_system_has_the_range_too():
+    observed = {"rate": 5_000, "nodes": 6, "replicas": 1, "cpu": "33%"}
+    system = Plan.of(
+        requests={"save": {"rate": 5_000, "service": "api", "calls": ["db.write"]}},
+        services={"api": {"nodes": 4, "capacity": 10_000, "latency": "1 ms"}},
+        stores={"db": {"system": "cassandra", "nodes": 6, "replicas": 3, "observed": observed}},
+        workload={"peak": 1},
+        targets={"utilisation": "70%"},
+    )
+    (estimate,) = system.evaluate()._decision.verdict_estimates
+    assert (estimate.variation.subject, estimate.components) == ("the CPU with the new replicas", ("db",))

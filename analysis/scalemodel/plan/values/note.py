@@ -30,12 +30,15 @@ class Note:
         - "other".
     label, key : str
         For the last line of an answer: what is unchecked or assumed, and the keys that settle it.
+    action : str
+        What settles it, if it is not enough to set the keys.
     """
 
     text: str
     kind: NoteKind = "other"
     label: str = ""
     key: str = ""
+    action: str = ""
 
 
 def assumed(label: str, key: str, value: str = "", advice: str = "") -> Note:
@@ -61,7 +64,7 @@ def last_line(notes: Sequence[Note], *, with_keys: bool = True) -> str:
     sentences = []
     for kind, heading, separator in (("unchecked", "Not checked", "; "), ("assumed", "Assumed", ", ")):
         names = dict.fromkeys(
-            f"{note.label} (set {note.key})" if with_keys and note.key else note.label
+            f"{note.label} ({note.action or f'set {note.key}'})" if with_keys and note.key else note.label
             for note in notes
             if note.kind == kind and note.text
         )

@@ -1,13 +1,14 @@
 """The words for an answer that is an estimate: the sentence on the guesses that decide it, and a note on each guess."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 from ...cluster_model.state.uncertain_defaults import Variation
 from ...values.guesses import GUESSES
 from ...values.note import Note, assumed
 from ...values.shape import Detail, paragraph
-from ...values.text import counted, joined, listed
+from ...values.text import counted, joined, listed, sentence
 from ..display.wording import MAX_NAMES_LISTED
 from .estimates import Estimate
 
@@ -100,6 +101,9 @@ def guess_note(variation: Variation[Any]) -> Note:
     components = list(variation.components)
     label = variation.label + (_of(components) if len(components) > 1 else "")  # the key names a single one
     key = _key_of(variation, components)
+    if variation.remeasure:
+        action = f"measure {key} {variation.remeasure}"
+        return replace(assumed(label, key, variation.value, sentence(action)), action=action)
     measure = variation.measure or guess.measure
     advice = joined(measure, "" if key in measure else f"Set {key}.")
     return assumed(label, key, variation.value, "" if components else advice)  # the advice has the keys of a cluster

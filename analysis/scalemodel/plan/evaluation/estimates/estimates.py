@@ -9,7 +9,7 @@ from ...._planner.fix import FixSearch
 from ...._planner.interface import Change, M
 from ...._planner.moves import MoveChoice
 from ....errors import InputError
-from ...cluster_model.state.uncertain_defaults import End, Variation
+from ...cluster_model.state.uncertain_defaults import REPLICA_COST, End, Variation
 from ...file.inputs.code_links import CodeLink
 from ...values.guesses import LATENCY_UNCERTAINTY, USUAL_ZONES, GuessName
 from ...values.text import counted
@@ -147,9 +147,12 @@ def _affects(variation: Variation[Any], target: Target) -> bool:
 def first_of_each_guess(
     variations: Iterable[Variation[M]], decides: Callable[[Variation[M]], Estimate | None]
 ) -> list[Estimate]:
-    """Return the estimates of some variations. A guess with several variations is tried until one of them decides."""
+    """Return the estimates of some variations. A guess with several variations is tried until one of them decides.
+
+    Other replicas than the observed ones come first, because they are also the cause of a higher or lower CPU load.
+    """
     estimates: dict[GuessName, Estimate] = {}
-    for variation in variations:
+    for variation in sorted(variations, key=lambda guess: not (guess.label == REPLICA_COST and guess.value)):
         if variation.name not in estimates and (estimate := decides(variation)) is not None:
             estimates[variation.name] = estimate
     return list(estimates.values())

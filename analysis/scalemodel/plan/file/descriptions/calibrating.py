@@ -31,7 +31,7 @@ from ...cluster_model.state.corrections import (
     with_observed_cpu,
 )
 from ...cluster_model.state.observed_latency import with_latency_corrections
-from ...cluster_model.state.resources import stored_bytes
+from ...cluster_model.state.resources import mean_write, stored_bytes
 from ...cluster_model.state.state import Model, State
 from ...values.quantity import quantity
 from ..inputs.data_size import ObjectStorage
@@ -302,6 +302,7 @@ def _observed_design(state: State) -> ObservedDesign:
         data=None if total_bytes is None else total_bytes * fullest(design.tables),
         cpu_cost=design.node.cpu_cost(design.placing) if design.node.store else None,
         _searched_shards=design.placing.searched_shards,
+        _mean_write=mean_write(design, workload),
     )
 
 
