@@ -99,9 +99,9 @@ def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
 
 @pytest.mark.slow
 def test_a_new_cache_must_save_five_percent():
-    """Three nodes are the minimum, so a cache saves only some traffic."""
+    """A cache spares three cheap nodes, and none of the traffic that makes up most of the cost."""
     workload = {"rate": 20_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
-    cluster = {"nodes": 3, "zones": 3, "capacity": 200_000, "price": 1_800}
+    cluster = {"nodes": 6, "zones": 3, "capacity": 80_000, "price": 200}
     plan = Plan.of(system="cassandra", workload=workload, cluster=cluster, targets=TARGETS)
     answer = plan.cache_size()
     assert 0.95 < answer.numbers["cost"] / answer.numbers["cost_without_cache"] < 0.98

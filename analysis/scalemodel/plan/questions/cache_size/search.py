@@ -1,10 +1,9 @@
 """The total cost for each cache size. Estimates pick the sizes for which the planner finds the nodes."""
 
 import math
-from bisect import bisect_left, insort
+from bisect import bisect_left
 from dataclasses import dataclass, replace
 from functools import cached_property
-from itertools import pairwise
 from typing import Any, NamedTuple
 
 from ...._base.server_memory import server_bytes
@@ -42,10 +41,6 @@ RESIZE_FACTORS = (0.25, 0.5, 1.0, 2.0, 4.0)
 
 MAX_RATIO_OF_DISTINCT_SIZES = 0.9
 """A smaller size above this share of another would give nearly the same advice."""
-
-MAX_ADDED_SIZES = 6
-MIN_VISIBLE_SAVING = 0.005
-"""Limits on the sizes that are tried between the others. A smaller share of the cost is lost in its rounding."""
 
 MAX_COST_RATIO = 1 - MIN_SHARE_SAVED
 """A cache pays if the total cost with it is below this share of the cost without it."""
@@ -295,24 +290,7 @@ class CacheSearch(SubjectAnalysis):
                         multiple,
                         *(size for size in sizes if not MAX_RATIO_OF_DISTINCT_SIZES * multiple < size < multiple),
                     }
-        estimates = [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
-        for _ in range(MAX_ADDED_SIZES):
-            if size := self._size_to_add(estimates):
-                insort(estimates, self.estimate_of(size))
-        return estimates
-
-    def _size_to_add(self, estimates: list[CacheOption]) -> int | None:
-        """Return the middle of the gap that may hide the lowest cost: its upper end's nodes with less memory."""
-        cost_limit = (1 - MIN_VISIBLE_SAVING) * min(estimate.cost for estimate in estimates)
-        size = None
-        for smaller, larger in pairwise(estimates):
-            middle = round(math.sqrt(smaller.objects * larger.objects))
-            cost_bound = larger.cost - (larger.objects - smaller.objects) * self.cost_per_object
-            is_distinct = smaller.objects < MAX_RATIO_OF_DISTINCT_SIZES * larger.objects and smaller.objects < middle
-            if is_distinct and larger.nodes < smaller.nodes and cost_bound < cost_limit:
-                cost_limit = cost_bound
-                size = middle
-        return size
+        return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
 
     def estimate_of(self, objects: float) -> CacheOption:
         """Return the estimate for a size of the plan's kind of cache."""
