@@ -78,7 +78,7 @@ def test_annotations_mark_the_line_of_the_key():
     output = check("--base", "main", "--output-format", "github").stdout
     marked = re.findall(r"^::(\w+) file=plans/orders.toml,line=(\d+),", output, re.MULTILINE)
     keys = [(level, lines[int(number) - 1].split()[0]) for level, number in marked]
-    assert keys == [("error", "utilisation"), ("error", "read_p99"), ("warning", "nodes"), ("notice", "nodes")]
+    assert keys == [("notice", "nodes"), ("error", "utilisation"), ("error", "read_p99"), ("warning", "nodes")]
     change()
     assert check("--output-format", "github").stdout.startswith("::notice ")
 
@@ -89,9 +89,9 @@ def test_names_stay_text_in_markdown_and_annotations():
     markdown = check("--base", "main", "--output-format", "markdown").stdout
     assert not re.search(r"(?<!\\)[<\[]|@all|^::", markdown, re.MULTILINE)
     rows = [line for line in markdown.splitlines() if line.startswith("|")]
-    assert [len(re.findall(r"(?<!\\)\|", row)) for row in rows] == [4] * 5
+    assert [len(re.findall(r"(?<!\\)\|", row)) for row in rows] == [4] * 4
     *annotations, _ = check("--base", "main", "--output-format", "github").stdout.splitlines()
-    assert [line.partition(",")[0] for line in annotations] == [f"::{kind} file={PLAN}" for kind in ("error", "notice")]
+    assert [line.partition(",")[0] for line in annotations] == [f"::{kind} file={PLAN}" for kind in ("notice", "error")]
 
 
 @pytest.mark.slow

@@ -6,7 +6,9 @@ from collections.abc import Iterator, Sequence
 from ..._planner.situations import LEVELS
 from ..cluster_model.state.guarantees import Guarantees, lost_clauses, write_losses
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
+from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
+from ..file.inputs.code_wording import code_notes
 from ..values.text import joined, money
 from .code_review import unchecked_figures
 from .deleted_measurements import review_deleted_measurements
@@ -30,6 +32,32 @@ def compare(review: Review, old: Version, new: Version, policy: ReviewPolicy) ->
     review.targets = deletion.removed_checks
     _compare_versions(review, old, new, policy)
     _compare_with_kept_keys(review, old, new, deletion, policy)
+    _leave_out_caveats_of_base(review, old)
+
+
+def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
+    """Keep only the caveats that the base lacks, after the reasons. The notes on today's date always stay.
+
+    A guess is the same caveat while it decides the same thing, although the figures in its sentence move.
+    A warning with other figures stays, because the risk may have grown.
+    """
+    before = base.evaluation
+    same_outcome = review.estimates and before.holds == review.holds  # the estimates of the base may need a search
+    known_guesses = [(old.to_dict(), old.is_shortfall) for old in before._decision.estimates] if same_outcome else []
+    estimates = [new for new in review.estimates if (new.to_dict(), new.is_shortfall) not in known_guesses]
+    known_texts = {"", *before.file_warnings, before.warning, *before.words.risks, *before.files_read}
+    known_texts.update(code_notes(base.plan._code_links))
+    warnings = [text for text in review.paragraphs if text in review.warnings]
+    moved_texts = {estimate_sentence(review.estimates), *warnings, *known_texts}
+    review.paragraphs = [text for text in review.paragraphs if text not in moved_texts]
+    review.notes = [
+        text for text in (*warnings, *review.notes, estimate_sentence(estimates)) if text not in known_texts
+    ]
+    review.warnings = [text for text in review.warnings if text not in known_texts]
+    known_labels = {note.label for note in before._assumptions() if note.text}
+    review.assumptions = [note for note in review.assumptions if note.label not in known_labels]
+    if before.bill.has_assumed_price:
+        review.price_note = ""
 
 
 def _compare_with_kept_keys(
@@ -77,19 +105,19 @@ def _compare_versions(review: Review, old: Version, new: Version, policy: Review
 
 
 def _changed_results(old: Version, new: Version) -> list[ChangedValue]:
-    old_cost = money(old.evaluation.cost, old.evaluation.words.currency)
-    new_cost = money(new.evaluation.cost, new.evaluation.words.currency)
     increase = _increase(old.evaluation.cost, new.evaluation.cost)
-    if increase and math.isfinite(increase):
-        new_cost += f" ({percent_text(increase, sign='+')})"
-    if new.evaluation.bill.has_assumed_price:
-        new_cost += f" ({ASSUMED_PRICE_REMARK})"
-    if old.evaluation.bill.has_assumed_price:
-        old_cost += f" ({ASSUMED_PRICE_REMARK})"
     return [
         ChangedValue("headroom", headroom_text(old.headroom), headroom_text(new.headroom)),
-        ChangedValue("cost per year", old_cost, new_cost),
+        ChangedValue("cost per year", _cost_text(old), _cost_text(new, increase)),
     ]
+
+
+def _cost_text(version: Version, increase: float | None = None) -> str:
+    return joined(
+        money(version.evaluation.cost, version.evaluation.words.currency),
+        f"({percent_text(increase, sign='+')})" if increase and math.isfinite(increase) else "",
+        f"({ASSUMED_PRICE_REMARK})" if version.evaluation.bill.has_assumed_price else "",
+    )
 
 
 def _weakened_writes(

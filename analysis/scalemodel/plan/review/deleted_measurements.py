@@ -8,9 +8,9 @@ from ..cluster_model.design.calibration import Calibration
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.state.corrections import LATENCY_KEYS
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
-from ..file.inputs.editing import BaseDescription
 from ..values.text import listed
 from .deletions import removed_checks
+from .observations import calibration_of
 from .result import Problem, Review, ReviewPolicy
 from .speeds import judge_again
 from .version import Version
@@ -21,7 +21,7 @@ def review_deleted_measurements(review: Review, old: Version, new: Version, poli
     plan = new.plan
     reasons = []
     for component in old.plan._calibrated if type(old.plan) is type(plan) else ():
-        after = _calibration_of(plan, component.table)
+        after = calibration_of(plan, component.table)
         if not (keys := _deleted_keys(component, after, new)):
             continue
         try:
@@ -29,7 +29,7 @@ def review_deleted_measurements(review: Review, old: Version, new: Version, poli
         except InputError:  # the component is now of another kind
             continue
         # A stated value or another store replaces a measurement, as in every change of a plan.
-        calibration = _calibration_of(restored, component.table)
+        calibration = calibration_of(restored, component.table)
         if names := [f"{component.observed_table}.{key}" for key in keys if calibration and calibration.of(key)]:
             plan = restored
             text = f"This change deletes {listed(names)}, so the plan is judged with what the base measured."
@@ -44,10 +44,6 @@ def review_deleted_measurements(review: Review, old: Version, new: Version, poli
     judge_again(review, judged, reasons, policy)
     review.warnings += review.notes[note_count:]  # the next change has no measurement in its base
     return judged
-
-
-def _calibration_of(plan: BaseDescription, table: str) -> Calibration | None:
-    return next((component.calibration for component in plan._calibrated if component.table == table), None)
 
 
 def _deleted_keys(before: CalibratedComponent, after: Calibration | None, new: Version) -> list[str]:

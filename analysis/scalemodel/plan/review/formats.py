@@ -10,6 +10,7 @@ from ..._io.toml import printable
 from ..._tables import Text
 from ...errors import InputError
 from ..file.inputs.differences import current_name, flattened
+from ..values.note import last_line
 from ..values.text import joined
 from .result import Review
 from .revision import path_in_repository
@@ -57,25 +58,25 @@ def _paragraphs(review: Review) -> list[str]:
 
 
 def as_text(review: Review) -> str:
-    """Write a review for a terminal: the outcome on a line of its own, and then the reasons. Paths stay whole."""
+    """Write a review for a terminal: the outcome, the change, the reasons and the caveats. Paths stay whole."""
     missed_lines = (f"Missed target: {line}" for line in review.missed)
-    details = (*_paragraphs(review), *missed_lines, *map(str, review.differences), *review.notes, *review.doubts)
-    details += (review.price_note, review.assumptions)
+    details = (*map(str, review.differences), *_paragraphs(review), *missed_lines, *review.notes, *review.doubts)
+    details += (review.price_note, last_line(review.assumptions))
     lines = (wrap(printable(detail), "  ", "    ", break_words=False) for detail in filter(None, details))
     return "\n".join([printable(f"{review.path}: {_outcome(review)}"), *lines])
 
 
 def as_markdown(review: Review) -> str:
     """Write a review for a comment or a job summary."""
-    blocks = [f"### {_outcome(review)}: {markdown_text(str(review.path))}", *map(markdown_text, _paragraphs(review))]
-    if review.missed:
-        blocks.append("\n".join(f"- Missed target: {markdown_text(line)}" for line in review.missed))
+    blocks = [f"### {_outcome(review)}: {markdown_text(str(review.path))}"]
     if review.differences:
         rows = [f"| {' | '.join(map(markdown_text, changed[:3]))} |" for changed in review.differences]
         blocks.append("\n".join(["| | old | new |", "|---|---|---|", *rows]))
+    blocks += map(markdown_text, _paragraphs(review))
+    blocks.append("\n".join(f"- Missed target: {markdown_text(line)}" for line in review.missed))
     blocks += [f"Note: {markdown_text(note)}" for note in (*review.notes, *review.doubts, review.price_note) if note]
-    blocks += [markdown_text(review.assumptions)] if review.assumptions else []
-    return "\n\n".join(blocks) + "\n"
+    blocks.append(markdown_text(last_line(review.assumptions)))
+    return "\n\n".join(filter(None, blocks)) + "\n"
 
 
 def markdown_text(text: str) -> str:
@@ -110,18 +111,19 @@ def _annotations(review: Review) -> Iterator[str]:
         yield annotation("warning", f"{review.path}: {review.verdict}", 1)
         return
     verdict = joined(*(paragraph for paragraph in review.paragraphs if paragraph not in review.warnings))
+    line = line_of(review.path, (changed.name for changed in review.inputs))
+    change = [_outcome(review), *map(str, review.differences)] if review.differences else []
+    notes = [note for note in review.notes if note not in review.warnings]
+    if details := [*change, *([verdict] if review.holds else []), *notes]:
+        yield annotation("notice", "\n".join(details), line)
     if not review.holds:
         yield annotation("error", verdict, line_of(review.path, review.keys))
     for text, keys, hint in review.problems:
         yield annotation("error", joined(text, hint), line_of(review.path, keys))
     for doubt in review.doubts:
         yield annotation("warning", doubt, 1)
-    line = line_of(review.path, (changed.name for changed in review.inputs))
     if review.warnings:
         yield annotation("warning", "\n".join(review.warnings), line)
-    notes = [note for note in review.notes if note not in review.warnings]
-    if details := [*([verdict] if review.holds else []), *map(str, review.differences), *notes]:
-        yield annotation("notice", "\n".join(details), line)
 
 
 def _escaped(text: str, extra_characters: str = "") -> str:

@@ -24,11 +24,10 @@ VOLUME_KEYS = ("cluster.iops", "cluster.disk_bandwidth")
 
 def review_observations(review: Review, old: Version, new: Version, policy: ReviewPolicy) -> Version:
     """Judge a plan with its unchanged measurements on the design of the base too, and return that version."""
-    old_calibrations = {component.table: component.calibration for component in old.plan._calibrated}
     values = dict[str, Any]()
     reasons = []
     for component in new.plan._calibrated:
-        before = old_calibrations.get(component.table)
+        before = calibration_of(old.plan, component.table)
         if before is not None and (context := _lost_context(before, component.calibration)):
             table = component.observed_table
             values |= {f"{table}.{key}": value for key, value in context.items()}
@@ -45,6 +44,11 @@ def review_observations(review: Review, old: Version, new: Version, policy: Revi
     if judged.headroom > new.headroom or judged.uses == new.uses:  # the plan as written is at least as strict
         return new
     return judge_again(review, judged, reasons, policy)
+
+
+def calibration_of(plan: BaseDescription, table: str) -> Calibration | None:
+    """Return the calibration of the component in a table, or None if it has no observation."""
+    return next((component.calibration for component in plan._calibrated if component.table == table), None)
 
 
 def _place_of(component: CalibratedComponent, plan: BaseDescription) -> str:
@@ -87,9 +91,8 @@ def _lost_context(before: Calibration, after: Calibration) -> dict[str, Any]:
 
 def moved_corrections(old: Version, new: Version) -> Iterator[Problem]:
     """Yield a problem for each observation that now describes another design than the one that was measured."""
-    old_calibrations = {component.table: component.calibration for component in old.plan._calibrated}
     for component in new.plan._calibrated:
-        before = old_calibrations.get(component.table)
+        before = calibration_of(old.plan, component.table)
         after = component.calibration
         if before is None or _observation(before) != _observation(after):
             continue

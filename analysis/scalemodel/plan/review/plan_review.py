@@ -6,12 +6,12 @@ from typing import Any
 
 from ..._planner.checks import largest_failure
 from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
+from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
 from ..evaluation.scenarios.odds import simulate_scenarios
 from ..file import doubtful
 from ..file.descriptions.overrides import scaling_notes
 from ..file.inputs.code_wording import code_notes
-from ..values.note import last_line
 from ..values.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes
@@ -26,23 +26,24 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     evaluation: Any = version.evaluation
     decision = evaluation._decision
     keys = (*keys_of(largest_failure(evaluation.missed).target), *SIZE_KEYS) if evaluation.missed else ("targets",)
+    caveat = estimate_sentence(decision.estimates)
     review = Review(
         path=path,
         holds=evaluation.holds,
-        paragraphs=evaluation.paragraphs,
+        paragraphs=list(filter(None, [evaluation.finding, caveat, *evaluation.paragraphs[1:]])),
         missed=evaluation.broken,
         keys=keys,
         notes=[*evaluation.files_read, *scaling_notes(plan, policy.overrides), *date_notes(version)],
         doubts=doubtful(path),
         warnings=list(filter(None, [*evaluation.file_warnings, evaluation.warning, *evaluation.words.risks])),
         estimates=decision.estimates,
-        assumptions=last_line(evaluation._assumptions(decision.estimates)),
+        assumptions=evaluation._assumptions(decision.estimates),
     )
     if plan.uncertain:
         scenarios = evaluation.scenarios or simulate_scenarios(plan)
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
         if evaluation.scenarios is None:
-            review.paragraphs = [f"{scenarios.title}.", "With the median of each input:", *evaluation.paragraphs]
+            review.paragraphs = [f"{scenarios.title}.", "With the median of each input:", *review.paragraphs]
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
     shows_cost = decision.recommended_fix is not None or evaluation.search.over_budget is not None

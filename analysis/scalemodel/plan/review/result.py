@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 from ...errors import BAD_INPUT
 from ..evaluation.estimates.estimates import Estimate, one_per_decision
+from ..values.note import Note
 from .targets import ChangedValue
 
 UNREADABLE = (*BAD_INPUT, OSError)
@@ -76,8 +77,8 @@ class Review:
         The price of a node, if a cost in the verdict rests on an assumed one.
     estimates : list of Estimate
         The guesses that decide the verdict or its advice.
-    assumptions : str
-        The line on what was not checked and what was assumed.
+    assumptions : list of Note
+        What was not checked and what was assumed.
     warnings : list of str
         Those of the paragraphs and the notes that are warnings.
     """
@@ -99,7 +100,7 @@ class Review:
     deleted: bool = False
     price_note: str = ""
     estimates: list[Estimate] = field(default_factory=list)
-    assumptions: str = ""
+    assumptions: list[Note] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
     @property
@@ -119,9 +120,9 @@ class Review:
 
     @property
     def differences(self) -> list[ChangedValue]:
-        """The changed inputs, then the changed targets, then headroom and cost."""
+        """The changed inputs, then the changed targets, then headroom and cost if they moved."""
         targets = [target._replace(name=f"target {target.name}") for target in self.targets]
-        return [*self.inputs, *targets, *self.results]
+        return [*self.inputs, *targets, *(result for result in self.results if result.old != result.new)]
 
     def to_dict(self) -> dict[str, Any]:
         """Return the review as JSON-compatible values."""
@@ -134,14 +135,14 @@ class Review:
         return {
             "plan": str(self.path),
             "holds": self.holds,
-            "verdict": self.verdict,
-            "estimates": [estimate.to_dict() for estimate in one_per_decision(self.estimates)],
-            "missed": self.missed,
             "passed": self.passed,
-            "problems": [problem.text for problem in self.problems],
-            "notes": [*self.notes, *self.doubts],
+            "deleted": self.deleted,
+            "base": base,
             "headroom": self.figures.get("headroom"),
             "cost": self.figures.get("cost"),
-            "base": base,
-            "deleted": self.deleted,
+            "problems": [problem.text for problem in self.problems],
+            "verdict": self.verdict,
+            "missed": self.missed,
+            "estimates": [estimate.to_dict() for estimate in one_per_decision(self.estimates)],
+            "notes": [*self.notes, *self.doubts],
         }

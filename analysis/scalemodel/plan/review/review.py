@@ -8,6 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from ...errors import InputError, reason_of
+from ..file import doubtful
 from ..infrastructure.selection import before_change
 from ..values.text import listed
 from .change_review import compare
@@ -150,6 +151,7 @@ def _read_base(review: Review, path: Path, policy: ReviewPolicy) -> Version:
             f"The base needs the values of --set too, so {listed(policy.overrides)} cannot be compared."
         )
     review.base_figures = base.figures
+    review.doubts = tuple(doubt for doubt in review.doubts if doubt not in doubtful(path))
     return base
 
 
