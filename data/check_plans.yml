@@ -1,5 +1,6 @@
 # Copy to .github/workflows/ of the repository that holds your plans.
 # A change fails if it misses or weakens a target. The label weaker-targets accepts a weaker one.
+# It also fails if a notebook below plans/ no longer shows what it has stored.
 name: Capacity plans
 on:
   push:
@@ -70,3 +71,19 @@ jobs:
           fi
       - name: Check the plans
         run: xargs scalemodel check plans --output-format github <<< "$OPTIONS"
+  notebooks:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v6
+      - if: hashFiles('plans/**/*.ipynb')  # pytest fails if it finds nothing to run
+        uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+          cache: pip
+          cache-dependency-path: .github/workflows/*.yml
+      - if: hashFiles('plans/**/*.ipynb')
+        run: pip install "scalemodel[notebooks] @ $SCALEMODEL" "nbval>=0.11"
+      # Write the JSON of Terraform or rendered manifests here too.
+      - name: Check the notebooks
+        if: hashFiles('plans/**/*.ipynb')
+        run: pytest --nbval --nbval-current-env -vv plans

@@ -217,7 +217,10 @@ def test_every_key_of_a_plan_is_explained():
 def test_the_workflow_for_plans_checks_them():
     jobs = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]
     assert "scalemodel check plans --output-format github" in jobs["check"]["steps"][-1]["run"]
-    assert list(jobs) == ["check"], "any other job needs files that a user's repository may lack"
+    assert list(jobs) == ["check", "notebooks"]
+    checkout, *steps = jobs["notebooks"]["steps"]
+    assert "checkout" in checkout["uses"]
+    assert {step["if"] for step in steps} == {"hashFiles('plans/**/*.ipynb')"}, "a repository may have no notebooks"
 
 
 @pytest.fixture(scope="module")

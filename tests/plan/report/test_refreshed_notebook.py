@@ -1,12 +1,19 @@
-"""A user's own notebook passes nbval directly after `notebook --refresh`."""
+"""A user's own notebook passes nbval directly after `notebook --refresh`, and fails in words."""
 
+import re
+import shlex
 import shutil
 import subprocess
 import sys
 
 import nbformat
 import pytest
-from paths import TEST_PLANS
+import yaml
+from IPython.core.formatters import DisplayFormatter
+from paths import ROOT, TEST_PLANS
+from write_outputs import FENCE
+
+import scalemodel as sm
 
 CELLS = [
     'import scalemodel as sm\nplan = sm.read_plan("../scans.toml")',
@@ -26,3 +33,33 @@ def test_a_cell_may_end_in_a_semicolon(tmp_path):
         result = subprocess.run([sys.executable, "-m", *command], cwd=tmp_path, capture_output=True, text=True)
         assert result.returncode == 0, result.stdout + result.stderr
     assert nbformat.read(path, 4).cells[2].outputs[0].execution_count == 3
+
+
+@pytest.mark.slow
+def test_the_job_of_the_workflow_reports_the_failure_that_the_guide_shows(tmp_path):
+    blocks = FENCE.findall((ROOT / "docs" / "guides" / "ci.md").read_text(encoding="utf-8"))
+    plan_text = blocks[0][1]
+    (_, cell), (_, refresh), (_, failure) = blocks[-3:]
+    job = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]["notebooks"]
+    folder = tmp_path / "plans" / "sessions_notebooks"
+    folder.mkdir(parents=True)
+    nbformat.write(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(cell)]), folder / "verdict.ipynb")
+
+    def run(command, plan):
+        (folder.parent / "sessions.toml").write_text(plan, encoding="utf-8")
+        arguments = [sys.executable, "-m", *shlex.split(command, comments=True)]
+        return subprocess.run(arguments, cwd=tmp_path, capture_output=True, encoding="utf-8")
+
+    assert run(refresh, plan_text).returncode == 0
+    result = run(job["steps"][-1]["run"], plan_text.replace("{ nodes = 12", "{ nodes = 6"))
+    assert result.returncode == 1
+    assert not re.search("</(p|b|td|table)>", result.stdout)
+    assert [line for line in failure.splitlines() if line not in result.stdout] == []
+
+
+def test_a_result_with_a_verdict_stores_its_text_before_its_html():
+    plan = sm.Plan.of(workload={"rate": 1000}, cluster={"nodes": 6, "capacity": 5000}, targets={"utilisation": 0.7})
+    for result in (plan.evaluate(), plan.compare(nodes=[3, 6]), plan.optimize()):
+        formats, _ = DisplayFormatter().format(result)
+        assert "text/html" in formats
+        assert formats[min(formats)] == str(result)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
+from ...._base.reprs import ComparedAsText
 from ...._planner.checks import Check, Target, holds, missed_checks
 from ....display import Shown, html_table, small
 from ....errors import InputError
@@ -59,7 +60,7 @@ def design_text(design: Design) -> str:
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class Optimum(PricedSearchResult, Shown):
+class Optimum(PricedSearchResult, Shown, ComparedAsText):
     """The best design of a space.
 
     Attributes
