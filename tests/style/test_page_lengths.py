@@ -21,4 +21,4 @@ def test_a_guide_is_short(page):
 
 def test_the_manual_has_few_pages():
     pages = [ROOT / "CONTRIBUTING.md", *DOCS.rglob("*.md")]
-    assert len([page for page in pages if page.parent.name not in ("stores", "api", "methods", "accuracy")]) <= 29
+    assert len([page for page in pages if page.parent.name not in ("stores", "api", "methods", "accuracy")]) <= 28
