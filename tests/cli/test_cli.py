@@ -338,7 +338,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     assert says(
         run("check", doubtful).output, snapshot("  `rate = {}` is {}, because a dot is a decimal point"), "40.000", 40
     )
-    assert run("check", doubtful, "--output-format", "github").output.startswith("::warning file=")
+    assert run("check", doubtful, "--output-format", "github").output.splitlines()[1].startswith("::warning file=")
     told = json.loads(run("check", EXAMPLE, kept, "--output-format", "json").output)
     assert [(each["plan"], each["holds"], bool(each["missed"])) for each in told] == [
         (str(EXAMPLE), False, True),
