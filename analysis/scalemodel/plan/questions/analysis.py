@@ -222,3 +222,15 @@ def first_missed_target(plan: ClusterDescription, design: Design) -> str:
     """Describe the first target that the plan misses with a design. The text is empty if all targets are met."""
     missed_target = first_broken(design, plan.workload, plan.targets)
     return "" if missed_target is None else missed_target.words
+
+
+def as_planned_with(plan: ClusterDescription, design: Design) -> Design:
+    """Return a design as the changed plan has it. A provider's partitions follow from the other settings."""
+    if not design.splits:
+        return design
+    return plan.with_values(design_keys(plan.design, design, plan.value, sizes_first=True, keep_quorum=True)).design
+
+
+def missed_target_cell(plan: ClusterDescription, design: Design) -> dict[str, str]:
+    """Return the cell that marks a row of a table, if the plan misses a target with the row's design."""
+    return {"missed target": first_missed_target(plan, design) or "none"}

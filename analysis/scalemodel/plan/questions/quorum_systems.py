@@ -26,7 +26,7 @@ from .base_result import Result
 from .consistency.levels import replicas_at_risk
 from .figure import Figure, from_analysis
 from .result import DoesNotApply, question
-from .tables import PlottedTable, TitledTable
+from .tables import PlottedTable, TitledTable, with_target_column
 
 COLUMN_NAMES = {
     "who can": "available with",
@@ -210,21 +210,22 @@ class QuorumChoice(Result):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each quorum system."""
-        return self.ways.to_frame().rename(columns=COLUMN_NAMES)
+        return self._frame_of(self.ways)
+
+    def _frame_of(self, ways: QuorumWays) -> "pd.DataFrame":
+        limit = self.plan.targets.utilisation
+        return with_target_column(ways.to_frame(), "busy_percent", limit and 100 * limit).rename(columns=COLUMN_NAMES)
 
     @property
     def table(self) -> TitledTable:
         """The quorum systems, formatted for display."""
-        return TitledTable("", self.to_frame(), _labels={"requests_per_s": "maximum requests/s"})
+        labels = {"requests_per_s": "maximum requests/s", "target": "utilisation target"}
+        return TitledTable("", self.to_frame(), _labels=labels)
 
     @property
     def parts(self) -> Mapping[str, Shown]:
         """The quorum systems with older nodes in one zone."""
-        return {
-            "older zone": PlottedTable(
-                self.uneven.title, self.uneven.to_frame().rename(columns=COLUMN_NAMES), self.uneven
-            )
-        }
+        return {"older zone": PlottedTable(self.uneven.title, self._frame_of(self.uneven), self.uneven)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the maximum throughput of each quorum system."""

@@ -232,6 +232,13 @@ def displayed_columns(table: Shown) -> "pd.DataFrame":
     return frame.drop(columns=[*table._former_names, *table._figures]) if isinstance(table, TitledTable) else frame
 
 
+def with_target_column(frame: "pd.DataFrame", column: str, limit: float | None) -> "pd.DataFrame":
+    """Add a column that says whether each row stays within the plan's limit for a column, if it has such a limit."""
+    if limit is None:
+        return frame
+    return frame.assign(target=["met" if value <= limit * (1 + 1e-9) else "missed" for value in frame[column]])
+
+
 def row_label(name: str) -> str:
     """Return the display label of a row."""
     return ROW_LABELS.get(name, name)

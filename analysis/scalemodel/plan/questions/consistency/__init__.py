@@ -9,6 +9,7 @@ from ...._base.lazy import Axes, pd
 from ....errors import InputError
 from ...cluster_model.state.consistency import consistencies
 from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import as_planned_with
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
@@ -119,6 +120,8 @@ def consistency(plan: ClusterDescription) -> Result:
     designs = consistencies(design)
     if len(designs) == 1:
         return DoesNotApply(plan, "the store has no configurable consistency level", instead="tail-latency")
+    _, *others = designs
+    designs |= {name: as_planned_with(plan, designs[name]) for name in others}
     return ConsistencyChoice(
         plan, tuple(ConsistencyOption(name, level_design, plan) for name, level_design in designs.items())
     )

@@ -12,6 +12,8 @@ from ...._base.lazy import Axes, pd
 from ....display import Shown
 from ....workload import Uniform
 from ...file.descriptions.cluster_description import ClusterDescription
+from ...search.designs.search_result import keys_text
+from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
@@ -113,14 +115,17 @@ class Remedies(ExtraTable):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each remedy."""
-        bands = [state.utilisation for state in self.answer.ways.values()]
+        hot = self.answer._analysis
         return pd.DataFrame(
             {
-                "with": self.answer.ways.keys(),
-                "busiest_percent": [100 * band.median for band in bands],
-                "5th_percentile_percent": [100 * band.low for band in bands],
-                "95th_percentile_percent": [100 * band.high for band in bands],
+                "with": name,
+                "busiest_percent": 100 * state.utilisation.median,
+                "5th_percentile_percent": 100 * state.utilisation.low,
+                "95th_percentile_percent": 100 * state.utilisation.high,
+                "setting": "" if name == AS_PLANNED else keys_text(hot.suggestion(name).change),
+                **missed_target_cell(hot.plan, state.model.design),
             }
+            for name, state in hot.states_by_remedy.items()
         )
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":

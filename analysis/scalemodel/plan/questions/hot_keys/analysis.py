@@ -22,7 +22,7 @@ from ...cluster_model.moves.sizes import hottest_key
 from ...cluster_model.state.guarantees import STALE_READS
 from ...cluster_model.state.state import Model, State
 from ...cluster_model.wording.wording import MIN_HOT_KEY_SHARE
-from ..analysis import SubjectAnalysis
+from ..analysis import SubjectAnalysis, as_planned_with
 from ..subject_search import nodes_alone
 
 MAX_KEYS_SHOWN = 10
@@ -151,7 +151,7 @@ class HotKeyAnalysis(SubjectAnalysis):
             for key_count in (self.cached_keys, LARGER_CACHE_FACTOR * self.cached_keys):
                 if key_count < popularity.n:
                     remedy = hot_key_cache(key_count)
-                    yield remedy.summary, remedy.apply(design)
+                    yield remedy.summary, as_planned_with(self.plan, remedy.apply(design))
         is_leaderless_cluster = not (design.placing.led or design.placing.partition)
         if is_leaderless_cluster and max(design.needed("reads").values()) > 1:
             reads_at_one = Consistency(reads=1, writes=design.consistency.writes)
@@ -165,7 +165,7 @@ class HotKeyAnalysis(SubjectAnalysis):
         helpful = [name for name, utilisation in utilisations.items() if utilisation < clearly_lower]
         return sorted(helpful, key=lambda name: utilisations[name] > self.limit)
 
-    def _suggestion(self, remedy_name: str) -> KeyChange:
+    def suggestion(self, remedy_name: str) -> KeyChange:
         """Return a remedy as a change to the settings of the plan."""
         design = self.states_by_remedy[remedy_name].model.design
         if design.cache is None or self.plan.design.cache is not None:  # the remedy adds no cache
@@ -178,7 +178,7 @@ class HotKeyAnalysis(SubjectAnalysis):
         """The best remedy, with its change if a key overloads a node and the remedy is cheaper than adding nodes."""
         if self.key_overloads_node:
             for name in self._helpful_remedies:
-                fix = self.checked_fix(self._suggestion(name))
+                fix = self.checked_fix(self.suggestion(name))
                 more_nodes = nodes_alone(self.decision)
                 if fix is not None and (more_nodes is None or saves(fix, more_nodes)):
                     return name, fix

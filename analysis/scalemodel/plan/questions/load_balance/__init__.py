@@ -10,6 +10,7 @@ from ...._base.lazy import Axes, pd
 from ....display import Shown, band
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...values.taught import forwarded
+from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
@@ -128,16 +129,20 @@ class Tokens(ExtraTable):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each token assignment."""
-        low, middle, high = zip(*(band(values) for values in self.data.values()), strict=True)
-        return pd.DataFrame(
-            {
-                "each_node_has": self.ways.keys(),
-                "fullest_node_to_mean": middle,
-                "5_percent_of_rings_below": low,
-                "5_percent_of_rings_above": high,
-                "busiest_node_percent": [100 * share for share in self.busiest.values()],
-            }
-        )
+        rows = []
+        for name, peak in self._choices.peak_by_name.items():
+            low, middle, high = band(self.data[name])
+            rows.append(
+                {
+                    "each_node_has": name,
+                    "fullest_node_to_mean": middle,
+                    "5_percent_of_rings_below": low,
+                    "5_percent_of_rings_above": high,
+                    "busiest_node_percent": 100 * peak.utilisation.median,
+                    **missed_target_cell(self.answer.plan, peak.model.design),
+                }
+            )
+        return pd.DataFrame(rows)
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the excess data on the fullest node, over random token assignments."""

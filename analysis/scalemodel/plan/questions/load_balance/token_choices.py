@@ -13,7 +13,7 @@ from ...._planner.moves import TOKENS, KeyChange
 from ....placement.schemes.cassandra import MAX_TOKENS
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.sizes import resized
-from ...cluster_model.state.state import State
+from ...cluster_model.state.state import Model, State
 from ..ring import fullest_node_ratios, fullest_region, with_options
 
 MAX_LOAD_RATIO = 0.95
@@ -65,15 +65,18 @@ class TokenChoices(Watched):
         """The data on the fullest node as planned, as a multiple of the mean."""
         return float(np.median(self.fullest_with(self.current)))
 
-    def _peak_with(self, name: str) -> State:
-        if name == self.current:
-            return self.peak
-        return replace(self.peak, layout=self._with_tokens(self.peak.model.design, name).tables)
-
     @cached_property
+    def peak_by_name(self) -> Mapping[str, State]:
+        """The cluster at peak load, for each assignment."""
+        design, workload = self.peak.model.design, self.peak.model.workload
+        others = (name for name in self.options_by_name if name != self.current)
+        peaks = {name: Model(self._with_tokens(design, name), workload).under(self.peak.rate) for name in others}
+        return {name: peaks.get(name, self.peak) for name in self.options_by_name}
+
+    @property
     def busiest_by_name(self) -> Mapping[str, float]:
         """The utilisation of the busiest node at peak, for each assignment."""
-        return {name: self._peak_with(name).utilisation.median for name in self.options_by_name}
+        return {name: peak.utilisation.median for name, peak in self.peak_by_name.items()}
 
     @property
     def better_choice(self) -> str | None:

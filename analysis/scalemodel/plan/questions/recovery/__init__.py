@@ -12,10 +12,11 @@ from ....display import Shown, format_time
 from ...cluster_model.design.clients import MAX_RECOVERY_TIME
 from ...cluster_model.state.state import Model
 from ...file.descriptions.cluster_description import ClusterDescription
+from ...search.designs.search_result import keys_text
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
-from ..tables import TitledTable
+from ..tables import TitledTable, with_target_column
 from .analysis import AS_PLANNED, RecoveryAnalysis
 from .analysis import Change as Change  # pickles name this module
 from .chart import draw_recoveries
@@ -71,12 +72,13 @@ class RecoveryByClients(Result):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the recovery time, the failed requests and the highest recoverable utilisation of each setting."""
-        toml_by_name = {change.words: change.typed for change in self.changes}
+        assumed_keys = self._analysis.assumed_keys
+        keys_by_name = {change.words: assumed_keys | {change.key: change.value} for change in self.changes}
         drawback_by_name = {change.words: change.drawback or "none" for change in self.changes}
-        return pd.DataFrame(
+        frame = pd.DataFrame(
             {
                 "clients": name,
-                "setting": toml_by_name.get(name, ""),
+                "setting": keys_text(keys_by_name.get(name, assumed_keys)),
                 "recovery_seconds": outcome.seconds,
                 "failed_requests": outcome.failed,
                 "recovers_up_to_percent": 100 * self.compared.highest_loads[name],
@@ -84,6 +86,7 @@ class RecoveryByClients(Result):
             }
             for name, outcome in self.compared.recoveries.items()
         )
+        return with_target_column(frame, "recovery_seconds", self.plan.targets.recovery)
 
     @property
     def heads(self) -> Mapping[str, str]:

@@ -61,6 +61,12 @@ class RecoveryAnalysis(SubjectAnalysis):
         """The clients of the plan, or the default ones."""
         return self.plan.design.clients or default_clients()
 
+    @property
+    def assumed_keys(self) -> dict[str, float | str]:
+        """The keys that state the default clients. Adding a table [clients] without them would change the clients."""
+        defaults: dict[str, float | str] = {"clients.timeout": DEFAULT_TIMEOUT, "clients.attempts": DEFAULT_ATTEMPTS}
+        return {} if self.plan.design.clients else defaults
+
     @cached_property
     def situation(self) -> ClusterSituation:
         """The busiest situation in which the targets apply and all nodes are up: the peak, or an event."""
@@ -161,10 +167,8 @@ class RecoveryAnalysis(SubjectAnalysis):
     @cached_property
     def _choice_and_fix(self) -> tuple[Change | None, Fix[ClusterModel] | None]:
         """The first helpful setting with which the plan meets all targets, and the change that applies it."""
-        # Adding a [clients] table to a plan changes these two defaults, so the change pins their current values.
-        current_defaults = {"clients.timeout": DEFAULT_TIMEOUT, "clients.attempts": DEFAULT_ATTEMPTS}
         for setting in self.helpful_settings:
-            change = ({} if self.plan.design.clients else current_defaults) | {setting.key: setting.value}
+            change = self.assumed_keys | {setting.key: setting.value}
             if fix := self.checked_fix(KeyChange(CLIENT_SETTINGS, setting.words, change, setting.drawback)):
                 return setting, fix
         return None, None

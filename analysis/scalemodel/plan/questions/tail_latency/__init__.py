@@ -11,6 +11,7 @@ from ...._base.lazy import Axes, pd
 from ....display import Shown, format_share
 from ....errors import InputError
 from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import question
@@ -115,6 +116,8 @@ class TailLatency(Result):
             "node_utilisation_percent": 100 * state.utilisation.median,
             "p50_ms": 1e3 * percentile(state.reads, 0.5),
             "p99_ms": 1e3 * percentile(state.reads, 0.99),
+            "adds_retry_budget": hedge is not None and hedge.adds_budget,
+            **missed_target_cell(tail.plan, state.model.design),
         }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes | None":

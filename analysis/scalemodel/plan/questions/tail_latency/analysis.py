@@ -75,6 +75,11 @@ class HedgeSetting(NamedTuple):
     delay: float
     adds_budget: bool
 
+    @property
+    def change(self) -> dict[str, float | str]:
+        """The keys of a plan that set this hedge."""
+        return {"clients.hedge": self.delay, **({"clients.budget": "tokens"} if self.adds_budget else {})}
+
 
 class OverBudgetHedge(NamedTuple):
     """A hedge that exceeds the load budget: its extra load as a share, and its read p99 at peak in seconds."""
@@ -246,8 +251,7 @@ class TailAnalysis(SubjectAnalysis):
         if self.missed_with(hedge) is not None:
             return False
         looks_further = self.decision.timeline.lead_time is not None or self.plan.targets.confidence is not None
-        change = {"clients.hedge": hedge.delay, **({"clients.budget": "tokens"} if hedge.adds_budget else {})}
-        return not (looks_further and self.decision.holds) or holds_with(self.plan, change)
+        return not (looks_further and self.decision.holds) or holds_with(self.plan, hedge.change)
 
     def _variants(self, hedge: HedgeSetting) -> list[HedgeSetting]:
         """Return a hedge, and the same with a retry budget if it has none."""
