@@ -12,6 +12,7 @@ import numpy as np
 
 from .. import display, streams
 from .._base import check as _check
+from .._base.array_cache import array_cache
 from .._base.arrays import Floats, Ints
 from .._base.lazy import Axes, pd
 from ..display import Shown
@@ -167,6 +168,7 @@ def _run_chunk(
     return seconds, terms
 
 
+@array_cache(maxsize=8)  # takes longer than the elections, and a search for timers needs the same tables many times
 def _quantile_table(latency: Latency) -> Floats:
     """Return the quantile table of the kernel: evenly spaced quantiles, then a finer grid within the last cell."""
     steps = np.arange(kernels.CELLS + 1) / kernels.CELLS

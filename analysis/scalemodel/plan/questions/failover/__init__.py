@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
@@ -11,6 +11,7 @@ from ....display import Shown
 from ....errors import InputError
 from ...cluster_model.state.key_availability import has_failovers
 from ...file.descriptions.cluster_description import ClusterDescription
+from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
@@ -18,6 +19,9 @@ from ..tables import NotApplicable, PlottedTable
 from .analysis import FailoverAnalysis, timeout_of
 from .chart import draw_downtime
 from .wording import WORDING
+
+if TYPE_CHECKING:
+    from ....consensus import ElectionTuning
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -98,23 +102,29 @@ class Failover(Result):
         timers = self.timers
         return {
             "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),
-            "timers": NotApplicable() if timers is None else PlottedTable("", _best_timers(timers.to_frame()), timers),
+            "timers": NotApplicable() if timers is None else PlottedTable("", self._best_timers(timers), timers),
         }
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the yearly time without a leader beside the downtime that availability targets allow."""
         return draw_downtime(self._analysis, ax)
 
-
-def _best_timers(timers: "pd.DataFrame") -> "pd.DataFrame":
-    """Return the eight best pairs of timers, with the columns of the answer."""
-    columns = ["heartbeat_ms", "timeout_low_ms", "downtime_per_loss_ms", "needless_per_year", "downtime_per_year_s"]
-    new_column_names = {
-        "timeout_low_ms": "timeout_ms",
-        "needless_per_year": "needless_elections_per_year",
-        "downtime_per_year_s": "downtime_per_year_seconds",
-    }
-    return timers.sort_values("downtime_per_year_s", kind="stable")[columns].rename(columns=new_column_names).head(8)
+    def _best_timers(self, timers: "ElectionTuning") -> "pd.DataFrame":
+        """Return the eight best pairs of timers."""
+        best_rows = timers.rows.sort_values("downtime_per_year_s", kind="stable").head(8)
+        return pd.DataFrame(
+            {
+                "heartbeat_ms": row["heartbeat_ms"],
+                "timeout_ms": row["timeout_low_ms"],
+                "downtime_per_loss_ms": row["downtime_per_loss_ms"],
+                "needless_elections_per_year": row["needless_per_year"],
+                "downtime_per_year_seconds": row["downtime_per_year_s"],
+                **missed_target_cell(
+                    self.plan, self._analysis.design_with(row["heartbeat_ms"] / 1e3, row["timeout_low_ms"] / 1e3)
+                ),
+            }
+            for row in best_rows.to_dict("records")
+        )
 
 
 @question("failover")

@@ -2,7 +2,7 @@
 
 import math
 from dataclasses import dataclass, replace
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -18,6 +18,7 @@ from ....display import format_time
 from ....failures import write_stalls_per_year
 from ....latency import LogNormal
 from ...cluster_model.checks.situations import domains
+from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.key_availability import counted_failovers, replicas_that_stall_writes
 from ...cluster_model.state.state import Model
@@ -32,6 +33,9 @@ TIMEOUTS = (0.1, 0.15, 0.2, 0.3, 0.5, 0.7, 1.0, 2.0)
 
 MIN_TIMEOUT_ROUND_TRIPS = 10
 """The minimum election timeout, in round trips. The minimum heartbeat is one: https://etcd.io/docs/v3.5/tuning/."""
+
+MIN_TIMEOUT_HEARTBEATS = 5
+"""etcd refuses an election timeout of fewer heartbeat intervals."""
 
 ELECTIONS_SIMULATED = 4_000
 """Elections simulated for each pair of timers: the mean then has a standard error below 1%."""
@@ -179,7 +183,7 @@ class FailoverAnalysis(SubjectAnalysis):
         heartbeats = heartbeats or [math.ceil(20 * round_trip) / 20]  # rounded up to a multiple of 50 ms
         timeouts = [seconds for seconds in TIMEOUTS if seconds >= MIN_TIMEOUT_ROUND_TRIPS * round_trip]
         timeouts = timeouts or [MIN_TIMEOUT_ROUND_TRIPS * heartbeats[0]]
-        return tune_election(
+        tuning = tune_election(
             self.election,
             self.restarts,
             heartbeats=sorted({*heartbeats, self.election.heartbeat}),
@@ -189,6 +193,26 @@ class FailoverAnalysis(SubjectAnalysis):
             trials=ELECTIONS_SIMULATED,
             disruption=self.disruption,
         )
+        timers_ms = tuning.rows[["heartbeat_ms", "timeout_low_ms"]].to_numpy()
+        is_planned = np.isclose(timers_ms / 1e3, (self.election.heartbeat, timeout_of(self.election))).all(axis=1)
+        is_allowed = timers_ms[:, 1] >= MIN_TIMEOUT_HEARTBEATS * timers_ms[:, 0]
+        return self._with_plan_takeovers(replace(tuning, rows=tuning.rows[is_planned | is_allowed]))
+
+    def _with_plan_takeovers(self, tuning: "ElectionTuning") -> "ElectionTuning":
+        """Give each row the failover time of a plan, which counts its timers in ticks and waits for the first write."""
+        rows = tuning.rows.reset_index(drop=True)
+        designs = map(self.design_with, rows["heartbeat_ms"] / 1e3, rows["timeout_low_ms"] / 1e3)
+        takeovers_ms = 1e3 * np.array([design.takeover for design in designs])
+        yearly_seconds = (
+            rows["downtime_per_year_s"] + self.restarts * (takeovers_ms - rows["downtime_per_loss_ms"]) / 1e3
+        )
+        return replace(tuning, rows=rows.assign(downtime_per_loss_ms=takeovers_ms, downtime_per_year_s=yearly_seconds))
+
+    def design_with(self, heartbeat: float, timeout: float) -> Design:
+        """Return the design with other timers, in seconds."""
+        design = self.model.design
+        election = _with_timers(design.risks.election, heartbeat, timeout)
+        return replace(design, risks=replace(design.risks, election=election))
 
     def yearly_downtime_with(self, election: "RaftElection") -> float:
         """Return the seconds of downtime per year with the timers of an election, counting false failovers."""
@@ -224,6 +248,12 @@ class FailoverAnalysis(SubjectAnalysis):
         tradeoff = "pauses cause more false failovers" if is_shorter else "a failover takes longer"
         label = f"a heartbeat of {format_time(best.heartbeat)}, an election timeout of {format_time(timeout_of(best))}"
         return self.checked_fix(KeyChange(ELECTION_TIMERS, label, change, tradeoff))
+
+
+@lru_cache(maxsize=64)  # elections compare by identity, and the same election is simulated only once
+def _with_timers(election: "RaftElection", heartbeat: float, timeout: float) -> "RaftElection":
+    """Return the election of a plan whose table [risks.election] has other timers."""
+    return election.etcd(election.members, heartbeat, timeout, network=election.network, disk=election.disk)
 
 
 def timeout_of(election: "RaftElection") -> float:
