@@ -96,10 +96,12 @@ class LossAnalysis(SubjectAnalysis):
         workload = self.plan.workload
         return None if workload.object_size is None or workload.popularity is None else workload.data_bytes
 
-    @cached_property
+    @property
     def repair_seconds(self) -> float:
         """Seconds until the data of a failed node are re-replicated."""
-        design = self.plan.design
+        return self._repair_seconds(self.plan.design)
+
+    def _repair_seconds(self, design: Design) -> float:
         if design.risks.repair is not None:
             return design.risks.repair
         node_bytes = (self.stated_bytes or DEFAULT_DATA_BYTES) * design.copies / design.nodes
@@ -115,7 +117,7 @@ class LossAnalysis(SubjectAnalysis):
             design.nodes,
             max(round(design.replica_sets), 1),
             afr=DEFAULT_FAILURES_PER_YEAR if failures_per_year is None else failures_per_year,
-            repair=max(repair_factor * self.repair_seconds, 1.0),
+            repair=max(repair_factor * self._repair_seconds(design), 1.0),
             burst=Burst(self.outages, 1.0 if self.power_cut_loses_all else OUTAGE_SHARE),
             mistakes=self.mistakes,
             restore_fails=restore_fails,
