@@ -17,7 +17,7 @@ from ....services.components import Request, System, Targets
 from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.measurements import of_request
 from ...system_model.model import SystemModel
-from ...system_model.sizes import changed_sizes, size_text, sizes_of
+from ...system_model.sizes import changed_sizes, file_key, size_text, sizes_of
 from ...values.text import joined, money, per_year
 from .cluster_figures import AT_PEAK_NOTE, NOW_LABEL, design_table, json_row
 from .search_result import PricedSearchResult, SearchResult, SearchSummary, keys_text
@@ -130,11 +130,21 @@ class SystemDesigns(PricedSearchResult, Shown):
             return best.is_within_budget
         return system is self.designs.get("smallest change") or self._search.meets_targets(system)
 
+    def _other_changes(self, name: str) -> str:
+        """Write the keys that a design changes besides its node counts. Those of a combination are its name."""
+        smallest_fix = self.evaluation.fix if name == "smallest change" else None
+        fix = self._search_summary.proposal if name == self._best_name else smallest_fix
+        node_keys = {file_key(part, "nodes") for part in self.system.parts.values()}
+        return (
+            "" if fix is None else keys_text({key: value for key, value in fix.change.items() if key not in node_keys})
+        )
+
     @cached_property
     def _rows(self) -> list[dict[str, Any]]:
         rows: list[dict[str, Any]] = []
         for name, system in self.designs.items():
             row: dict[str, Any] = {"design": name, "nodes": math.nan, "cost": math.nan, "meets_targets": False}
+            row["other_changes"] = self._other_changes(name)
             if system is not None:
                 row |= {"nodes": nodes_of(system), "cost": SystemModel(system).cost}
                 row |= {"meets_targets": self._meets_targets(system)}
@@ -167,7 +177,9 @@ class SystemDesigns(PricedSearchResult, Shown):
         if self.evaluation.cost is not None:
             currency = self.evaluation.words.currency
             columns["cost/year"] = ["" if math.isnan(row["nodes"]) else money(row["cost"], currency) for row in rows]
-        return columns | {"meets targets": ["yes" if row["meets_targets"] else "no" for row in rows]}
+        columns["meets targets"] = ["yes" if row["meets_targets"] else "no" for row in rows]
+        other_changes = [row["other_changes"] for row in rows]
+        return columns | ({"other changes": other_changes} if any(other_changes) else {})
 
     def _choice_columns(self) -> dict[str, list[str]]:
         """Return the current system, then the feasible combinations, cheapest first."""
