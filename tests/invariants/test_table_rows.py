@@ -1,0 +1,111 @@
+"""Each row of a table of settings or designs is applied to its plan, and must give the figures that it shows."""
+
+import random
+
+import pytest
+from paths import ROOT
+from plan_answers import PlanAnswers
+from table_rows import OTHER_TABLES, QUESTION_TABLES, SEARCH_TABLES, SYSTEM_TABLES, all_violations, rows_of, violations
+from typical_plans import KINDS, write_typical_plan
+
+from scalemodel._io.toml import key, toml
+from scalemodel.plan import Plan
+from scalemodel.plan.questions import QUESTIONS
+
+RING = {
+    "system": "cassandra",
+    "workload": {"rate": 40_000, "peak": 1.5, "read_fraction": 0.8},
+    "cluster": {"nodes": 18, "zones": 3, "capacity": 15_000},
+    "latency": {"read": {"p50": "1 ms", "p99": "25 ms"}},
+    "targets": {"utilisation": "90%", "tolerate": "zone"},
+}
+FIVE_REPLICAS = {
+    "system": "cassandra",
+    "workload": {"rate": 90_000, "read_fraction": 0.95},
+    "cluster": {"nodes": 10, "zones": 5, "capacity": 35_000},
+    "placement": {"replicas": 5},
+    "targets": {"utilisation": "70%", "tolerate": "node"},
+}
+HOT_RING = RING | {"workload": {"rate": 40_000, "read_fraction": 0.95, "objects": 20_000, "alpha": 1.1}}
+RETRIED_RING = RING | {"targets": {"recovery": "20 s"}}
+TABLE = {
+    "system": "dynamodb",
+    "workload": {"rate": 100_000, "object_bytes": 1_000, "read_fraction": 0.95, "objects": 2_000_000, "alpha": 0},
+    "targets": {"utilisation": "60%", "tolerate": "zone"},
+}
+RESIZED_SYSTEM = {
+    "workload": {"peak": 1.8},
+    "requests": {"item": {"rate": 5_000, "service": "api", "calls": ["db.write"]}},
+    "services": {"api": {"nodes": 9, "capacity": 3_100, "latency": "4 ms", "machine": "c7g.xlarge"}},
+    "stores": {"db": {"system": "mysql", "nodes": 2, "zones": 2, "machine": "m7g.xlarge"}},
+    "targets": {"utilisation": "60%"},
+}
+PRICED_RING = RING | {
+    "workload": {"rate": 20_000, "peak": 1.5, "read_fraction": 0.8},
+    "cluster": {"nodes": 6, "zones": 3, "capacity": 15_000, "price": 3_000},
+    "risks": {"down": {"node": 0.001}},
+}
+
+QUESTION_CASES = [
+    ("tail-latency", RING),
+    ("load-balance", RING),
+    ("hot-keys", HOT_RING),
+    ("consistency", RING),
+    ("consistency", TABLE),
+    ("quorum-systems", FIVE_REPLICAS),
+    ("recovery", RETRIED_RING),
+    ("data-loss", RING),
+    ("replicas-and-zones", "baskets"),
+    ("leader-placement", "ledger"),
+    ("failover", "configuration"),
+    ("forecast", PRICED_RING | {"workload": PRICED_RING["workload"] | {"growth": "60%"}}),
+]
+CASES = [
+    *QUESTION_CASES,
+    *((command, PRICED_RING) for command in SEARCH_TABLES),
+    *((command, RESIZED_SYSTEM) for command in SYSTEM_TABLES),
+]
+
+
+def answers_of(plan, folder, seed):
+    """Return the answers to an example plan, or to some tables with a seeded change of their load."""
+    if isinstance(plan, str):
+        return PlanAnswers(ROOT / "notebooks" / f"{plan}.toml")
+    workload = plan["workload"]
+    tables = plan | {"workload": workload | {"peak": workload.get("peak", 1) * random.Random(seed).uniform(1, 1.1)}}
+    path = folder / "plan.toml"
+    path.write_text("".join(f"{key(name)} = {toml(value)}\n" for name, value in tables.items()), encoding="utf-8")
+    return PlanAnswers(path)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("command", "plan"), CASES, ids=[command for command, _ in CASES])
+def test_each_row_has_the_figures_of_the_changed_plan(command, plan, tmp_path):
+    answers = answers_of(plan, tmp_path, seed=command)
+    rows = rows_of(answers, command)
+    assert any(row.change for row in rows)
+    assert list(violations(answers, command, rows)) == []
+    if command in QUESTIONS:
+        listed_parts = {part for question, part in QUESTION_TABLES if question == command}
+        assert listed_parts | set(OTHER_TABLES.get(command, ())) == {"", *answers.plan.ask(command).parts}
+
+
+def test_every_question_is_listed_and_every_listed_table_has_a_case():
+    checked_questions = {question for question, _ in QUESTION_TABLES}
+    assert checked_questions | set(OTHER_TABLES) | {"cache-size"} == set(QUESTIONS)
+    assert checked_questions == {command for command, _ in QUESTION_CASES}
+
+
+def test_a_hedge_that_needs_a_retry_budget_says_so_and_a_failing_one_is_marked():
+    plan = Plan.of(**RING).replace(utilisation="75%")
+    rows = plan.tail_latency().parts["one more replica"].to_frame().set_index("one more replica")
+    assert rows["adds_retry_budget"].to_list() == [False] + [True] * (len(rows) - 1)
+    assert rows.loc["never", "missed target"] == "none"
+    assert "zone down" in rows.loc["at once", "missed target"]
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("seed", range(0, len(KINDS), 3))
+def test_all_rows_of_a_typical_random_plan(seed, tmp_path):
+    path = write_typical_plan(seed, tmp_path)
+    assert list(all_violations(PlanAnswers(path))) == [], path.read_text(encoding="utf-8")
