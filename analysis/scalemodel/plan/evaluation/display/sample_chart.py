@@ -88,7 +88,7 @@ def _draw_levels(check: SampleCheck, ax: "Axes", highest_sample: float) -> None:
         ax.axhline(level, color="0.3", linestyle=linestyle, linewidth=1)
         label = f"{name} {check.text_of(level)}"
         ax.text(1.01, level, label, va=alignment, fontsize=9, transform=ax.get_yaxis_transform())
-    ax.set_ylim(0, 1.3 * max(highest_sample, levels[-1][1]))  # room for the legend
+    ax.set_ylim(0, 1.3 * ax.dataLim.ymax)  # room for the legend
 
 
 def _with_breaks(values: "pd.Series", step: float, max_steps: float = MAX_BRIDGED_STEPS) -> "pd.Series":
