@@ -4,6 +4,7 @@
 `orders FOLDER` prints how often an order falls short in the held-out series, and by how much it exceeds the peak.
 It also follows the provisional steps.
 `tuning FOLDER` prints the same for the other series. Use only these to choose the constants of the forecast.
+`steps FOLDER` prints for each series the range of the last step of a year, as a multiple of the peak that came.
 """
 
 import sys
@@ -166,6 +167,12 @@ def print_last_steps(series: Sequence[tuple[str, History]]) -> None:
         print(f"| {months} | {len(steps)} | {(surplus < 0).mean():.0%} | {cells} |")
 
 
+def print_step_ranges(folder: Path) -> None:
+    for name, history in histories(folder):
+        ratios = [step["step"] / step["peak"] for step in last_steps(history, LAST_HORIZON)]
+        print(f"{name}: {min(ratios):.1f} to {max(ratios):.1f}")
+
+
 def orders(folder: Path, *, held_out: bool) -> None:
     """Print the outcomes of the orders by the length of the history, and by their confidence."""
     series = [(name, history) for name, history in histories(folder) if name.startswith(HELD_OUT_FAMILIES) == held_out]
@@ -192,5 +199,7 @@ if __name__ == "__main__":
             accuracy(Path(folder))
         case ["orders" | "tuning" as command, folder]:
             orders(Path(folder), held_out=command == "orders")
+        case ["steps", folder]:
+            print_step_ranges(Path(folder))
         case _:
             sys.exit(__doc__)
