@@ -10,7 +10,7 @@ from scalemodel.plan.file.inputs.differences import flattened
 from scalemodel.units import GiB
 
 FEATURES = {
-    "no cache": {"targets.cost": 9_000},
+    "no cache": {"targets.cost": 9_000, "workload.alpha": None, "workload.popularity": {"law": "zipf", "alpha": 0.6}},
     "a TTL and a peak": {"cache.bytes": "1 GB", "cache.ttl": "1 min", "cache.price": 400, "workload.peak": 2},
     "a latency target": {"latency.read": {"p50": "1 ms", "p99": "5 ms"}, "targets.read_p99": "6 ms"},
 }
@@ -51,6 +51,7 @@ def test_each_row_is_true_of_the_plan_with_its_settings(seed, feature):
     answer = plan.cache_size()
     rows = [row for table in (answer.table, answer.parts["doubts"]) for row in table.to_frame().to_dict("records")]
     assert len(rows) >= 8
+    assert sum("workload.alpha" in row.get("note", "") for row in rows) == 2
     for row in rows:
         evaluation = plan.with_values(keys_of_row(row)).evaluate()
         at_peak = evaluation.model.under(plan.workload.load.peak())

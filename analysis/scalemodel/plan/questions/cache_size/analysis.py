@@ -221,8 +221,9 @@ class CacheAnalysis(CacheSearch):
         caches = {"as planned": self.best_cache}
         if self.has_observed_hits:  # every policy would get the observed hits
             return caches
+        replaced_keys = {} if self.plan.value("workload.popularity") is None else {"workload.popularity": None}
         for direction, (alpha, estimate) in zip(("less", "more"), self.options_by_skew.items(), strict=False):
-            caches[f"popularity {direction} skewed"] = self.sized(estimate, {"workload.alpha": alpha})
+            caches[f"popularity {direction} skewed"] = self.sized(estimate, {"workload.alpha": alpha, **replaced_keys})
         klru_keys: dict[str, Any] = {"cache.writes": "write-through", "cache.policy": "klru"}
         if math.isfinite(self.cache.ttl):
             klru_keys["cache.ttl"] = None
