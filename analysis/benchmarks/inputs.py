@@ -76,6 +76,13 @@ def write_readme_plan(path: Path, factor: int) -> None:
     path.write_text(size.sub(lambda match: f"{match[1]} = {factor * int(match[2])}", text), encoding="utf-8")
 
 
+def write_retried_plan(path: Path, factor: int) -> None:
+    """Write the plan of the README, whose load grows, with clients that time out and retry."""
+    write_readme_plan(path, factor)
+    with path.open("a", encoding="utf-8") as file:
+        file.write('\n[clients]\ntimeout = "100 ms"\nattempts = 3\n')
+
+
 def write_cluster(path: Path, nodes: int, growth: str = "") -> None:
     """Write a Cassandra plan whose load is proportional to its node count."""
     path.write_text(CLUSTER.format(nodes=nodes, rate=1_100 * nodes, growth=growth), encoding="utf-8")
