@@ -673,3 +673,31 @@ def freshness(strategy, capacity, ids, writes, times, sizes, ttl, flush_after):
         most = max(most, len(dirty))
         lost += len(dirty)
     return [reads, hits, stale, origin_reads, origin_writes, most, len(dirty), expired], age, lost
+
+
+def server_misses(capacity, rows):
+    """Count the reads that miss in an LRU server. A row has a time, a command, a key, its size, and a TTL or None.
+
+    A miss is filled at once. A key's expiry is that of the log, whether or not this cache has evicted the key.
+    """
+    held, expiry, last_ttl, misses = {}, {}, {}, 0
+    for time, command, key, size, ttl in rows:
+        for expired_key in [other for other, end in expiry.items() if end <= time]:
+            del expiry[expired_key]
+            held.pop(expired_key, None)
+        is_read = command in ("get", "getex", "getdel")
+        misses += is_read and key not in held
+        if command in ("del", "getdel"):
+            held.pop(key, None)
+            expiry.pop(key, None)
+        elif is_read or command in ("set", "add", "incr"):
+            expiry.setdefault(key, time + last_ttl.get(key, math.inf) if is_read else math.inf)
+            held.pop(key, None)
+            held[key] = size
+            while sum(held.values()) > capacity:
+                del held[next(iter(held))]
+        if command in ("set", "persist") or (ttl and command in ("add", "expire", "getex")):
+            last_ttl[key] = ttl or math.inf
+            if key in expiry:
+                expiry[key] = time + last_ttl[key]
+    return misses

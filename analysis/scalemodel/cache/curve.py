@@ -1,6 +1,6 @@
 """Miss ratio curves: the miss ratio as a function of cache size, exact or sampled."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from textwrap import fill
@@ -10,17 +10,18 @@ import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from .._base import check as _check
-from .._base.arrays import Floats, Ints
+from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_bytes, format_count, format_share, text_of
 from ..errors import InputError
 from ..hashing import hash_keys
 from ..workload import Trace
-from ..workload.fills import warn_of_fills
+from ..workload.operations import STORES
 from ..workload.trace import TraceLike, as_trace
 from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
 from .policies import find_policy, find_policy_among
 from .replay import MAX_CACHE_SIZE, By, cache_sizes, simulate, smallest_object, warmup_length
+from .served import distances_of
 
 Method = Literal["exact", "shards", "aet", "minisim"]
 
@@ -32,6 +33,9 @@ MIN_SAMPLE_OBJECTS = 10
 
 GRID_POINTS = 48
 """Default number of sizes on a curve, spaced logarithmically from 1 to the footprint."""
+
+SIZE_RESOLUTION = 1000
+"""Sizes are searched with a relative precision of 1 / SIZE_RESOLUTION."""
 
 _COLUMN_LABELS = {
     "size_objects": "size (objects)",
@@ -47,6 +51,17 @@ def format_size(size: float, by: By) -> str:
     if by == "bytes":
         return format_bytes(size)
     return f"{format_count(size)} object{'' if size == 1 else 's'}"
+
+
+def smallest_enough(is_enough: Callable[[int], bool], low: int, high: int) -> int:
+    """Bisect between a size that is too small and one that is enough."""
+    while high - low > max(1, high // SIZE_RESOLUTION):
+        middle = (low + high) // 2
+        if is_enough(middle):
+            high = middle
+        else:
+            low = middle
+    return high
 
 
 def curve_text(title: str, columns: Mapping[str, Any]) -> str:
@@ -75,9 +90,10 @@ class MissRatioCurve(Shown):
     by : {"objects", "bytes"}
         The unit of the sizes.
     requests : int
-        Number of requests after the warm-up, or 0 for a popularity distribution.
+        Number of counted requests after the warm-up, or 0 for a popularity distribution.
     compulsory : float
-        Fraction of requests that are the first for their object. No cache size has a lower miss ratio.
+        Fraction of requests that are the first for their object, or for a deleted or expired key. No cache size has a
+        lower miss ratio.
     low, high : float64[m] or None
         Confidence band, which contains the exact curve at 95% or more of the sizes. For `observed_curve`, the range
         of most real traces.
@@ -85,6 +101,8 @@ class MissRatioCurve(Shown):
         Number of misses, if they were counted exactly.
     steps : bool
         Whether the curve is known at every size, and so is constant between the entries of `sizes`.
+    count : {"requests", "reads"}
+        What was counted: every request, or only the reads in the log of a cache.
     """
 
     sizes: Ints
@@ -98,6 +116,8 @@ class MissRatioCurve(Shown):
     high: Floats | None = field(default=None, repr=False)
     misses: Ints | None = field(default=None, repr=False)
     steps: bool = False
+    count: str = "requests"
+    _misses_at: Callable[[int], int] | None = field(default=None, repr=False)
 
     def at(self, size: ArrayLike) -> Any:
         """Return the miss ratio at a size or an array of sizes. It is 1 at size 0, and constant beyond the last size.
@@ -117,6 +137,8 @@ class MissRatioCurve(Shown):
     def size_for(self, miss_ratio: float) -> int:
         """Return the smallest size on the curve whose miss ratio is at most `miss_ratio`.
 
+        A curve that was replayed at the default sizes is refined between them.
+
         Raises
         ------
         InputError
@@ -126,7 +148,11 @@ class MissRatioCurve(Shown):
         if not is_sufficient.any():
             minimum_text = f"{self.miss_ratios.min():.4g}, including {self.compulsory:.4g} from compulsory misses"
             raise InputError(f"no cache size reaches a miss ratio of {miss_ratio:g}; the minimum is {minimum_text}")
-        return int(self.sizes[int(np.argmax(is_sufficient))])
+        index = int(np.argmax(is_sufficient))
+        if (misses_at := self._misses_at) is None or not index:
+            return int(self.sizes[index])
+        low, high = self.sizes[index - 1 : index + 1].tolist()
+        return smallest_enough(lambda size: misses_at(size) / self.requests <= miss_ratio, low, high)
 
     @property
     def title(self) -> str:
@@ -134,7 +160,7 @@ class MissRatioCurve(Shown):
         middle = len(self.sizes) // 2 if len(self.sizes) > 2 else 0
         middle_ratio, last_ratio = (format_share(self.miss_ratios[index]) for index in (middle, -1))
         middle_size, last_size = (format_size(self.sizes[index], self.by) for index in (middle, -1))
-        requests_text = f", {format_count(self.requests)} requests" if self.requests else ""
+        requests_text = f", {format_count(self.requests)} {self.count}" if self.requests else ""
         last_text = f", {last_ratio} at {last_size}" if len(self.sizes) > 1 else ""
         return f"{self.policy} ({self.method}{requests_text}): miss ratio {middle_ratio} at {middle_size}{last_text}"
 
@@ -218,8 +244,11 @@ def miss_ratio_curve(
 
     Notes
     -----
-    An exact curve equals `simulate` at each of its sizes. LRU by bytes is therefore replayed if objects change their
-    size, and for caches below the largest object. Samples are corrected for missing requests
+    In the log of a cache (see ``count`` of `Trace`), only reads count: a write stores, a delete frees and a key
+    expires. Nothing is sampled then. Plain LRU is exact, by bytes from the largest object up. All else is "estimated".
+
+    For other traces, an exact curve equals `simulate` at each of its sizes. LRU by bytes is therefore replayed if
+    objects change their size, and for caches below the largest object. Samples are corrected for missing requests
     (SHARDS_adj). The published error of SHARDS, 0.01, does not hold at a 1% sampling rate if a few objects dominate the
     load, so check the confidence band. The band is a 99% Student's t interval, which gives 95% coverage when hot
     objects skew the samples.
@@ -249,7 +278,8 @@ def miss_ratio_curve(
         raise InputError(
             f"method {method!r} supports only LRU, sized in objects and without options; use 'minisim' or 'exact'"
         )
-    warn_of_fills(trace._fill_share)
+    if trace._reads is not None:
+        return _curve_of_reads(trace, trace._reads, policy_name, by, requested_sizes, seed, **options)
     warmup = warmup_length(options.get("warmup", 0), trace.requests)
     requests = trace.requests - warmup
     make_curve = partial(
@@ -260,27 +290,24 @@ def miss_ratio_curve(
         requests=requests,
         compulsory=(int(trace.first[warmup:].sum()) if warmup else trace.objects) / requests,
     )
+    curve_sizes = default_sizes(trace, policy, by, options) if requested_sizes is None else requested_sizes
     if method == "aet":
-        curve_sizes, ratios = _aet_curve(trace, requested_sizes)
-        return make_curve(curve_sizes, ratios)
+        return make_curve(curve_sizes, _aet_miss_ratios(trace, curve_sizes))
     if method == "exact":
-        has_stack = policy_name == "lru" and not options and _keeps_sizes(trace, by)
-        if has_stack:
+        if policy_name == "lru" and not options and _keeps_sizes(trace, by):
             curve_sizes, misses = _lru_misses_at(trace, by, requested_sizes)
-        else:
-            curve_sizes = default_sizes(trace, policy, by, options) if requested_sizes is None else requested_sizes
-            results = (simulate(trace, policy, int(size), by, seed=seed, **options) for size in curve_sizes)
-            misses = np.array([result.misses for result in results])
-        return make_curve(curve_sizes, misses / requests, misses=misses, steps=has_stack and requested_sizes is None)
+            return make_curve(curve_sizes, misses / requests, misses=misses, steps=requested_sizes is None)
+        misses_at = partial(_replayed_misses, trace, policy, by, options | {"seed": seed}, slice(warmup, None))
+        misses = np.array([*map(misses_at, curve_sizes.tolist())])
+        refinement = misses_at if requested_sizes is None else None
+        return make_curve(curve_sizes, misses / requests, misses=misses, _misses_at=refinement)
     subtraces = _draw_samples(trace, rate, samples, salts, seed)
     sampling_rate = subtraces[0][1]
     if round(sampling_rate * trace.objects, 6) < MIN_SAMPLE_OBJECTS or not all(sample[2] for sample, _ in subtraces):
         curve = miss_ratio_curve(trace, "exact", policy, by, sizes=requested_sizes, seed=seed, **options)
         return replace(curve, low=curve.miss_ratios, high=curve.miss_ratios) if len(subtraces) > 1 else curve
     if requested_sizes is None:
-        curve_sizes = _resolvable_sizes(trace, default_sizes(trace, policy, by, options), by, sampling_rate)
-    else:
-        curve_sizes = requested_sizes
+        curve_sizes = _resolvable_sizes(trace, curve_sizes, by, sampling_rate)
     if curve_sizes[0] * sampling_rate < 1:
         problem = f"a cache of {curve_sizes[0]} {by} is too small for a sampling rate of {sampling_rate:.3g}"
         raise InputError(f"{problem}; use sizes of at least {1 / sampling_rate:.0f}, or a higher rate")
@@ -299,13 +326,67 @@ def miss_ratio_curve(
     return make_curve(curve_sizes, ratios, low=low, high=high)
 
 
+def _replayed_misses(
+    trace: Trace, policy: str, by: By, options: dict[str, Any], counted: Any, size: int, certain_misses: int = 0
+) -> int:
+    """Return the misses among the `counted` rows, which are a slice or a mask."""
+    hit = simulate(trace, policy, size, by, **options).hit[counted]
+    return certain_misses + len(hit) - int(np.count_nonzero(hit))
+
+
+def _curve_of_reads(
+    trace: Trace, reads: Bools, policy: str, by: By, sizes: Ints | None, seed: int, warmup: float = 0, **options: Any
+) -> MissRatioCurve:
+    """Return the curve of a cache's log. In an estimate, a deleted or expired copy misses, but keeps its space."""
+    distances = distances_of(trace, by)
+    is_counted = reads.copy()
+    is_counted[: warmup_length(warmup, trace.requests)] = False
+    if not (read_count := int(is_counted.sum())):
+        raise InputError(f"warmup must end before the last read of the log (got {warmup!r})")
+    can_hit = is_counted & (distances > 0)
+    certain_misses = read_count - int(can_hit.sum())
+    curve_sizes = default_sizes(trace, policy, by, options) if sizes is None else sizes
+    has_stack = policy == "lru" and not options and (by == "objects" or curve_sizes[0] >= trace._largest_sizes.max())
+    misses_at = None
+    if has_stack:
+        hit_distances = np.sort(distances[can_hit])
+        if sizes is None:
+            is_step = np.diff(hit_distances, prepend=0) > 0
+            curve_sizes = np.union1d(curve_sizes, hit_distances[is_step & (hit_distances > curve_sizes[0])])
+        misses = read_count - np.searchsorted(hit_distances, curve_sizes, "right")
+    else:
+        # A store is a use only if it creates its key. Most policies would promote a key at its fill.
+        assert trace.operations is not None
+        is_use = reads | ((trace.operations & STORES > 0) & (distances == 0))
+        uses = trace._with_columns(operations=None).take(is_use)
+        misses_at = partial(
+            _replayed_misses, uses, policy, by, options | {"seed": seed}, can_hit[is_use], certain_misses=certain_misses
+        )
+        misses = np.array([*map(misses_at, curve_sizes.tolist())])
+    return MissRatioCurve(
+        sizes=curve_sizes,
+        miss_ratios=misses / read_count,
+        policy=policy,
+        method="exact" if has_stack else "estimated",
+        by=by,
+        requests=read_count,
+        compulsory=certain_misses / read_count,
+        misses=misses if has_stack else None,
+        steps=has_stack and sizes is None,
+        count="reads",
+        _misses_at=misses_at if sizes is None else None,
+    )
+
+
 def default_sizes(trace: Trace, policy: str, by: By, options: dict[str, Any]) -> Ints:
     """Return sizes from the smallest that the policy supports up to the footprint."""
-    footprint = trace.objects if by == "objects" else trace.footprint_bytes or 1
-    min_size = min(_smallest_size(trace, policy, by, options), footprint)
+    footprint = trace.objects
+    min_size = _smallest_size(trace, policy, by, options)
     if by == "bytes":
-        min_size = max(min_size, min(footprint, int(trace.object_sizes.max())))
-    return np.unique(np.rint(np.geomspace(min_size, footprint, GRID_POINTS)).astype(np.int64))
+        object_sizes = trace.object_sizes if trace._reads is None else trace._largest_sizes
+        footprint = int(object_sizes.sum())
+        min_size = max(min_size, int(object_sizes.max()))
+    return np.unique(np.rint(np.geomspace(min(min_size, footprint), footprint, GRID_POINTS)).astype(np.int64))
 
 
 def _smallest_size(trace: Trace, policy: str, by: By, options: dict[str, Any]) -> int:
@@ -357,7 +438,7 @@ def _exact_lru_misses(trace: Trace, by: By) -> tuple[Ints, Ints]:
     return sizes, trace.requests - np.cumsum(distance_counts)
 
 
-def _aet_curve(trace: Trace, requested_sizes: Ints | None) -> tuple[Ints, Floats]:
+def _aet_miss_ratios(trace: Trace, sizes: Ints) -> Floats:
     """Average eviction time: find the T for which the probabilities of no reuse within t < T sum to the size."""
     reuse_counts = stack.reuse_times(trace.ids, trace.objects)
     reuse_counts[0] = 0
@@ -365,12 +446,7 @@ def _aet_curve(trace: Trace, requested_sizes: Ints | None) -> tuple[Ints, Floats
         1 - np.cumsum(reuse_counts) / trace.requests
     )  # share of requests whose object is not used again within t
     occupancy = np.cumsum(no_reuse_shares)
-    sizes = (
-        np.unique(np.rint(np.geomspace(1, trace.objects, GRID_POINTS)).astype(np.int64))
-        if requested_sizes is None
-        else requested_sizes
-    )
-    return sizes, np.interp(sizes, np.append(0.0, occupancy[:-1]), no_reuse_shares)
+    return np.interp(sizes, np.append(0.0, occupancy[:-1]), no_reuse_shares)
 
 
 def _draw_samples(
@@ -424,7 +500,7 @@ def _sample_miss_ratios(
         distance_counts = stack.object_distances(ids, objects)
         hits = np.cumsum(distance_counts[1:])[np.minimum(scaled_sizes, objects) - 1]
     else:
-        sample_trace = trace._with_columns(writes=None).take(positions)
+        sample_trace = trace.take(positions)
         min_size = _smallest_size(sample_trace, policy, by, options)
         replays = (
             simulate(sample_trace, policy, max(size, min_size), by, seed=seed, **options | {"warmup": 0})

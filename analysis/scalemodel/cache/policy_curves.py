@@ -11,11 +11,8 @@ from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..errors import InputError, InputTypeError
 from ..workload.trace import TraceLike, as_trace
-from .curve import Method, MissRatioCurve, curve_text, default_sizes, format_size, miss_ratio_curve
+from .curve import Method, MissRatioCurve, curve_text, default_sizes, format_size, miss_ratio_curve, smallest_enough
 from .replay import By
-
-SIZE_RESOLUTION = 1000
-"""Sizes are searched with a relative precision of 1 / SIZE_RESOLUTION."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -69,15 +66,9 @@ class PolicyCurves(Shown):
             return None
         high = int(curve.sizes[sufficient_indices[0]])
         low = int(curve.sizes[sufficient_indices[0] - 1]) if sufficient_indices[0] else 0
-        if self.between is None or curve.steps or self._is_upper_bound(curve, high):
+        if (between := self.between) is None or curve.steps or self._is_upper_bound(curve, high):
             return high
-        while high - low > max(1, high // SIZE_RESOLUTION):
-            middle = (low + high) // 2
-            if self.between(curve.policy, middle) <= target:
-                high = middle
-            else:
-                low = middle
-        return high
+        return smallest_enough(lambda size: between(curve.policy, size) <= target, low, high)
 
     @staticmethod
     def _is_upper_bound(curve: MissRatioCurve, size: int) -> bool:
@@ -90,6 +81,8 @@ class PolicyCurves(Shown):
         compulsory = self.curves[0].compulsory
         if compulsory > miss_ratio:
             reason = f"{format_share(compulsory)} of requests are compulsory misses (first requests for an object)"
+            if self.curves[0].count == "reads":
+                reason = f"{format_share(compulsory)} of reads are for keys that are new, deleted or expired"
             return f"No cache size reaches a miss ratio of {format_share(miss_ratio)}: {reason}"
         clauses = []
         for curve, size in zip(self.curves, self.sizes_for(miss_ratio).values(), strict=True):
@@ -133,7 +126,8 @@ def compare_curves(
     trace = as_trace(trace)
     if isinstance(policies, str) or not len(policies):
         raise InputTypeError(f"policies must be a non-empty list of policy names (got {_check.quoted(policies)})")
-    if method == "exact" and options.get("sizes") is None:  # use sizes that every policy supports
+    is_sampled = method != "exact" and trace._reads is None
+    if not is_sampled and options.get("sizes") is None:  # use sizes that every policy supports
         options["sizes"] = max(
             (default_sizes(trace, policy, by, {}) for policy in policies), key=lambda sizes: sizes[0]
         )

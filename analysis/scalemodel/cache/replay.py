@@ -16,7 +16,6 @@ from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ..sweep import sweep as sweep_grid
 from ..workload import Trace
-from ..workload.fills import warn_of_fills
 from ..workload.trace import TraceLike, as_trace
 from ._kernels import copies
 from .admission import Admission, TinyLFU, as_admission
@@ -221,8 +220,8 @@ def simulate(
 
     Notes
     -----
-    Writes are treated like reads, as in libCacheSim. If they look like the fills of misses, a warning says so.
-    To model write strategies, use `scalemodel.cache.freshness`.
+    Writes are treated like reads, as in libCacheSim. For the log of a cache, a warning says so, because
+    `miss_ratio_curve` counts only its reads. To model write strategies, use `scalemodel.cache.freshness`.
 
     Examples
     --------
@@ -231,7 +230,11 @@ def simulate(
     (7, 5)
     """
     trace = as_trace(trace)
-    warn_of_fills(trace._fill_share)
+    if trace._reads is not None:
+        _check.warn(
+            "this replay counts every request in a cache's log, so fills count as hits and deletes free nothing: use "
+            "miss_ratio_curve to count only the reads, or read the trace with count='requests'"
+        )
     eviction_policy, policy_options = find_policy(policy, **options)
     admission_policy = as_admission(admission)
     label = describe_policy(eviction_policy, policy_options)

@@ -7,10 +7,12 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.arrays import Floats, Ints
+from .._base.arrays import Ints
+from .._base.check import warn
 from ..errors import InputError
-from ..workload.fills import FillFilter, warn_of_fills
+from ..workload.fills import is_cache_log
 from ..workload.numbering import Numbering
+from ..workload.operations import COUNTS
 from ..workload.streaming import numbered, read_blocks
 from ..workload.text_formats import Columns
 from ..workload.time_order import (
@@ -21,8 +23,10 @@ from ..workload.time_order import (
     is_in_order,
     warn_of_unread_times,
 )
+from ..workload.trace import checked_ttls
 from ._kernels import stack
 from .curve import MissRatioCurve
+from .served import ServedStack
 
 BATCH_REQUESTS = 2**23
 """Number of requests processed per batch."""
@@ -39,6 +43,7 @@ def read_lru_curve(
     the trace is therefore prefixed with one request per known object, in that order.
 
     Each batch is sorted by its times. A longer log is refused if more than a few lines belong to another batch.
+    The first batch decides whether the trace is the log of a cache, in which only reads count.
 
     Parameters
     ----------
@@ -49,86 +54,96 @@ def read_lru_curve(
     part : int
         Number of requests per batch. Batches grow if there are many objects.
     """
-    fills = FillFilter(drops_writes=False)
-    curve = filtered_lru_curve(path, format, fills, progress=progress, part=part, **options)
-    warn_of_fills(fills.share)
-    return curve
 
-
-def filtered_lru_curve(
-    path: str | Path,
-    format: str,
-    fills: FillFilter,
-    *,
-    progress: bool = True,
-    part: int = BATCH_REQUESTS,
-    **options: Any,
-) -> MissRatioCurve:
-    """Return the curve of `read_lru_curve` for the requests that pass a filter."""
+    def read_with(*roles: str) -> MissRatioCurve:
+        return read_blocks(path, format, build_curve, keys_only=True, with_roles=roles, **options)
 
     def build_curve(blocks: Iterable[Columns]) -> MissRatioCurve:
-        distance_counts = np.zeros(1, np.int64)
-        lru_order = np.empty(0, np.int32)
-        requests = 0
-        previous_times = np.empty(0)
-        for ids, times in _sorted_batches(numbered(fills(blocks), Numbering(), progress), part):
-            if times is not None:
-                sampled_times = times[:: max(part // SAMPLED_TIMES_PER_BATCH, 1)].copy()
-                check_partial_order(np.append(previous_times, sampled_times), part)
-                previous_times = sampled_times
-            requests += len(ids)
-            distance_counts, lru_order = _add_batch(ids, distance_counts, lru_order)
-        sizes = np.arange(1, len(distance_counts))
-        misses = requests - np.cumsum(distance_counts[1:])
-        return MissRatioCurve(
-            sizes=sizes,
-            miss_ratios=misses / requests,
-            policy="lru",
-            method="exact",
-            by="objects",
-            requests=requests,
-            compulsory=len(lru_order) / requests,
-            misses=misses,
-            steps=True,
-        )
+        return _curve_of(_sorted_batches(numbered(blocks, Numbering(), progress), part), part)
 
     try:
-        return read_blocks(path, format, build_curve, keys_only=True, with_times=True, **options)
+        return read_with("write", "time", "ttl")
     except InputError as error:
         if isinstance(error, TooLargeToSort) or not Path(path).is_file():  # a pipe cannot be read again
             raise
-        curve = read_blocks(path, format, build_curve, keys_only=True, **options)
+        reason = error
+    try:
+        curve = read_with("write", "time")
+    except TooLargeToSort:
+        raise
+    except InputError as error:
+        curve = read_with("write")
         warn_of_unread_times(error)
         return curve
+    if curve.count == "reads":
+        warn(f"no key expires, because the TTLs cannot be read: {reason}")
+    return curve
 
 
-def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[tuple[NDArray[np.int32], Floats | None]]:
-    """Join numbered blocks, and yield the keys and times of each batch in arrival order."""
+def _curve_of(batches: Iterable[Columns], part: int) -> MissRatioCurve:
+    distance_counts = np.zeros(1, np.int64)
+    read_counts = np.zeros(1, np.int64)
+    lru_order = np.empty(0, np.int32)
+    previous_times = np.empty(0)
+    served = None
+    rows = 0
+    objects = 0
+    for batch in batches:
+        if batch.times is not None:
+            sampled_times = batch.times[:: max(part // SAMPLED_TIMES_PER_BATCH, 1)].copy()
+            check_partial_order(np.append(previous_times, sampled_times), part)
+            previous_times = sampled_times
+        if not rows and batch.operations is not None and is_cache_log(batch.keys, batch.operations):
+            served = ServedStack()
+        rows += len(batch.keys)
+        objects = max(objects, int(batch.keys.max()) + 1)
+        if served and batch.operations is not None:
+            new_counts = np.bincount(served.distances(batch)[batch.operations & COUNTS > 0], minlength=objects + 1)
+            new_counts[: len(read_counts)] += read_counts
+            read_counts = new_counts
+        if not read_counts.any():  # in a log without reads, every request counts
+            distance_counts, lru_order = _add_batch(batch.keys, distance_counts, lru_order)
+    counts = read_counts if read_counts.any() else distance_counts
+    requests = int(counts.sum())
+    misses = requests - np.cumsum(counts[1:])
+    return MissRatioCurve(
+        sizes=np.arange(1, len(counts)),
+        miss_ratios=misses / requests,
+        policy="lru",
+        method="exact",
+        by="objects",
+        requests=requests,
+        compulsory=int(counts[0]) / requests,
+        misses=misses,
+        steps=True,
+        count="reads" if requests < rows else "requests",
+    )
+
+
+def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Columns]:
+    """Join numbered blocks, and yield each batch in arrival order."""
     ordering_times = OrderingTimes()
-    id_blocks: list[NDArray[np.int32]] = []
-    time_blocks: list[Floats] = []
+    held_blocks: list[Columns] = []
+    start = 0
 
-    def take_batch() -> tuple[NDArray[np.int32], Floats | None]:
-        ids = np.concatenate(id_blocks)
-        times = np.concatenate(time_blocks) if time_blocks else None
-        id_blocks.clear()
-        time_blocks.clear()
-        if times is None or is_in_order(times):
-            return ids, times
-        order = arrival_order(times)
-        return ids[order], times[order]
+    def take_batch() -> Columns:
+        columns = zip(*held_blocks, strict=True)
+        batch = Columns(*(None if any(part is None for part in parts) else np.concatenate(parts) for parts in columns))
+        held_blocks.clear()
+        return batch if batch.times is None or is_in_order(batch.times) else batch.take(arrival_order(batch.times))
 
     for block in blocks:
         if not len(block.keys):
             continue
-        id_blocks.append(block.keys)
-        if block.times is not None:
-            time_blocks.append(ordering_times.of(block.times))
-        if sum(map(len, id_blocks)) >= min_requests:
+        times = None if block.times is None else ordering_times.of(block.times)
+        ttls = None if block.ttls is None or block.operations is None else checked_ttls(block.ttls, start)
+        held_blocks.append(Columns(block.keys, times=times, ttls=ttls, operations=block.operations))
+        start += len(block.keys)
+        if sum(len(held.keys) for held in held_blocks) >= min_requests:
             batch = take_batch()
-            min_requests = max(min_requests, 2 * int(batch[0].max()))
+            min_requests = max(min_requests, 2 * int(batch.keys.max()))
             yield batch
-    if id_blocks:
+    if held_blocks:
         yield take_batch()
 
 

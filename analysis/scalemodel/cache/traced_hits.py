@@ -61,7 +61,7 @@ def replayed_hits(
     else:
         eviction, options = find_policy(policy)
         capacity = max(capacity, eviction.smallest(options, smallest_object(trace, "bytes" if by_bytes else "objects")))
-        requests = trace._with_columns(writes=None)  # a plan has its own warning of fills
+        requests = trace._with_columns(operations=None)  # a plan has its own warnings
         hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool) & ~is_write
         model = che(popularity, model_size)
 

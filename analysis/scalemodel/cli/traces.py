@@ -86,6 +86,13 @@ def balance(
     help="Algorithm: exact, or a faster estimate.",
 )
 @click.option("--rate", type=SHARE, default=0.01, show_default=True, help="Sampling rate of shards and minisim.")
+@click.option(
+    "--count",
+    default="auto",
+    show_default=True,
+    type=click.Choice(["auto", "reads", "requests"]),
+    help="Count only reads, as a cache server does, or every request. By default, the operations decide.",
+)
 @plot_option(help="Also save a chart of the curve.")
 @click.option(
     "--stream",
@@ -105,65 +112,63 @@ def mrc(
     by_bytes: bool,
     method: Any,
     rate: float,
+    count: str,
     picture: Path | None,
     stream: bool,
     as_json: bool,
 ) -> None:
     """Compute the miss ratio curve of a trace, to size a cache."""
-    from .._base.check import warn
-    from ..cache import PolicyCurves, Trace, compare_curves
-    from ..cache.streamed_curve import filtered_lru_curve
+    from ..cache import PolicyCurves, Trace, compare_curves, read_lru_curve
     from ..cache.traced_hits import as_stored
     from ..display import format_bytes, format_count
-    from ..workload.fills import FillFilter, fills_clause
 
     target_miss_ratio = None if miss is None else _share(miss)  # fail before the trace is read
     policy_names = [name.strip() for name in policy.split(",")]
-    read_options: dict[str, Any] = {"key": column, "dates": dates, "decimal": decimal}
+    read_options: dict[str, Any] = {"key": column, "dates": dates, "decimal": decimal, "count": count}
     server_field: dict[str, int | None] = {}
     if stream:
         if policy_names != ["lru"] or by_bytes or method != "exact":
             raise InputError("--stream supports only exact LRU by objects: remove --policy, --bytes and --method")
-        fills = FillFilter(drops_writes=True)
-        policy_curves = PolicyCurves((filtered_lru_curve(trace, kind, fills, **read_options),))
-        fill_share = fills.share
-        request_count = policy_curves.curves[0].requests
-        object_count = len(policy_curves.curves[0].sizes)
-        title = f"Trace: {format_count(request_count)} requests for {format_count(object_count)} objects"
+        curve = read_lru_curve(trace, kind, **read_options)
+        policy_curves = PolicyCurves((curve,))
+        title = f"Trace: {format_count(curve.requests)} {curve.count} for {format_count(len(curve.sizes))} objects"
     else:
         with Stage("Reading"):
             request_trace = Trace.read(trace, kind, **read_options)
-        fill_share = request_trace._fill_share
-        if fill_share and request_trace.writes is not None:
-            request_trace = request_trace.take(~request_trace.writes)
         if by_bytes and target_miss_ratio is not None and request_trace.sizes is not None:
             server_curves = compare_curves(as_stored(request_trace), ["lru"], method, "bytes", rate=rate)
             server_field = {"server_bytes": server_curves.sizes_for(target_miss_ratio)["lru"]}
         policy_curves = compare_curves(
             request_trace, policy_names, method, "bytes" if by_bytes else "objects", rate=rate
         )
-        request_count = request_trace.requests
+        curve = policy_curves.curves[0]
         title = request_trace.title
-    curve = policy_curves if len(policy_names) > 1 else policy_curves.curves[0]
-    if fill_share:
-        warn(f"{fills_clause(fill_share)}, so only the reads are counted, as in Redis")
+        if request_trace.operations is None and request_trace.writes is not None and request_trace.writes.any():
+            title += "\nWrites count as requests too. To count only the reads, use --count reads."
+    answer = policy_curves if len(policy_names) > 1 else curve
+    estimated_policies = [other.policy for other in policy_curves.curves if other.method == "estimated"]
     if picture is not None:
-        save(curve, picture)
+        save(answer, picture)
     if as_json:
-        rows = curve.to_frame().to_dict("records")
+        rows = answer.to_frame().to_dict("records")
         sizes_field: dict[str, Any] = (
             {} if target_miss_ratio is None else {"enough": policy_curves.sizes_for(target_miss_ratio)}
         )
         sizes_field |= server_field
-        echo(json.dumps({"title": curve.title, "requests": request_count, "curve": rows} | sizes_field, indent=2))
+        counted = {"requests": curve.requests, "count": curve.count, "estimated": estimated_policies}
+        echo(json.dumps({"title": answer.title, **counted, "curve": rows} | sizes_field, indent=2))
         return
     echo(title)
+    if curve.count == "reads":
+        echo("Only reads count, as in a cache server. To count all, use --count requests.")
+    if estimated_policies:
+        echo(fill(f"Only LRU is exact for such a log. Estimated: {', '.join(estimated_policies)}.", 80))
     if target_miss_ratio is not None:
         echo(fill(policy_curves.enough_for(target_miss_ratio), 80))
         if memory := server_field.get("server_bytes"):
-            echo(f"Redis or memcached needs about {format_bytes(memory)} with LRU, including keys and overhead.")
+            echo(f"Redis or memcached needs about {format_bytes(memory)} with LRU, if keys have about 35 bytes.")
         echo("")
-    echo(str(curve))
+    echo(str(answer))
 
 
 def _share(miss: str) -> float:

@@ -2,7 +2,7 @@
 
 | format | record |
 |---|---|
-| csv | named columns: key, and optionally size, time, write and ttl; any separator |
+| csv | named columns: key, and optionally size, time, op or write, and ttl; any separator |
 | txt | a key per line |
 | uniq | a count and a key per line, as printed by `uniq -c`; only for analyses that ignore order |
 | webcachesim | lines of time, id and size, separated by whitespace |
@@ -46,13 +46,16 @@ from .._base.check import known, quoted
 from .._base.lazy import pa, pd, pq
 from .._tables import plain
 from ..errors import PARSER_ERRORS, InputError
+from .operations import COUNTS, GET
 from .text_formats import (
     COLUMN_NAMES_BY_ROLE,
     Columns,
     Source,
+    as_verbs,
     choose_times,
     detect_text_format,
     find_columns,
+    operation_columns,
     read_csv,
     read_fields,
     read_log,
@@ -80,7 +83,7 @@ _FORMAT_BY_SUFFIX = {
     ".trc": "lirs", ".tr": "webcachesim",
 }  # fmt: skip
 _COMPRESSED_SUFFIXES = (".gz", ".zst", ".xz", ".bz2")
-_WRITE_OPERATIONS = ("set", "add", "replace", "cas", "append", "prepend", "delete", "incr", "decr")
+_COUNT_BY_FORMAT = {"redis-monitor": "reads", "twitter": "reads", "vscsi": "requests"}
 
 
 def blocks(
@@ -89,7 +92,8 @@ def blocks(
     *,
     skip_empty: bool = False,
     keys_only: bool = False,
-    with_times: bool = False,
+    with_roles: tuple[str, ...] = (),
+    count: str = "auto",
     keys_as: str = "int64",
     dates: str | None = None,
     decimal: str | None = None,
@@ -98,7 +102,7 @@ def blocks(
     """Yield the columns of a trace file, one block of requests at a time.
 
     The keys of a csv file are read as the type `keys_as`. `KeyTypeMismatch` signals that reading must restart with
-    another type. `dates` and `decimal` resolve ambiguous values. `with_times` adds times and writes to `keys_only`.
+    another type. `dates` and `decimal` resolve ambiguous values. `with_roles` adds columns to `keys_only`.
     """
     format_by_lowercase = {name.lower(): name for name in _READERS}
     kind = detect(path) if format == "auto" else format_by_lowercase.get(str(format).lower(), format)
@@ -119,14 +123,15 @@ def blocks(
             raise InputError(f"{kind} cannot be read from {path}; save the data to a file and pass its name")
     elif not path.exists():
         raise FileNotFoundError(2, "No such file or directory", str(path))
-    key_roles = ("key", "time", "write") if with_times else ("key",)
-    requested_columns = {role: named.get(role) for role in (key_roles if keys_only else COLUMN_NAMES_BY_ROLE)}
+    roles = ("key", *with_roles) if keys_only else COLUMN_NAMES_BY_ROLE
+    requested_columns = {role: named.get(role) for role in roles}
+    omitted_columns = {f"{role}s": None for role in COLUMN_NAMES_BY_ROLE if role not in roles}
+    count = count if "write" in roles else "requests"
+    count = _COUNT_BY_FORMAT.get(kind, count) if count == "auto" else count
     read: Any = partial(read_csv, keys_as=keys_as, dates=dates, decimal=decimal) if kind == "csv" else _READERS[kind]
     for part in read(source, requested_columns):
-        if keys_only:
-            yield Columns(part.keys, times=part.times, writes=part.writes) if with_times else Columns(part.keys)
-        else:
-            yield _without_empty(part) if skip_empty and part.sizes is not None else part
+        part = part._replace(**omitted_columns).counting(count)
+        yield part.take(np.nan_to_num(part.sizes) != 0) if skip_empty and part.sizes is not None else part
 
 
 def detect(path: Path) -> str:
@@ -137,11 +142,6 @@ def detect(path: Path) -> str:
     if ".oraclegeneral" in endings:
         return "oracleGeneral"
     return _FORMAT_BY_SUFFIX.get(endings[-1], "txt") if endings else "txt"
-
-
-def _without_empty(part: Columns) -> Columns:
-    non_empty = np.asarray(part.sizes) != 0
-    return Columns(*(None if values is None else np.asarray(values)[non_empty] for values in part))
 
 
 class _DecompressedStream(io.RawIOBase):
@@ -283,12 +283,12 @@ def _read_twitter(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
                     f"row {int(chunk.index[0])}; expected 7 columns (time, key, key size, value size, client, "
                     "operation, TTL)"
                 )
-        writes = chunk["operation"].str.lower().isin(_WRITE_OPERATIONS).to_numpy()
-        has_value = (chunk["value_size"] > 0) | (writes & (chunk["operation"] != "delete"))  # a miss has none
-        sizes = np.where(has_value, chunk["key_size"] + chunk["value_size"], 0)
-        yield Columns(
-            keys=chunk["key"], sizes=sizes, times=chunk["time"].to_numpy(), writes=writes, ttls=chunk["ttl"].to_numpy()
-        )
+        part = Columns(chunk["key"], times=chunk["time"].to_numpy(), ttls=chunk["ttl"].to_numpy())
+        part = part.with_verbs(as_verbs(chunk["operation"]))
+        has_value = (chunk["value_size"] > 0) | (part.writes & (chunk["operation"] != "delete"))  # a miss has none
+        if part.writes.any():  # such a read stores nothing, because any fill is in the log
+            part.operations[(part.operations == GET) & ~has_value] = COUNTS
+        yield part._replace(sizes=np.where(has_value, chunk["key_size"] + chunk["value_size"], 0))
 
 
 def _read_arc(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
@@ -329,8 +329,11 @@ def _csv_chunks(path: Path, layout: dict[str, Any]) -> Iterator[Any]:
             raise InputError(f"{path} cannot be read as a table ({_first_line(error)}); check its rows") from None
 
 
-def _select_columns(table: Any, column_names: dict[str, str], time_columns: TimeColumns) -> Columns:
+def _select_columns(
+    table: Any, column_names: dict[str, str], time_columns: TimeColumns, operation_names: list[str]
+) -> Columns:
     part = Columns(*(table[column_names[role]] if role in column_names else None for role in COLUMN_NAMES_BY_ROLE))
+    part = part.with_verbs(as_verbs(table[operation_names[0]])) if operation_names else part
     return part._replace(times=time_columns.seconds(table)) if time_columns.inferred else part
 
 
@@ -341,14 +344,20 @@ def _read_parquet(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
         column_names, time_columns = choose_times(
             column_names, requested, file.schema_arrow.names, lambda names: file.iter_batches(columns=names)
         )
-        for batch in file.iter_batches(BLOCK_RECORDS, columns=[*column_names.values(), *time_columns.inferred]):
+        operation_names = operation_columns(
+            file.schema_arrow.names if file.metadata.num_rows else [],
+            column_names,
+            lambda name: next(file.iter_batches(columns=[name]))[0].unique().to_pylist(),
+        )
+        read_names = [*column_names.values(), *time_columns.inferred, *operation_names]
+        for batch in file.iter_batches(BLOCK_RECORDS, columns=read_names):
             # pandas would convert the integers to floats
             if null_count := batch.column(column_names["key"]).null_count:
                 raise InputError(
                     f"column {column_names['key']!r} of {path} has {null_count} empty values; "
                     "fill them in or remove those rows"
                 )
-            yield _select_columns(batch.to_pandas(ignore_metadata=True), column_names, time_columns)
+            yield _select_columns(batch.to_pandas(ignore_metadata=True), column_names, time_columns, operation_names)
     except InputError:
         raise
     except (*PARSER_ERRORS, pa.ArrowException, OSError) as error:  # also of the metadata that pandas reads
@@ -360,7 +369,9 @@ def _read_npz(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]
         with path.open("rb") as file, np.lib.npyio.NpzFile(file, allow_pickle=False) as arrays:
             column_names = find_columns(arrays.files, requested, path)
             time_names = [name for name in arrays.files if plain(name) in map(plain, TIME_NAMES)]
-            part = _select_columns(arrays, *choose_times(column_names, requested, time_names, lambda names: [arrays]))
+            column_names, time_columns = choose_times(column_names, requested, time_names, lambda names: [arrays])
+            operation_names = operation_columns(arrays.files, column_names, lambda name: np.unique(arrays[name]))
+            part = _select_columns(arrays, column_names, time_columns, operation_names)
     except InputError:
         raise
     except (*PARSER_ERRORS, zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, TokenError) as error:

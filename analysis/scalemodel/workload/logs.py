@@ -24,13 +24,13 @@ from .._base.lazy import pa, pc
 from .._tables.dates import seconds
 from ..errors import InputError, InputTypeError
 from . import redis_keys
-from .operations import side_of
+from .operations import CLEARS_TTL, GET, SETS_TTL, effect_of, side_of
 
 ACCESS_LINE_START = re.compile(r'\S+ \S+ .{0,200}?\[\d{1,2}/[A-Za-z]{3}/\d{4}:[\d:]{8} [+-]\d{4}\] "')
 """The start of an access log line."""
 
-MONITOR_LINE_START = re.compile(r'\d+\.\d+ \[\d+ [^\]]*\] "')
-"""The start of a Redis MONITOR line. The first line of the output is just "OK"."""
+MONITOR_LINE_START = re.compile(r'\+?\d+\.\d+ \[\d+ [^"]*\] "')
+"""The start of a Redis MONITOR line. The first line of the output is just "OK". On a socket, each begins with "+"."""
 
 _ACCESS_FIELDS = (
     r'^\S+ \S+ .*?\[(?P<time>[^\]]+)\] "(?P<verb>[A-Z]+) (?P<key>\S*)[^"]*" '
@@ -39,8 +39,14 @@ _ACCESS_FIELDS = (
 _ESCAPED = r'(?:[^"\\]|\\.)*'
 _ARGUMENT = re.compile(f'"({_ESCAPED})"')
 _MONITOR_FIELDS = (
-    rf'^(?P<time>\d+\.\d+) \[\d+ [^\]]*\] "(?P<verb>{_ESCAPED})"(?: "(?P<key>{_ESCAPED})")?(?P<trailer>.*)$'
+    rf'^\+?(?P<time>\d+\.\d+) \[\d+ [^"]*\] "(?P<verb>{_ESCAPED})"(?: "(?P<key>{_ESCAPED})")?(?P<trailer>.*)$'
 )
+
+_TTL_PATTERNS = (
+    r'^(?P<word>P?SETEX|P?EXPIRE(?:AT)?) "(?P<amount>-?\d+)"',
+    r'(?i) "(?P<word>[ep]x(?:at)?)" "(?P<amount>\d+)"(?: "[a-z]+")*\s*$',
+)
+"""A TTL in a command without its key. The word begins with P for milliseconds, and ends with AT for a Unix time."""
 
 _KEYLESS_COMMANDS = sorted(
     {"ping", "info", "config", "select", "auth", "hello", "client", "command", "monitor", "multi", "exec", "discard"}
@@ -61,6 +67,8 @@ class Log(NamedTuple):
     size: Floats | None = None
     trailer: Any = None
     """The rest of each line after the size, or after the first argument of a command."""
+    ttl: Any = None
+    operation: Any = None
 
 
 def _extract_fields(lines: Any, pattern: str, ignored_pattern: str, problem: str) -> dict[str, Any]:
@@ -97,15 +105,37 @@ def parse_access(lines: Any) -> Log:
 
 def parse_monitor(lines: Any) -> Log:
     """Parse Redis MONITOR lines. Commands without a key are skipped."""
-    parts = _extract_fields(lines, _MONITOR_FIELDS, r"^\s*(OK)?\s*$", "not a Redis MONITOR entry")
+    parts = _extract_fields(lines, _MONITOR_FIELDS, r"^\s*(\+?OK)?\s*$", "not a Redis MONITOR entry")
     has_key = pc.invert(pc.is_in(pc.utf8_lower(parts["verb"]), pa.array(_KEYLESS_COMMANDS)))
     has_key = pc.and_(has_key, pc.not_equal(parts["key"], ""))
     time, verb, key, trailer = (parts[name].filter(has_key) for name in ("time", "verb", "key", "trailer"))
     return Log(np.asarray(pc.cast(time, pa.float64())), pc.utf8_upper(verb), key, trailer=trailer)
 
 
+def _with_effects(commands: Log) -> Log:
+    """Add what each Redis command does in a cache, and the TTL that it states in seconds, or 0."""
+    operations = operations_of(commands.verb)
+    rows = np.flatnonzero(operations & SETS_TTL)
+    verbs = commands.verb.take(rows)
+    texts = pc.binary_join_element_wise(verbs, commands.trailer.take(rows), pa.scalar("", verbs.type))
+    # SET keeps a TTL, and GETEX clears it, only with an option.
+    has_option = pc.match_substring_regex(texts, r'(?i)^(SET .* "keepttl"|GETEX "persist")')
+    operations[rows[np.asarray(has_option)]] ^= CLEARS_TTL
+    ttls = np.zeros(len(operations))
+    for pattern in _TTL_PATTERNS:
+        matches = pc.extract_regex(texts, pattern)
+        stating_rows = rows[np.asarray(matches.is_valid())]
+        word, amount = matches.drop_null().flatten()
+        word = pc.utf8_lower(word)
+        durations = np.asarray(pc.cast(amount, pa.float64())) / np.where(pc.starts_with(word, "p"), 1000, 1)
+        durations -= np.where(pc.ends_with(word, "at"), commands.time[stating_rows], 0)
+        ttls[stating_rows] = np.maximum(durations, 1e-9)  # a time in the past deletes the key
+    return commands._replace(ttl=ttls, operation=operations)
+
+
 def by_key(commands: Log) -> Log:
-    """Return an entry for each key of some Redis commands."""
+    """Return an entry for each key of some Redis commands, with its effect and its TTL."""
+    commands = _with_effects(commands)
     is_special = np.asarray(pc.is_in(commands.verb, pa.array(redis_keys.COMMANDS)))
     if not is_special.any():
         return commands
@@ -119,7 +149,16 @@ def by_key(commands: Log) -> Log:
     rows = np.repeat(np.arange(len(is_special)), key_counts)
     special_keys = pa.array(chain.from_iterable(key_lists), commands.key.type)
     keys = pc.replace_with_mask(commands.key.take(rows), is_special[rows], special_keys)
-    return Log(commands.time[rows], commands.verb.take(rows), keys)
+    return Log(
+        commands.time[rows], commands.verb.take(rows), keys, ttl=commands.ttl[rows], operation=commands.operation[rows]
+    )
+
+
+def operations_of(verbs: Any) -> Any:
+    """Return the `effect_of` each operation. A missing one reads."""
+    words = pc.unique(verbs).drop_null()
+    effects = np.array([*map(effect_of, words.to_pylist()), GET], np.uint8)
+    return effects[np.asarray(pc.index_in(verbs, words).fill_null(-1))]
 
 
 def is_write(verbs: Any) -> Any:

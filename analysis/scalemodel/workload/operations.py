@@ -1,4 +1,4 @@
-"""Decide whether a command, a method or the label of a request reads or writes."""
+"""Decide whether a command, a method or the label of a request reads or writes, and what it does in a cache."""
 
 import re
 from typing import Literal
@@ -51,3 +51,52 @@ def side_of(label: str) -> Literal["read", "write", ""]:
     if verb is None:
         return ""
     return "read" if verb["read"] else "write"
+
+
+# The effects of an operation in a cache server, as the bits of a byte
+COUNTS = 1
+STORES = 2
+DELETES = 4
+SETS_TTL = 8
+"""If the operation states a TTL."""
+CLEARS_TTL = 16
+"""If it states none."""
+FOREIGN = 32
+"""Marks a word that is no command of Redis or memcached. It is the highest bit, so ``% FOREIGN`` removes it."""
+
+GET = COUNTS | STORES
+"""A read also stores, because a miss is filled."""
+SET = STORES | SETS_TTL | CLEARS_TTL
+
+_EFFECTS = {
+    "exists|h?p?(ttl|expiretime)|type|strlen|watch|hp?expire(at)?|hpersist"
+    "|[hx]del|[lsz]rem|zremrangeby[a-z]+|b?[lrsz]m?pop(min|max)?|[lx]trim": 0,  # none of them creates a key
+    "expire|p?expire(at)?|touch": SETS_TTL,
+    "persist": CLEARS_TTL,
+    "delete|del|unlink|md": DELETES,
+    "getdel": COUNTS | DELETES,
+    "getex|gats?": GET | SETS_TTL,
+    "getset": GET | SET,
+    "get_absent": COUNTS,
+    "set|p?set(ex|nx)|mset(nx)?|cas|ms": SET,
+    "add|replace": STORES | SETS_TTL,
+    f"get|{REDIS_READS}|{_MEMCACHED_READS}|hget(ex|del)": GET,
+    f"append|{_REDIS_WRITES}|{_MEMCACHED_WRITES}": STORES,
+    "(delete|remove|invalidate|evict|purge).*": DELETES | FOREIGN,
+}
+"""The first pattern that matches a command decides. Its first word names the effect in a frame."""
+
+NAME_BY_EFFECT = {effect: pattern.partition("|")[0] for pattern, effect in _EFFECTS.items()}
+
+
+def effect_of(label: str) -> int:
+    """Return what an operation does in a cache server. An unknown word stores.
+
+    Examples
+    --------
+    >>> [effect_of(label) for label in ("GET", "setex", "UNLINK", "PTTL")] == [GET, SET, DELETES, 0]
+    True
+    """
+    command = label.strip().lower()
+    effects = (effect for pattern, effect in _EFFECTS.items() if re.fullmatch(pattern, command))
+    return next(effects, FOREIGN | (GET if side_of(label) == "read" else SET))

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
-from .._base.check import floats, nearest, quoted, warn
+from .._base.check import array_of, floats, nearest, one_of, quoted, warn
 from .._base.keys import COUNT_COLUMN_NAMES, KEY_COLUMN_NAMES
 from .._base.lazy import pa, pc, pd
 from .._base.mapping import without_none
@@ -18,7 +18,7 @@ from .._tables.layout import SEPARATORS
 from ..errors import InputError, malformed_as
 from . import logs
 from .counted import UNIQ_LINE, Counted, count_column, popularity_from_lines, popularity_from_table
-from .operations import side_of
+from .operations import FOREIGN, GET, SET, side_of
 from .time_columns import TIME_NAMES, TimeColumns, to_seconds
 from .time_order import runs_like_a_clock
 
@@ -32,7 +32,7 @@ COLUMN_NAMES_BY_ROLE = {
 """Column names that are recognised when no column is specified."""
 
 OPERATION_COLUMNS = ("op", "operation", "command", "cmd", "method", "verb")
-"""Columns that name the operation of each request, which is used if no column marks the writes."""
+"""Columns that name the operation of each request. It also marks the writes, if no other column does."""
 
 _TRUE_WORDS = ("true", "1", "1.0", "yes", "t", "w", "write")
 _FALSE_WORDS = ("false", "0", "0.0", "no", "f", "r", "read")
@@ -56,6 +56,26 @@ class Columns(NamedTuple):
     times: Any = None
     writes: Any = None
     ttls: Any = None
+    operations: Any = None
+
+    def take(self, rows: Any) -> "Columns":
+        """Return some of the requests."""
+        return Columns(*(None if column is None else column[rows] for column in self))
+
+    def with_verbs(self, verbs: Any) -> "Columns":
+        """Add the operations, which are Arrow strings."""
+        writes = logs.is_write(verbs) if self.writes is None else self.writes
+        return self._replace(writes=writes, operations=logs.operations_of(verbs))
+
+    def counting(self, count: str) -> "Columns":
+        """Prepare the operations for `is_cache_log`, which then follows a `count` other than "auto"."""
+        one_of(count, "count", ("auto", "reads", "requests"))
+        operations = self.operations
+        if operations is None and (writes := array_of(self.writes, "writes")).dtype.kind in "biuf":
+            operations = np.where(writes, SET, GET).astype(np.uint8) | FOREIGN
+        if operations is None or count == "requests":
+            return self._replace(operations=None)
+        return self._replace(operations=operations % FOREIGN if count == "reads" else operations)
 
 
 class KeyTypeMismatch(Exception):
@@ -77,9 +97,7 @@ def detect_text_format(source: Source, column: str | None = None) -> str:
         return "txt"
     if logs.ACCESS_LINE_START.match(complete_lines[0]):
         return "access-log"
-    if logs.MONITOR_LINE_START.match(
-        complete_lines[1] if complete_lines[0].strip() == "OK" and len(complete_lines) > 1 else complete_lines[0]
-    ):
+    if any(map(logs.MONITOR_LINE_START.match, complete_lines[:2])):  # the first is "OK", or is cut off
         return "redis-monitor"
     if re.match(r'\{\s*"', complete_lines[0]):
         raise InputError("it contains JSON lines; extract the keys first, for example with jq -r .key FILE > keys.txt")
@@ -258,13 +276,10 @@ def read_csv(
         raise InputError(
             f"column {column_by_role['key']!r} of {path} contains decimal numbers; keys must be integers or strings"
         )
-    operation_column = None
-    if "write" in requested and "write" not in column_by_role:
-        operation_column = _operation_column(table)
-    if operation_column is not None and operation_column != column_by_role["key"]:
-        column_by_role["write"] = operation_column
+    operation_names = operation_columns(table.names, column_by_role, table.examples) if "write" in requested else []
     column_by_role, time_columns = choose_times(column_by_role, requested, table.names, table.blocks, dates)
-    text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role] + time_columns.inferred
+    text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role]
+    text_columns += time_columns.inferred + operation_names
     numeric_columns = [column_by_role[role] for role in ("size", "ttl") if role in column_by_role]
     parse_booleans = _parse_booleans if "size" in requested else _booleans_if_valid
     time_unit = None  # one for all blocks, or a clock that gains a digit would seem to jump back
@@ -273,16 +288,14 @@ def read_csv(
     ):
         columns = {role: block[name] for role, name in column_by_role.items()}
         if "write" in column_by_role:
-            parse = parse_booleans if operation_column is None else logs.is_write
-            columns["write"] = parse(columns["write"])
+            columns["write"] = parse_booleans(columns["write"])
         if "time" in column_by_role:
             time_unit = time_unit or epoch_unit(columns["time"])
             columns["time"] = to_seconds(columns["time"], column_by_role["time"], time_unit)
         elif time_columns.inferred:
             columns["time"] = time_columns.seconds(block)
-        yield Columns(
-            _cast_keys(columns.pop("key"), keys_as), *(columns.get(role) for role in list(COLUMN_NAMES_BY_ROLE)[1:])
-        )
+        part = Columns(*map(columns.get, COLUMN_NAMES_BY_ROLE))._replace(keys=_cast_keys(columns["key"], keys_as))
+        yield part.with_verbs(block[operation_names[0]]) if operation_names else part
 
 
 def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
@@ -305,10 +318,10 @@ def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
             times = pd.to_datetime(times, format="ISO8601", utc=True)
     if writes is not None and writes.dtype.kind != "b":
         writes = _parse_booleans(pa.array(writes.to_numpy(str)))
-    if writes is None and (operations := first_of(OPERATION_COLUMNS)) is not None:
-        verbs = pa.array(operations.astype("string"))
-        writes = logs.is_write(verbs) if any(map(side_of, pc.unique(verbs).drop_null().to_pylist())) else None
-    return Columns(keys=frame[key_column], sizes=sizes, times=times, writes=writes, ttls=ttls)
+    part = Columns(keys=frame[key_column], sizes=sizes, times=times, writes=writes, ttls=ttls)
+    for name in operation_columns(frame.columns, {"key": key_column}, lambda name: frame[name].unique()):
+        part = part.with_verbs(as_verbs(frame[name]))
+    return part
 
 
 def _cast_keys(column: Any, keys_as: str) -> Any:
@@ -326,12 +339,18 @@ def _are_integers(column: Any) -> bool:
     return not len(column) or bool(pc.all(pc.match_substring_regex(column, r"^(0|-?[1-9]\d*)$")).as_py())
 
 
-def _operation_column(table: Table) -> str | None:
-    """Return the column of operations, if its first rows have a known one."""
-    for name in filter(None, map(table.find, OPERATION_COLUMNS)):
-        if any(map(side_of, table.examples(name))):
-            return name
-    return None
+def operation_columns(
+    names: Iterable[Any], column_by_role: dict[str, Any], examples: Callable[[Any], Iterable[Any]]
+) -> list[Any]:
+    """Return the first column of operations whose examples have a known one. The list is empty if there is none."""
+    unused_names = {plain(name): name for name in names if name not in column_by_role.values()}
+    candidates = filter(None, map(unused_names.get, OPERATION_COLUMNS))
+    return [name for name in candidates if any(map(side_of, map(str, set(examples(name)))))][:1]
+
+
+def as_verbs(column: Any) -> Any:
+    """Return a column of pandas or numpy as Arrow strings."""
+    return pa.array(pd.Series(column).astype("string"))
 
 
 def _parse_booleans(column: Any) -> Any:
@@ -405,9 +424,5 @@ def read_log(source: Source, kind: str) -> Iterator[Columns]:
     """Read an access log, whose keys are paths, or the output of Redis MONITOR."""
     for lines in _line_blocks(source):
         entries = logs.parse_access(lines) if kind == "access-log" else logs.by_key(logs.parse_monitor(lines))
-        yield Columns(
-            keys=pd.Series(entries.key, dtype="str"),
-            sizes=entries.size,
-            times=entries.time,
-            writes=logs.is_write(entries.verb),
-        )
+        keys = pd.Series(entries.key, dtype="str")
+        yield Columns(keys, entries.size, entries.time, logs.is_write(entries.verb), entries.ttl, entries.operation)

@@ -16,6 +16,9 @@ MAX_LATE_SHARE = 0.05
 
 SAMPLED_LINES = 10_000
 
+MIN_TREND = 0.7
+"""Times have a direction if the steps in it exceed those against it by this share of all steps. It is an assumption."""
+
 
 class TooLargeToSort(InputError):
     """A log is in another order than that of its times, and is read only in parts."""
@@ -32,25 +35,36 @@ def _is_nearly_in_order(times: Floats) -> bool:
     return bool(np.mean(distances > max(MAX_LATE_SHARE * len(sample), 1)) <= MAX_LATE_SHARE)
 
 
+def _trend(times: Floats) -> float:
+    """Return 1 if all steps of the times rise, and -1 if all fall."""
+    steps = np.sign(np.diff(times))
+    return float(steps.sum() / max(np.count_nonzero(steps), 1))
+
+
 def runs_like_a_clock(times: Floats) -> bool:
     """Return whether times advance in one direction, apart from late lines and the joints of several logs."""
-    steps = np.sign(np.diff(times))
-    if not steps.any():
+    if not np.diff(times).any():
         return False
-    has_long_runs = abs(steps.sum()) > 0.7 * np.count_nonzero(steps)
-    return bool(has_long_runs) or _is_nearly_in_order(times) or _is_nearly_in_order(-times)
+    return abs(_trend(times)) > MIN_TREND or _is_nearly_in_order(times) or _is_nearly_in_order(-times)
 
 
 def arrival_order(times: Floats) -> Ints:
     """Return the positions of the lines in the order of their times. Neighbours with equal times keep their order.
 
+    A log whose times fall is reversed first. Otherwise a fill would come before the read of the same second.
+
     Examples
     --------
     >>> arrival_order(np.array([1.0, 3.0, 3.0, 2.0]))
     array([0, 3, 1, 2])
+    >>> arrival_order(np.array([3.0, 3.0, 1.0]))
+    array([2, 1, 0])
     """
+    falls = _trend(times) < -MIN_TREND or (_is_nearly_in_order(times[::-1]) and not _is_nearly_in_order(times))
+    times = times[::-1] if falls else times
     with Stage("Sorting the requests"):
-        return np.argsort(times if _is_nearly_in_order(times) else _spread_over_ticks(times), kind="stable")
+        order = np.argsort(times if _is_nearly_in_order(times) else _spread_over_ticks(times), kind="stable")
+    return len(times) - 1 - order if falls else order
 
 
 def _spread_over_ticks(times: Floats) -> Floats:

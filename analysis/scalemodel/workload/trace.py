@@ -17,9 +17,10 @@ from .._base.mapping import without_none
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ._kernels.numbering import NEVER, next_uses
-from .fills import fill_share
+from .fills import is_cache_log
 from .model import Workload, as_workload, popularity_of
 from .numbering import Numbering
+from .operations import COUNTS, FOREIGN, GET, NAME_BY_EFFECT, SETS_TTL, STORES
 from .popularity import Empirical, Popularity
 from .streaming import read_blocks
 from .text_formats import Columns, frame_columns
@@ -28,7 +29,7 @@ from .time_order import arrival_order, is_in_order
 MAX_TRACE_REQUESTS = 2**31 - 2
 """Maximum number of requests, because positions in a trace are int32."""
 
-_OPTIONAL_COLUMNS = Columns._fields[1:]  # sizes, times, writes and TTLs
+_OPTIONAL_COLUMNS = Columns._fields[1:]  # sizes, times, writes, TTLs and operations
 
 
 @dataclass(frozen=True, init=False, eq=False)
@@ -42,14 +43,17 @@ class Trace(Shown):
         first appearance. A DataFrame has the columns of a trace file, such as ``key``, ``size`` and ``time``.
     sizes : array of int or int, optional
         Object size in bytes for each request. A single number applies to all requests. If an object changes size, a
-        cache keeps the size at which the object was stored. A size of 0, which logs give to a miss, stands for the
-        object's largest size, or for 1 byte if it has none.
+        cache keeps the size at which the object was stored. A size of 0 or NaN, which logs give to a miss, stands
+        for the object's largest size, or for 1 byte if it has none.
     times : array of float, optional
         Timestamps in seconds, or dates, which are stored as seconds since 1970. The requests are sorted by them.
     writes : array of bool, optional
         Which requests are writes. By default, all requests are reads.
     ttls : array of float, optional
-        Time to live in seconds for an object stored by each request. ``inf`` and 0 mean no expiry.
+        Time to live in seconds for an object stored by each request. ``inf``, NaN and 0 mean no expiry.
+    count : {"auto", "reads", "requests"}
+        What a miss ratio curve counts. By default, the reads in the log of a key-value cache, and all requests of
+        other traces. Such a log is known by its commands, or by the writes that fill its misses.
 
     Attributes
     ----------
@@ -57,6 +61,8 @@ class Trace(Shown):
         The object number of each request.
     names : array, shape (objects,)
         The key of each object.
+    operations : uint8[requests] or None
+        If only reads count, the effects of each request in a cache server. `to_frame` names them.
 
     Raises
     ------
@@ -77,6 +83,7 @@ class Trace(Shown):
     times: Floats | None = field(repr=False)
     writes: Bools | None = field(repr=False)
     ttls: Floats | None = field(repr=False)
+    operations: NDArray[np.uint8] | None = field(default=None, repr=False)
 
     def __init__(
         self,
@@ -85,10 +92,14 @@ class Trace(Shown):
         times: ArrayLike | None = None,
         writes: ArrayLike | None = None,
         ttls: ArrayLike | None = None,
+        *,
+        count: str = "auto",
     ) -> None:
         requests = requests_in(keys, "keys") if is_frame(keys) else Columns(keys)
         stated_columns = without_none({"sizes": sizes, "times": times, "writes": writes, "ttls": ttls})
-        self._gather([requests._replace(**stated_columns)])
+        if writes is not None:
+            stated_columns["operations"] = None
+        self._gather([requests._replace(**stated_columns).counting(count)])
 
     @classmethod
     def read(
@@ -118,7 +129,7 @@ class Trace(Shown):
         **options
             For tables, ``key``, ``size``, ``time``, ``write`` and ``ttl`` select columns by name or by number ("2" is
             the second column). ``key`` also selects a field of whitespace-separated lines. ``dates`` ("day first" or
-            "month first") and ``decimal`` ("." or ",") resolve ambiguous values.
+            "month first") and ``decimal`` ("." or ",") resolve ambiguous values. ``count`` is that of `Trace`.
 
         Raises
         ------
@@ -172,8 +183,17 @@ class Trace(Shown):
         return np.diff(np.maximum.accumulate(self.ids), prepend=-1) > 0
 
     @cached_property
-    def _fill_share(self) -> float:
-        return fill_share(self.ids, self.writes)
+    def _reads(self) -> Bools | None:
+        """Which requests count, in a cache's log that has both reads and other effects; otherwise None."""
+        if self.operations is None or (self.operations | STORES == GET).all() or not (self.operations & COUNTS).any():
+            return None
+        return self.operations & COUNTS > 0
+
+    @cached_property
+    def _largest_sizes(self) -> Ints:
+        sizes = np.ones(self.objects, np.int64)
+        np.maximum.at(sizes, self.ids, 1 if self.sizes is None else self.sizes)
+        return sizes
 
     @cached_property
     def object_sizes(self) -> Ints:
@@ -244,6 +264,8 @@ class Trace(Shown):
         """Return one row per request, with its key and any other columns of the trace."""
         columns = {"key": self.names[self.ids], "size_bytes": self.sizes, "time_s": self.times}
         columns |= {"write": self.writes, "ttl_s": self.ttls}
+        if self.operations is not None:
+            columns["operation"] = pd.Series(self.operations).map(NAME_BY_EFFECT).to_numpy()
         return pd.DataFrame(without_none(columns))
 
 
@@ -264,7 +286,9 @@ def as_trace(value: Any, name: str = "trace") -> Trace:
     """
     if isinstance(value, Trace):
         return value
-    return Trace(*requests_in(value, name))
+    trace = object.__new__(Trace)
+    trace._gather([requests_in(value, name).counting("auto")])
+    return trace
 
 
 def requests_in(value: Any, name: str) -> Columns:
@@ -325,12 +349,15 @@ def rows_of(parts: Iterable[Columns]) -> Trace:
 
 
 def as_replayed(rows: Trace) -> Trace:
-    """Return the rows of a log in the order of their times, each with a size of at least 1 byte."""
+    """Return the rows of a log in the order of their times, each with a size of at least 1 byte.
+
+    Only the log of a cache keeps its operations.
+    """
     if rows.sizes is not None and not rows.sizes.all():
-        largest_sizes = np.ones(rows.objects, np.int64)
-        np.maximum.at(largest_sizes, rows.ids, rows.sizes)
-        rows = rows._with_columns(sizes=np.where(rows.sizes == 0, largest_sizes[rows.ids], rows.sizes))
+        rows = rows._with_columns(sizes=np.where(rows.sizes == 0, rows._largest_sizes[rows.ids], rows.sizes))
     trace = rows if rows.times is None or is_in_order(rows.times) else rows.take(arrival_order(rows.times))
+    if (operations := trace.operations) is not None:
+        trace = trace._with_columns(operations=operations % FOREIGN if is_cache_log(trace.ids, operations) else None)
     return _with_ttls_of_writes(trace)
 
 
@@ -340,7 +367,8 @@ def _with_ttls_of_writes(trace: Trace) -> Trace:
         return trace
     ttls_by_key = pd.Series(trace.ttls).where(np.isfinite(trace.ttls)).groupby(trace.ids)
     read_ttls = ttls_by_key.bfill().fillna(ttls_by_key.ffill()).fillna(np.inf)
-    return trace._with_columns(ttls=np.where(trace.writes, trace.ttls, read_ttls))
+    has_own_ttl = trace.writes if trace.operations is None else trace.writes | (trace.operations & SETS_TTL > 0)
+    return trace._with_columns(ttls=np.where(has_own_ttl, trace.ttls, read_ttls))
 
 
 def _join(parts: list[NDArray]) -> NDArray:
@@ -362,6 +390,7 @@ def _check_columns(part: Columns, n: int, start: int) -> dict[str, NDArray]:
         checked_columns[name] = array
     if "sizes" in checked_columns:
         sizes = checked_columns["sizes"]
+        sizes = np.where(np.isnan(sizes), 0, sizes) if sizes.dtype.kind == "f" else sizes
         if sizes.dtype.kind == "f" and (np.abs(sizes) < 2.0**63).all() and (sizes == np.rint(sizes)).all():
             sizes = sizes.astype(np.int64)
         if sizes.dtype.kind == "f" and not np.isfinite(sizes).all():
@@ -389,15 +418,20 @@ def _check_columns(part: Columns, n: int, start: int) -> dict[str, NDArray]:
     if "writes" in checked_columns:
         checked_columns["writes"] = truths(checked_columns["writes"], "writes")
     if "ttls" in checked_columns:
-        ttls = seconds(checked_columns["ttls"], "ttls")
-        if not (ttls >= 0).all():
-            index = int(np.argmin(ttls >= 0))
-            raise InputError(
-                f"request {start + index} has a TTL of {ttls[index]} s; a TTL must be a positive number of seconds, or "
-                "0 or inf for no expiry"
-            )
-        checked_columns["ttls"] = np.where(ttls == 0, np.inf, ttls)
+        checked_columns["ttls"] = checked_ttls(checked_columns["ttls"], start)
     return checked_columns
+
+
+def checked_ttls(column: Any, start: int = 0) -> Floats:
+    """Return TTLs in seconds, with ``inf`` for no expiry. `start` is the position of the first request."""
+    ttls = seconds(column, "ttls")
+    if (ttls < 0).any():
+        index = int(np.argmax(ttls < 0))
+        raise InputError(
+            f"request {start + index} has a TTL of {ttls[index]} s; a TTL must be a positive number of seconds, or "
+            "0 or inf for no expiry"
+        )
+    return np.where(ttls > 0, ttls, np.inf)
 
 
 @dataclass(frozen=True, eq=False)

@@ -75,15 +75,23 @@ class Recording:
         """Fraction of requests that read; None if the trace does not mark writes."""
         return None if self.trace.writes is None else 1 - float(np.mean(self.trace.writes))
 
-    @property
+    @cached_property
     def _fills_warning(self) -> str:
-        from .fills import fills_clause
+        from .fills import fill_share
 
-        if not self.trace._fill_share:
+        if self.trace.operations is None or not (share := fill_share(self.trace.ids, self.trace.operations)):
             return ""
         return (
-            f"Warning: in {self.name}, {fills_clause(self.trace._fill_share)}. The plan counts them as writes to the "
-            "store. If they are fills, keep only the reads in the log, and state workload.read_fraction."
+            f"Warning: in {self.name}, {100 * share:.2g}% of the requests are writes that look like the fills of cache "
+            "misses. The plan counts them as writes to the store. If they are fills, keep only the reads in the log, "
+            "and state workload.read_fraction."
+        )
+
+    @property
+    def _cache_log_warning(self) -> str:
+        return (
+            f"{self.name} is the log of a cache. A plan ignores its deletes and TTLs, and counts commands such as PTTL "
+            "as reads, so the hit ratio may be too high. Compare it with scalemodel mrc."
         )
 
     @cached_property
@@ -95,13 +103,12 @@ class Recording:
 
 def first_rows(parts: Iterable["Columns"]) -> tuple["Trace", bool]:
     """Return the rows of a log that a plan reads, and whether these are all. A negative size counts as unknown."""
-    from .text_formats import Columns
     from .time_order import OrderingTimes
     from .trace import rows_of
 
     complete = True
 
-    def first_blocks() -> Iterator[Columns]:
+    def first_blocks() -> Iterator["Columns"]:
         nonlocal complete
         remaining = MAX_REQUESTS
         times = OrderingTimes()
@@ -109,11 +116,11 @@ def first_rows(parts: Iterable["Columns"]) -> tuple["Trace", bool]:
             for part in parts:
                 complete = len(part.keys) <= remaining
                 if remaining:
-                    yield Columns(
-                        keys=part.keys[:remaining],
-                        sizes=None if part.sizes is None else np.maximum(part.sizes[:remaining], 0),
-                        times=None if part.times is None else times.of(part.times[:remaining]),
-                        writes=None if part.writes is None else part.writes[:remaining],
+                    block = part.take(slice(remaining))
+                    yield block._replace(
+                        sizes=None if block.sizes is None else np.maximum(block.sizes, 0),
+                        times=None if block.times is None else times.of(block.times),
+                        ttls=None,
                     )
                 if not complete:
                     return

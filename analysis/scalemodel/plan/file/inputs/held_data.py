@@ -177,9 +177,11 @@ def _trace(value: Any, key: str) -> HeldData:
     if isinstance(value, Mapping):
         value = _with_key_column(value, key)
     if isinstance(value, Trace):
-        requests = Columns(keys=value.names[value.ids], sizes=value.sizes, writes=value.writes)
+        requests = Columns(
+            keys=value.names[value.ids], sizes=value.sizes, writes=value.writes, operations=value.operations
+        )
     else:
-        requests = requests_in(value, key)
+        requests = requests_in(value, key).counting("auto")
     with prefixed(f"{key}: "):
         rows, complete = first_rows([requests])
         recording = Recording._of_rows("'trace in memory'", rows, complete)

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Literal
 from ...._base.server_memory import server_bytes
 from ...._io.files import HeldData
 from ....errors import InputError, prefixed
+from ...values.text import joined
 from .values import Bytes, Positive, StrictTable, TextOrData
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ class TracedHitsTable(StrictTable):
     policy: ReplayedPolicy = "lru"
 
     def replay(self, key: str) -> tuple[float, str]:
-        """Return the hit ratio, and a warning if the trace is too short."""
+        """Return the hit ratio, and a warning if the trace is too short or is the log of a cache."""
         from ....cache.traced_hits import short_trace_warning
         from ....workload import ConstantSize
 
@@ -86,7 +87,9 @@ class TracedHitsTable(StrictTable):
             options["object_size"] = ConstantSize(recording.object_bytes)
         popularity = traced_popularity(recording, None)
         objects = self.objects or size / server_bytes(recording.object_bytes or 1.0)
-        return _replayed_hit_ratio(popularity, size, self.policy, **options), short_trace_warning(popularity, objects)
+        log_warning = "" if recording.trace._reads is None else recording._cache_log_warning
+        warning = joined(log_warning, short_trace_warning(popularity, objects))
+        return _replayed_hit_ratio(popularity, size, self.policy, **options), warning
 
 
 @lru_cache(maxsize=64)

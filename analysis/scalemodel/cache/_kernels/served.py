@@ -1,0 +1,78 @@
+"""LRU stack distances in a cache server, where deleted and expired keys leave gaps in the stack.
+
+A key is evicted once the keys used after it have, at any moment, filled the cache. A gap keeps that maximum: the keys
+below it do not rise. A store takes its space from the topmost gaps, and so pushes down only the keys above them.
+"""
+
+from functools import partial
+from heapq import heapify, heappop, heappush
+
+import numpy as np
+
+from scalemodel._base.jit import compiled_late
+
+from .stack import _add, _sum_up, _up_to
+
+COUNTS, STORES, DELETES, SETS_TTL, CLEARS_TTL = 1, 2, 4, 8, 16  # as in workload/operations.py
+
+
+@partial(compiled_late, compile_time=8)
+def served_distances(ids, operations, sizes, times, ttls, weights, slot_of, expiry_of, ttl_of):
+    """Distance of each row, ``int64[n]``; 0 if no cache holds its key. The last four arrays carry the state.
+
+    ``weights`` has the sizes of the keys and gaps from the bottom of the stack up, and then a zero for each row.
+    A Fenwick tree holds its sums. ``slot_of`` is -1 for an absent key.
+    """
+    first = len(weights) - len(ids)
+    tree = np.zeros(len(weights) + 1, np.int64)
+    total = 0
+    for slot in range(first):
+        tree[slot + 1] = weights[slot]
+        total += weights[slot]
+    _sum_up(tree)
+    is_gap = np.ones(first, np.bool_)
+    expiries = [(np.inf, 0)]
+    for o in range(len(slot_of)):
+        if slot_of[o] >= 0:
+            is_gap[slot_of[o]] = False
+            if expiry_of[o] < np.inf:
+                expiries.append((expiry_of[o], o))
+    heapify(expiries)
+    gaps = [-slot for slot in range(first - 1, -1, -1) if is_gap[slot]]  # a heap, with the topmost first
+    out = np.zeros(len(ids), np.int64)
+    for i in range(len(ids)):
+        while expiries[0][0] <= times[i]:
+            time, o = heappop(expiries)
+            if expiry_of[o] == time and slot_of[o] >= 0:
+                heappush(gaps, -slot_of[o])
+                slot_of[o] = -1
+        o = np.int64(ids[i])
+        operation = operations[i]
+        before = slot_of[o]
+        if before >= 0 and operation & (COUNTS | STORES | DELETES):
+            out[i] = total - _up_to(tree, before)
+            heappush(gaps, -before)
+            slot_of[o] = -1
+        if not operation & DELETES and (operation & STORES or out[i]):
+            needed = sizes[i]
+            while needed and gaps:
+                gap = -gaps[0]
+                taken = min(needed, weights[gap])
+                needed -= taken
+                weights[gap] -= taken
+                _add(tree, gap, -taken)
+                if not weights[gap]:
+                    heappop(gaps)
+            total += needed
+            slot_of[o] = first + i
+            weights[first + i] = sizes[i]
+            _add(tree, first + i, sizes[i])
+        changes_ttl = operation & (SETS_TTL if ttls[i] < np.inf else CLEARS_TTL)
+        if changes_ttl:
+            ttl_of[o] = ttls[i]
+        if slot_of[o] >= 0 and (changes_ttl or before < 0):
+            # A read fills its key with the last TTL. A key that another command creates has only a stated one.
+            expiry_of[o] = times[i] + ttl_of[o] if changes_ttl or operation & COUNTS else np.inf
+            if expiry_of[o] < np.inf:
+                heappush(expiries, (expiry_of[o], o))
+    return out

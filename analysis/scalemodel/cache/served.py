@@ -1,0 +1,57 @@
+"""Replay the operations of a log as a cache server does. Only reads count, and a read that misses is filled at once."""
+
+from weakref import WeakKeyDictionary
+
+import numpy as np
+
+from .._base.arrays import Ints
+from ..workload import Trace
+from ..workload.text_formats import Columns
+from ._kernels.served import served_distances
+from .replay import By
+
+MIN_BATCH_ROWS = 2**16
+"""The stack is compacted between batches, which keeps it in the processor's cache. Ctrl-C is also handled there."""
+
+_known_distances: WeakKeyDictionary[Trace, dict[By, Ints]] = WeakKeyDictionary()
+"""The search for a size, and each policy, ask for the same distances."""
+
+
+class ServedStack:
+    """The LRU stack of a server, which takes a log in parts."""
+
+    def __init__(self) -> None:
+        self._weights = np.empty(0, np.int64)
+        self._by_object = [np.empty(0, np.int64), np.empty(0), np.empty(0)]  # slot, expiry time and TTL
+
+    def distances(self, rows: Columns) -> Ints:
+        """Return the smallest cache that holds the key of each row, or 0 if none does. The keys are numbers."""
+        count = len(rows.keys)
+        new_objects = max(int(rows.keys.max()) + 1 - len(self._by_object[0]), 0)
+        self._by_object = [
+            np.append(values, np.full(new_objects, initial))
+            for values, initial in zip(self._by_object, (-1, np.inf, np.inf), strict=True)
+        ]
+        slot_of = self._by_object[0]
+        has_expiry = rows.times is not None and rows.ttls is not None
+        clock = (rows.times, rows.ttls) if has_expiry else (np.zeros(count), np.full(count, np.inf))
+        columns = rows.keys, rows.operations, np.ones(count, np.int64) if rows.sizes is None else rows.sizes, *clock
+        batch_rows = max(MIN_BATCH_ROWS, 2 * len(slot_of))
+        parts = []
+        for start in range(0, count, batch_rows):
+            batch = [column[start : start + batch_rows].copy() for column in columns]  # read-only ones compile again
+            weights = np.append(self._weights, np.zeros(len(batch[0]), np.int64))
+            parts.append(served_distances(*batch, weights, *self._by_object))
+            slot_of[:] = np.where(slot_of < 0, -1, np.cumsum(weights > 0)[slot_of] - 1)
+            self._weights = weights[weights > 0]
+        return np.concatenate(parts)
+
+
+def distances_of(trace: Trace, by: By) -> Ints:
+    """Return the distances of all rows of a cache's log."""
+    distances = _known_distances.setdefault(trace, {})
+    if by not in distances:
+        sizes = trace.sizes if by == "bytes" else None
+        rows = Columns(trace.ids, sizes, trace.times, ttls=trace.ttls, operations=trace.operations)
+        distances[by] = ServedStack().distances(rows)
+    return distances[by]
