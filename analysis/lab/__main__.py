@@ -25,6 +25,7 @@ EXPERIMENTS = (
     "caches",
     "advised_caches",
     "resized_cache",
+    "cache_logs",
     "queues",
     "stalls",
     "consensus",

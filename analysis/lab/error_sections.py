@@ -25,6 +25,14 @@ It observes the hit ratio with 24 MB, and predicts it for other sizes.
 
 {table}"""
 
+CACHE_LOGS = """\
+## A cache's log
+
+`./dev measure cache_logs` predicts the hits of Redis 7.0 from a `MONITOR` log of 8,000 steps on 4,000 keys. The small
+cache is a second run, with `allkeys-lru` and room for about 900 keys.
+
+{table}"""
+
 ADVISED_CACHES = """\
 ## The advised memory of a cache
 
@@ -54,8 +62,8 @@ carries the predicted rate (`tests/cli/test_real_connections.py`)."""
 def sections(results: Path) -> list[str]:
     """Return the sections on standbys, resized caches and fitted capacities."""
     table = read_predicted(results).measured
-    names = "synchronous_standby", "resized_cache", "advised_caches", "node_capacity"
-    standbys, caches, advice, capacities = (table[table["experiment"] == name] for name in names)
+    names = "synchronous_standby", "resized_cache", "cache_logs", "advised_caches", "node_capacity"
+    standbys, caches, logs, advice, capacities = (table[table["experiment"] == name] for name in names)
     advice = advice.assign(
         quantity=advice["quantity"].str.replace(r"^(\w+), (.*): ", r"\2: \1: ", regex=True),
         digits=(advice["unit"] == "%").astype(int),
@@ -64,6 +72,7 @@ def sections(results: Path) -> list[str]:
     return [
         STANDBYS.format(table=_cases_table(standbys, "commit", "{measured:.1f} ms ({predicted:.1f})")),
         RESIZED_CACHE.format(table=_cases_table(caches, "trace", "{measured:.1f}% ({predicted:.1f}%)")),
+        CACHE_LOGS.format(table=_cases_table(logs, "client", "{measured:.1f}% ({predicted:.1f}%)")),
         ADVISED_CACHES.format(
             table=_cases_table(advice, "values", "{measured:,.{digits}f}{unit} ({predicted:,.{digits}f})")
         ),

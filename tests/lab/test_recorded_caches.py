@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from click.testing import CliRunner
 from lab.cache_advice import HITS, OBJECT_MEMORY, SERVERS, WORKLOADS
+from lab.cache_logs import CLIENTS, Client, Habits, send_requests
 from lab.servers import Servers, free_ports, missing
 from recorded_runs import measured
 from redis import Redis
@@ -48,9 +49,27 @@ def test_an_object_takes_about_the_advised_memory(advice, server):
         assert KNOWN_MISSES.get((server, name), MIN_MEMORY_RATIO) <= ratio <= 1.3, name
 
 
+@pytest.mark.parametrize("client", [name for name, habits in CLIENTS.items() if not habits.remark])
+@pytest.mark.parametrize("cache", ["all keys fit", "small cache"])
+def test_a_log_predicted_the_hits_of_redis(client, cache):
+    row = measured("cache_logs").loc[f"{client}: {cache}"]
+    assert row["predicted"] == pytest.approx(row["measured"], abs=1.5)
+
+
 @pytest.mark.slow
 @pytest.mark.skipif(bool(missing(["redis-server"])), reason="redis-server is not installed")
-@pytest.mark.filterwarnings("ignore:.*only the reads are counted")
+def test_a_log_with_deletes_writes_and_bookkeeping_has_the_hits_that_its_client_saw():
+    with Servers() as servers:
+        client = Client(servers, Habits(delete_share=0.15, write_share=0.3, has_bookkeeping=True))
+        monitor = client.monitor()
+        send_requests([client], steps=500, seconds=0)
+        with client.redis:
+            curve = client.curve(monitor)
+    assert (curve.requests, curve.misses[-1]) == (len(client.hits), client.hits.count(0))
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(bool(missing(["redis-server"])), reason="redis-server is not installed")
 def test_mrc_of_a_monitor_log_has_the_hits_that_redis_counted(tmp_path):
     (port,) = free_ports(1)
     with Servers() as servers:
@@ -67,7 +86,7 @@ def test_mrc_of_a_monitor_log_has_the_hits_that_redis_counted(tmp_path):
             counters = client.info("stats")
             while '"INFO"' not in lines[-1]:
                 lines.append(replies.readline())
-    (tmp_path / "log.txt").write_text("".join(line.removeprefix("+") for line in lines), encoding="utf-8")
+    (tmp_path / "log.txt").write_text("".join(lines), encoding="utf-8")
     answer = json.loads(CliRunner().invoke(mrc, [str(tmp_path / "log.txt"), "--json"]).stdout)
     assert answer["requests"] == counters["keyspace_hits"] + counters["keyspace_misses"]
     assert answer["curve"][-1]["miss_ratio"] == pytest.approx(counters["keyspace_misses"] / 4000, abs=0.01)
