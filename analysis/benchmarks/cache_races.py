@@ -7,6 +7,7 @@ libcachesim reads a memory-mapped file with 24 bytes per request, and we read an
 import atexit
 import shutil
 import tempfile
+import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
@@ -92,6 +93,7 @@ def races() -> list[Race]:
         with_remap(32),
         numbering(),
         curve(),
+        curve_of_a_log(),
         sixteen_sizes(),
         python_caches("lru"),
         python_caches("fifo"),
@@ -157,6 +159,26 @@ def curve() -> Race:
         lambda ours, its: (ours.at(sizes) * trace.requests).round().astype(int).tolist() == its,
         trace.requests,
         trace.requests,
+    )
+
+
+def curve_of_a_log() -> Race:
+    """We replay the reads and their fills, with a TTL that outlasts the log. The peer gets only the reads."""
+    reads = zipf(2 * 10**6)
+    rows = np.repeat(np.arange(reads.requests), 1 + reads.first)
+    is_fill = np.diff(rows, prepend=-1) == 0
+    log = Trace(reads.ids[rows], times=rows / 1000, writes=is_fill, ttls=3600.0 * is_fill, count="reads")
+    sizes = np.unique(np.geomspace(1000, reads.objects / 2, 16).astype(int)).tolist()
+    return Race(
+        "exact lru miss ratio curve of a cache's log with fills and TTLs, Zipf(1), 2M reads",
+        "libcachesim, 16 sizes",
+        5,
+        lambda: miss_ratio_curve(log._with_columns()),  # a new trace, because the distances of each are kept
+        lambda: [replayed(reads, "lru", size) for size in sizes],
+        lambda ours, its: (ours.at(sizes) * reads.requests).round().astype(int).tolist() == its,
+        reads.requests,
+        reads.requests,
+        clock=time.process_time,
     )
 
 
