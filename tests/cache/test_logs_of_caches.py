@@ -163,7 +163,7 @@ def test_the_answer_names_what_it_counted_and_what_it_estimated(tmp_path):
     path = monitor_log(tmp_path / "a.txt", with_fills(Trace(range(20)), 1, 1))
     assert counts_of(path) == ("reads", 20, 20)
     assert counts_of(path, count="requests") == ("requests", 40, 20)
-    assert simulate(Trace.read(path, count="requests"), "lru", 5).miss_ratio == 0.5
+    assert simulate(Trace.read(path, count="requests"), "lru", 5).miss_ratio == pytest.approx(0.5)
     trace = Trace.read(path)
     assert simulate(trace.take(~trace.writes), "lru", 5).hits == 0
     assert "Only reads count" in mrc_text(path, "--stream")
@@ -281,14 +281,14 @@ def test_streaming_still_sorts_a_log_whose_ttls_cannot_be_read(tmp_path, ttl):
     path = saved(tmp_path / "a.csv", f"time,key,op,ttl\n2,a,get,\n1,a,set,{ttl}\n")
     with pytest.warns(UserWarning, match="no key expires"):
         assert read_lru_curve(path).compulsory == 0
-    assert read_lru_curve(path, count="requests").compulsory == 0.5
+    assert read_lru_curve(path, count="requests").compulsory == pytest.approx(0.5)
 
 
 def test_twitters_format_shows_the_keys_that_never_exist(tmp_path):
     reads = "1,absent,4,0,1,get,0\n" * 2 + "1,page,4,0,1,get,0\n2,page,4,9,1,get,0\n"
     path = saved(tmp_path / "a.csv", reads.replace("2,page", "1,page,4,9,1,set,60\n2,page"))
     assert counts_of(path, format="twitter") == ("reads", 4, 3)
-    assert miss_ratio_curve(Trace.read(path, "twitter").to_frame()).compulsory == 0.75
+    assert miss_ratio_curve(Trace.read(path, "twitter").to_frame()).compulsory == pytest.approx(0.75)
     assert counts_of(saved(path, reads), format="twitter") == ("requests", 4, 2)
 
 

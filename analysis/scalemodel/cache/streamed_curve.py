@@ -139,7 +139,7 @@ def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Co
         ttls = None if block.ttls is None or block.operations is None else checked_ttls(block.ttls, start)
         held_blocks.append(Columns(block.keys, times=times, ttls=ttls, operations=block.operations))
         start += len(block.keys)
-        if sum(len(held.keys) for held in held_blocks) >= min_requests:
+        if sum(len(part.keys) for part in held_blocks) >= min_requests:
             batch = take_batch()
             min_requests = max(min_requests, 2 * int(batch.keys.max()))
             yield batch
