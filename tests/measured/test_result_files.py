@@ -18,7 +18,7 @@ START = 1_772_445_600
 
 K6 = """\
      http_req_duration..............: avg=48.2ms  min=910µs   med=40ms    max=1m2s   p(90)=85ms    p(95)=1.1s
-       { expected_response:true }...: avg=1ms     min=1ms     med=1ms     max=1ms    p(90)=1ms     p(95)=1ms
+       { expected_response:true }...: avg=48.6ms  min=2ms     med=41ms    max=1m2s   p(90)=86ms    p(95)=1.1s
      http_req_failed................: 1.00%  ✓ 90       ✗ 8910
      http_reqs......................: 9000   150.000000/s
      iterations.....................: 3000   50.000000/s
@@ -68,7 +68,7 @@ def test_the_console_of_k6(tmp_path, text):
     measured = read(write(tmp_path, text))
     assert (measured.requests, measured.failures, measured.concurrency.max()) == (9000, 90, 20)
     assert MeasuredLoad(measured).rate.value == pytest.approx(150)
-    assert percentile(measured, 0.5) == pytest.approx(0.040, rel=0.01)
+    assert percentile(measured.only(ok=True), 0.5) == pytest.approx(0.041, rel=0.01)
     assert measured.high.max() == pytest.approx(63)
 
 

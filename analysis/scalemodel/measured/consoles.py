@@ -7,7 +7,8 @@ sysbench oltp_read_write run > run.txt
 
 import math
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from typing import Any
 
 from .._tables.column_units import LATENCY_UNITS
 from ..errors import InputError
@@ -33,8 +34,11 @@ CONSOLE_REPORT_ENDS = {
 }
 """The last lines that are read of each report."""
 
+K6Trend = Mapping[str, tuple[float, float]]
+"""The bounds in seconds of each statistic of a duration, by k6's names, such as "med" and "p(95)"."""
+
 _COLOUR = re.compile(r"\x1b\[[\d;?]*[A-Za-z]")
-_K6_UNITS = LATENCY_UNITS | {"m": minutes, "h": hours}
+GO_UNITS = LATENCY_UNITS | {"m": minutes, "h": hours}
 _MEMTIER_COLUMN = re.compile(r"(?:Avg\. |p[\d.]+ )?\S+")
 
 
@@ -45,27 +49,48 @@ def without_colours(text: str) -> str:
 
 def read_k6_console(file: File) -> Iterator[Rows]:
     """Read the summary at the end of a k6 run."""
-    metrics = dict(re.findall(r"\b(\w+)\.{2,}:[ \t]*(.*)", without_colours(file.text())))
+    text = without_colours(file.text())
+    metrics = dict(re.findall(r"\b(\w+)\.{2,}:[ \t]*(.*)", text))
     counted = re.match(r"(\d+)\s+([\d.]+)/s", metrics.get("http_reqs", ""))
     if not counted or not float(counted[2]) or "http_req_duration" not in metrics:
         raise InputError("it is not a complete k6 summary with http_reqs and http_req_duration")
     requests = float(counted[1])
-    trend = {name: _k6_range(text) for name, text in re.findall(r"(\S+)=(\S+)", metrics["http_req_duration"])}
-    percentiles = {float(name[2:-1]) / 100: bounds for name, bounds in trend.items() if name.startswith("p(")}
-    if "med" in trend:
-        percentiles[0.5] = trend["med"]
+    successes = re.search(
+        r"\bhttp_req_duration\.{2,}:.*\n(?:[^{\n]*\{.*\n){0,50}?[^{\n]*\{ expected_response:true \}\.*:(.*)", text
+    )
+    trend, success_trend = (
+        {name: _k6_range(value) for name, value in re.findall(r"(\S+)=(\S+)", line)}
+        for line in (metrics["http_req_duration"], successes[1] if successes else "")
+    )
     failure_text = metrics.get("http_req_failed", "")
     failures = number_in(failure_text, r"%\D+(\d+)") or number_in(failure_text, r"([\d.]+)%") / 100 * requests
     if dropped_iterations := number_in(metrics.get("dropped_iterations", ""), r"(\d+)"):
         file.note(f"k6 dropped {dropped_iterations:,.0f} iterations, so the load was lower than planned")
-    yield from report_rows(
-        percentiles,
-        requests,
-        failures=failures,
-        extremes=(trend.get("min", (0.0, 0.0))[0], trend.get("max", (0.0, math.inf))[1]),
-        duration=requests / float(counted[2]),
-        mean=sum(trend.get("avg", ())) / 2,
-        concurrency=number_in(metrics.get("vus", ""), r"max=(\d+)") or math.nan,
+    users = number_in(metrics.get("vus", ""), r"max=(\d+)") or math.nan
+    yield from k6_rows(
+        trend, success_trend, requests, failures, duration=requests / float(counted[2]), concurrency=users
+    )
+
+
+def k6_rows(trend: K6Trend, success_trend: K6Trend, requests: float, failures: float, **columns: Any) -> list[Rows]:
+    """Return the requests of a summary. If the successes have their own trend, the failures get the remaining time."""
+
+    def total_time(values: K6Trend, count: float) -> float:
+        return count * sum(values.get("avg", ())) / 2
+
+    def rows(values: K6Trend, count: float, failed: float, mean: float) -> list[Rows]:
+        percentiles = {float(name[2:-1]) / 100: bounds for name, bounds in values.items() if name.startswith("p(")}
+        percentiles |= {0.5: values["med"]} if "med" in values else {}
+        extremes = values.get("min", (0.0, 0.0))[0], values.get("max", (0.0, math.inf))[1]
+        return report_rows(percentiles, count, failures=failed, extremes=extremes, mean=mean, **columns)
+
+    if not (success_trend and 0 < failures < requests):
+        return rows(trend, requests, failures, total_time(trend, 1))
+    successes = requests - failures
+    failure_mean = max(total_time(trend, requests) - total_time(success_trend, successes), 0.0) / failures
+    failure_trend = {name: trend[name] for name in ("min", "max") if name in trend}
+    return rows(failure_trend, failures, failures, failure_mean) + rows(
+        success_trend, successes, 0, total_time(success_trend, 1)
     )
 
 
@@ -78,10 +103,10 @@ def _k6_range(text: str) -> tuple[float, float]:
     [1.14, 1.15, 62.0, 63.0]
     """
     parts = re.findall(r"(\d+(?:\.\d+)?)([^\d.]*)", text)
-    if not parts or not all(unit in _K6_UNITS for _, unit in parts if unit):
+    if not parts or not all(unit in GO_UNITS for _, unit in parts if unit):
         return (math.nan, math.nan)
-    seconds = sum(float(number) * _K6_UNITS.get(unit, ms) for number, unit in parts)
-    resolution = 1.0 if len(parts) > 1 else 0.01 * _K6_UNITS.get(parts[0][1], ms)
+    seconds = sum(float(number) * GO_UNITS.get(unit, ms) for number, unit in parts)
+    resolution = 1.0 if len(parts) > 1 else 0.01 * GO_UNITS.get(parts[0][1], ms)
     return seconds, seconds + (resolution if seconds else 0.0)
 
 

@@ -21,7 +21,7 @@ from ..errors import PARSER_ERRORS, InputError
 from .files import File
 from .rows import Rows, midpoints
 from .summaries import from_buckets
-from .tables import is_success
+from .tables import is_served
 
 _BUCKET_LINE = re.compile(
     r'([a-zA-Z_:][\w:.]*)_bucket\s*\{(|.*?[, ])le="([-+.\w]+)"(.*)\}\s*([^\s{}]+)(?:\s+-?\d+)?\s*', re.A
@@ -36,7 +36,7 @@ _NON_BUCKET_LINE = re.compile(
 _QUOTED_NAME = re.compile(r'^\{\s*"([a-zA-Z_:][\w:.]*)"\s*(?:,\s*|(?=\}))', re.M | re.A)
 """The start of a sample whose name is inside the braces, as Prometheus 3 writes names with dots."""
 
-_STATUS_LABEL = re.compile(r'(?:^|[,_."])(?:code|status)"?="(\d{3})"')
+_LABEL = re.compile(r'([\w.]+)"?="([^"]*)"')
 
 Buckets = dict[str, list[tuple[float, float]]]
 """The upper bound and count of each bucket, keyed by the other labels."""
@@ -128,8 +128,7 @@ def classic_rows(name: str, labels: str, buckets: Iterable[tuple[float, float]])
 def in_seconds(name: str, labels: str, rows: Rows) -> Rows:
     """Return rows with their labels, converted to seconds from the unit in the metric's name."""
     unit = LATENCY_UNITS.get(split_unit(name)[1], 1.0)
-    status = _STATUS_LABEL.search(labels)
-    ok = is_success(status[1], server=True) if status else True
+    ok = is_served(dict(_LABEL.findall(labels)))
     return rows._replace(low=rows.low * unit, high=rows.high * unit, label=labels, ok=ok)
 
 

@@ -37,12 +37,9 @@ def _read_ab_report(file: File) -> Iterator[Rows]:
     duration = number_in(text, r"Time taken for tests:\s+([\d.]+)")
     if not requests or not duration or ("Percentage of the requests" in text and "(longest request)" not in text):
         raise InputError("the report is cut off: the number of requests or the duration is missing")
-    failure_causes = re.search(r"\(Connect: (\d+), Receive: (\d+), Length: (\d+), Exceptions: (\d+)\)", text)
-    connection_errors, length_mismatches = (
-        (int(failure_causes[1]) + int(failure_causes[2]) + int(failure_causes[4]), int(failure_causes[3]))
-        if failure_causes
-        else (0, 0)
-    )
+    length_mismatches = number_in(text, r", Length: (\d+)")
+    causes = (r"\(Connect", ", Receive", ", Exceptions", "Write errors")
+    connection_errors = sum(number_in(text, rf"{cause}: +(\d+)") for cause in causes)
     non_2xx = number_in(text, r"Non-2xx responses:\s+(\d+)")
     if length_mismatches > non_2xx:
         file.note(
@@ -169,6 +166,9 @@ def read_wrk(file: File) -> Iterator[Rows]:
         file.note(f"{timeouts:,.0f} requests exceeded wrk's timeout and took {timeout:g} s or more")
         rows = Rows(np.array([timeout]), np.array([np.inf]), count=np.array([timeouts]))
         yield from with_failures(rows, failure_share, **columns)
+    if errors := sum(number_in(text, rf"Socket errors:.*\b{cause} (\d+)") for cause in ("connect", "read", "write")):
+        file.note(f"{errors:,.0f} socket errors count as failed requests, in addition to the responses")
+        yield Rows(0.0, np.inf, ok=False, count=errors, **columns)
 
 
 def _parse_wrk_duration(text: str) -> float:

@@ -25,7 +25,7 @@ from ..errors import InputError
 from ..units import ms
 from .files import File
 from .rows import Rows, in_blocks
-from .tables import success_mask, to_categorical
+from .tables import note_unread_outcomes, success_mask, to_categorical
 
 LEADING_COLUMNS = [
     "timeStamp",
@@ -84,6 +84,8 @@ def _read_table(file: File, table: Table) -> Iterator[Rows]:
     message_column = message_column if file.may_contain(TRANSACTION_MESSAGE_PREFIX) else None
     numeric_columns = [str(elapsed_column), *filter(None, [users_column])]
     category_columns = [name for name in (label_column, success_column, message_column) if name]
+    if success_column is None:
+        note_unread_outcomes(file, table)
     duplicates = _DuplicateFinder(file)
     for block in table.blocks(
         numbers=numeric_columns, categories=category_columns, times=[time_column] if time_column else []

@@ -21,10 +21,9 @@ from .._tables import dates
 from .._tables.column_units import to_epoch_seconds
 from ..errors import PARSER_ERRORS, InputError, malformed_as
 from ..units import ms
-from .consoles import CONSOLE_PATTERNS, read_k6_console, without_colours
+from .consoles import CONSOLE_PATTERNS, k6_rows, read_k6_console, without_colours
 from .files import File
 from .rows import Rows, in_blocks
-from .summaries import report_rows
 from .tables import is_success, success_mask, to_categorical
 
 DURATION_METRIC = "http_req_duration"
@@ -69,20 +68,13 @@ def _read_summary(file: File) -> Iterator[Rows]:
         failures = float(
             failure_metric.get("passes", failure_metric.get("rate", failure_metric.get("value", 0.0)) * requests)
         )
-        percentiles = {
-            float(name[2:-1]) / 100: float(value) * ms
-            for name, value in duration_metric.items()
-            if name.startswith("p(")
-        }
-        if "med" in duration_metric:
-            percentiles[0.5] = float(duration_metric["med"]) * ms
-        extremes = float(duration_metric.get("min", 0.0)) * ms, float(duration_metric.get("max", np.inf)) * ms
-        mean = float(duration_metric.get("avg", 0.0)) * ms
+        trend, success_trend = (
+            {name: (float(value) * ms,) * 2 for name, value in metric.items() if re.match(r"avg|min|med|max|p\(", name)}
+            for metric in (duration_metric, metrics.get(f"{DURATION_METRIC}{{expected_response:true}}", {}))
+        )
         users = float(metrics.get("vus", {}).get("max", np.nan))
     duration = requests / rate if rate > 0 else np.nan
-    yield from report_rows(
-        percentiles, requests, failures=failures, extremes=extremes, duration=duration, mean=mean, concurrency=users
-    )
+    yield from k6_rows(trend, success_trend, requests, failures, duration=duration, concurrency=users)
 
 
 def _read_csv(file: File) -> Iterator[Rows]:

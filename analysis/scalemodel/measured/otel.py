@@ -17,7 +17,7 @@ from .files import File
 from .means import refined_by_mean
 from .rows import Rows
 from .summaries import from_buckets
-from .tables import is_success
+from .tables import is_served
 
 Buckets = tuple[tuple[float, float], ...]
 
@@ -33,7 +33,6 @@ class Point(NamedTuple):
     """Sum of the latencies; NaN if it is not exported."""
 
 
-_STATUS_ATTRIBUTES = ("http.response.status_code", "http.status_code", "rpc.grpc.status_code")
 _CUMULATIVE_TEMPORALITIES = (2, "2", "AGGREGATION_TEMPORALITY_CUMULATIVE")
 
 
@@ -54,9 +53,7 @@ def read_otel(file: File, metric: str | None = None) -> Iterator[Rows]:
     name, histogram_series = choose_histogram(metrics, metric)
     for (_, labels), (is_cumulative, unit, points) in histogram_series.items():
         deltas = _deltas(sorted(points, key=lambda point: point.end)) if is_cumulative else points
-        attributes = (part.partition("=") for part in labels.split(","))
-        status = next((value for key, _, value in attributes if key in _STATUS_ATTRIBUTES), "")
-        ok = is_success(status, server="client" not in name) if status and "grpc" not in labels else True
+        ok = is_served(dict(part.partition("=")[::2] for part in labels.split(",")), server="client" not in name)
         for point in deltas:
             low, high = (np.array(point.buckets).T * unit).clip(0)
             mean = point.total * unit / max(float(point.counts.sum()), 1.0)

@@ -55,6 +55,7 @@ def _read_report(file: File) -> Iterator[Rows]:
     if "Run was aborted" in text:
         file.note("pgbench aborted a run: its results are incomplete")
     file.note(_NO_PERCENTILES_NOTE)
+    _note_skipped(file, number_in(summary, r"number of transactions skipped: (\d+)"))
     file.corrected = "rate limit schedule lag" in summary
     duration = transaction_count / float(rates[-1])
     users = number_in(summary, r"number of clients: (\d+)") or math.nan
@@ -104,8 +105,12 @@ def _read_transactions(file: File) -> Iterator[Rows]:
         file.note(
             f"the log is sampled: judging by the transaction numbers, each line counts {sampling_weight:.3g} times"
         )
-    if skipped_count:
-        file.note(f"left out: {skipped_count:,} transactions that pgbench skipped because they were late")
+    _note_skipped(file, skipped_count)
+
+
+def _note_skipped(file: File, count: float) -> None:
+    if count:
+        file.note(f"left out: {count:,.0f} transactions that pgbench skipped because they were late")
 
 
 def _sampling_weight(clients: Floats, numbers: Floats) -> float:
@@ -125,9 +130,12 @@ def _read_intervals(file: File) -> Iterator[Rows]:
     if not len(gaps):
         raise InputError("it has a single interval, whose length is unknown: use a shorter --aggregate-interval")
     file.note(_NO_PERCENTILES_NOTE)
+    _note_skipped(file, sum(interval[10] for interval in intervals if len(interval) > 10))
     for start, count, latency_sum, latency_squares, fastest, slowest, *extra_fields in intervals:
-        if count:
-            failures = sum(extra_fields[-2:]) if len(extra_fields) == 9 else 0.0  # since version 15
+        failures = sum(extra_fields[-2:]) if len(extra_fields) == 9 else 0.0  # since version 15
+        if failures and not count:
+            yield Rows(0.0, np.inf, start, ok=False, count=failures, step=float(gaps.min()))
+        elif count:
             yield from report_rows(
                 {},
                 count + failures,

@@ -30,6 +30,9 @@ OLDER_REDIS_ROW = r'"[A-Z][A-Z_\d]+(?: [^"\n]*)?","\d+\.\d\d"\r?\n'
 _MEMTIER_SECTIONS = ("ALL STATS", "AGGREGATED AVERAGE", "BEST RUN RESULTS")
 """The first of these that a result has is read."""
 
+_YCSB_SUCCESSES = ("OK", "BATCHED_OK", "0")
+"""Older versions return numbers."""
+
 _STRESS_PERCENTILES = {
     0.5: "latency median",
     0.95: "latency 95th percentile",
@@ -52,6 +55,8 @@ def read_memtier(file: File) -> Iterator[Rows]:
         file.started = float(runtime.get("Start time", "nan")) * ms
         users = float(settings.get("clients", "nan")) * float(settings.get("threads", "nan"))
         duration = float(runtime.get("Total duration", 0)) * ms or _older_memtier_seconds(report, stats, users)
+        if errors := float(stats.get("Totals", {}).get("Connection Errors", 0)):
+            file.note(f"memtier_benchmark had {errors:,.0f} connection errors, which do not count as failed requests")
         for name, command in stats.items():
             if name in ("Runtime", "Totals", "Waits") or not isinstance(command, dict):
                 continue
@@ -170,15 +175,18 @@ def read_ycsb(file: File) -> Iterator[Rows]:
             if (match := re.fullmatch(r"([\d.]+)(?:th|st|nd|rd)?Percentile", name))
         }
         requests = stats["Operations"]
-        successes = stats.get("Return=OK", stats.get("Return=0", requests))  # older versions have numbers
+        returns = {name.removeprefix("Return="): count for name, count in stats.items() if name.startswith("Return=")}
+        successes = sum(returns.get(status, 0.0) for status in _YCSB_SUCCESSES) if returns else requests
+        operation, _, status = section.rpartition("-")  # a status can have a section of its own
+        has_failed = status == "FAILED" or f"Return={status}" in sections.get(operation, ())
         yield from report_rows(
             percentiles,
             requests,
-            failures=requests if section.endswith("-FAILED") else max(requests - successes, 0.0),
+            failures=requests if has_failed else max(requests - successes, 0.0),
             extremes=(seconds.get("Min", 0.0), seconds.get("Max", np.inf)),
             duration=duration * ms,
             mean=seconds.get("Average", 0.0),
-            label=section.removesuffix("-FAILED"),
+            label=operation if has_failed else section,
         )
 
 

@@ -52,6 +52,12 @@ SUCCESS_WORDS = ("true", "1", "ok", "yes", "t", "success", "passed", "wahr", "vr
 FAILURE_WORDS = ("false", "0", "ko", "no", "f", "failure", "failed", "falsch", "faux", "falso", "onwaar")
 """The words for failure, including "false" in the languages of spreadsheets."""
 
+GRPC_SERVER_ERRORS = (
+    *("2", "4", "12", "13", "14", "15"),
+    *("unknown", "deadlineexceeded", "unimplemented", "internal", "unavailable", "dataloss"),
+)
+"""The statuses that correspond to HTTP's 5xx, as numbers and as names."""
+
 _PANDAS_DURATION = re.compile(r"\d+ days \d\d:\d\d:\d\d(?:\.\d+)?")
 
 CLIENT_ERRORS_FAIL_NOTE = "responses with a 4xx status count as failures, as in a load test"
@@ -72,6 +78,8 @@ def read_csv(file: File, unit: float | str | None = None, **named: str | None) -
             raise UnknownFormat("a table needs a latency column")
         advice = "choose one with -o latency=COLUMN (latency= in Python)"
         raise _check.NeedsOption(f"no latency column found among {_check.quoted(list(table.names))}: {advice}")
+    if "ok" not in columns:
+        note_unread_outcomes(file, table)
     has_durations = "latency" in columns and any(map(_PANDAS_DURATION.fullmatch, table.examples(columns["latency"])))
     duration_columns = [columns["latency"]] if has_durations else []
     if has_durations:
@@ -116,6 +124,14 @@ def read_csv(file: File, unit: float | str | None = None, **named: str | None) -
             file.note(f"read {_check.quoted(columns['latency'])} as latencies in {unit_name or f'{latency_unit:g} s'}")
         yield rows
     file.notes += [f"left out: {row}" for row in table.left_out]
+
+
+def note_unread_outcomes(file: File, table: Table) -> None:
+    """Add a note if a table without a column of successes seems to record its failures in another."""
+    if name := next((name for name in table.names if re.search("error|fail|status|response.?code", name, re.I)), None):
+        file.note(
+            f"the column {_check.quoted(name)} is not read, so no request counts as failed: add a column 'success'"
+        )
 
 
 def table_of(file: File, expected_names: list[str]) -> Table:
@@ -244,6 +260,26 @@ def success_mask(column: Any, file: File | None = None, server: bool = False) ->
         ]
         + [False]
     )[codes]
+
+
+def is_served(labels: Mapping[str, str], server: bool = True) -> bool:
+    """Return whether a series of a histogram counts successes, by its HTTP or gRPC status, or else by its error.
+
+    Examples
+    --------
+    >>> is_served({"code": "5xx"}), is_served({"grpc_code": "NotFound"}), is_served({"error.type": "timeout"})
+    (False, True, False)
+    """
+    for name, value in labels.items():
+        if re.search(r"(?:^|[_.])(?:code|status|outcome|result)$", name):
+            word = value.lower().replace("_", "")
+            if "grpc" in name:
+                return word not in GRPC_SERVER_ERRORS if server else word in ("0", "ok")
+            if re.fullmatch(r"[1-5](?:\d\d|xx)", word):
+                return is_success(word.replace("x", "0"), server)
+            if word in ("error", "servererror", "statuscodeerror", "failure", "failed", "timeout"):
+                return False
+    return not (labels.get("error.type") or labels.get("error_type"))
 
 
 def is_success(outcome: str, server: bool = False) -> bool:

@@ -15,6 +15,7 @@ from .._base.lazy import pa, pc
 from .._tables import dates
 from ..errors import PARSER_ERRORS, InputError, malformed_as
 from ..units import ns
+from .consoles import GO_UNITS
 from .files import File
 from .rows import Rows, in_blocks
 from .summaries import report_rows
@@ -27,7 +28,6 @@ CSV_COLUMNS = (
 """The columns of ``--to csv``, which has no header row. The last three were added in later versions."""
 
 _DURATION = re.compile(r"([\d.]+)(ns|us|µs|ms|s|m|h)")
-_SECONDS_PER_UNIT = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 
 def read_vegeta(file: File) -> Iterator[Rows]:
@@ -117,4 +117,4 @@ def _parse_duration(text: str) -> float:
     parts = _DURATION.findall(text)
     if not parts:
         raise ValueError(text)
-    return sum(float(value) * _SECONDS_PER_UNIT[unit] for value, unit in parts)
+    return sum(float(value) * GO_UNITS[unit] for value, unit in parts)
