@@ -6,19 +6,20 @@ import random
 import numpy as np
 import pytest
 
+from scalemodel.cluster.placing import partitioned
 from scalemodel.placement import CassandraRing
 from scalemodel.plan import Model, Plan
 from scalemodel.topology import Topology
 
 
-def observed_log(brokers, partitions, topics=1, ingest=180e6, **reading):
+def observed_log(brokers, partitions, topics=1, ingest=180e6, system="kafka", replicas=3, **reading):
     """With two groups, the mean broker sends four times its share of the ingest."""
     return Plan.of(
-        system="kafka",
+        system=system,
         workload={"ingest": ingest, "object_bytes": "1 kB", "groups": 2},
         cluster={"nodes": brokers, "zones": 3, "machine": "m5.xlarge"},
-        placement={"partitions": partitions, "topics": topics},
-        observed={"rate": ingest / 1000, "nodes": brokers, "machine": "m5.xlarge"}
+        placement={"partitions": partitions, "replicas": replicas} | ({"topics": topics} if system == "kafka" else {}),
+        observed={"rate": ingest / 1000, "nodes": brokers, "replicas": replicas, "machine": "m5.xlarge"}
         | (reading or {"network": 4 * ingest / brokers}),
     )
 
@@ -49,6 +50,39 @@ def test_added_brokers_give_between_a_perfect_rebalance_and_no_change(seed):
                     lost,
                     resource,
                 )
+
+
+@pytest.mark.parametrize("system", ["kafka", "redpanda"])
+def test_a_thirteenth_broker_leaves_three_leaders_on_the_busiest(system):
+    plan = observed_log(12, 36, system=system)
+    assert use(plan.replace(nodes=13)) == pytest.approx(use(plan), rel=0.001)
+
+
+def test_unequal_zones_that_were_observed_may_have_been_even():
+    plan = observed_log(4, 72)
+    assert use(plan.replace(nodes=6)) == pytest.approx(use(plan) * 4 / 6, rel=0.01)
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=8)
+@pytest.mark.parametrize("seed", range(40))
+def test_one_more_broker_is_never_busier(seed):
+    rng = random.Random(seed)
+    brokers = rng.randint(3, 13)
+    keys = rng.choice([6, 12, 25, 36, 50, 72, 200]), rng.choice([1, 5]), 60e6
+    plan = observed_log(brokers, *keys, replicas=rng.choice([2, 3]), cpu=0.4, network=240e6 / brokers)
+    plans = [plan.replace(nodes=brokers + added) for added in range(5)]
+    for resource in ("network out", "CPU"):
+        for lost in (None, "node", "zone"):
+            uses = np.array([use(larger, lost, resource) for larger in plans])
+            assert (uses[1:] <= 1.001 * uses[:-1]).all(), (resource, lost, uses)
+
+
+@pytest.mark.parametrize("zones", [(5, 4, 4), (3, 2, 2), (7, 6), (4, 4, 3, 3)])
+def test_whole_partitions_have_even_leaders_in_unequal_zones(zones):
+    for partitions in range(1, 80):
+        leaders = partitioned((zones,), (3,), partitions)[0].members[:, 0]
+        assert np.bincount(leaders).max() == math.ceil(partitions / sum(zones)), partitions
 
 
 @pytest.mark.parametrize(("brokers", "fewer"), [(18, 12), (9, 6), (12, 9)])

@@ -14,7 +14,7 @@ from .._base.array_cache import array_cache
 from .._base.arrays import Ints
 from ..errors import InputError
 from ..streams import stream
-from .placing import MAX_RANGES
+from .placing import MAX_RANGES, partitioned
 from .tables import Shards
 
 MAX_LAYOUTS = 101
@@ -62,15 +62,45 @@ def striped(
 
 
 @array_cache(maxsize=256)
-def with_random_followers(shards: Shards, zones: tuple[int, ...], copies: int, *, has_small_topics: bool) -> Shards:
+def reassigned(
+    zones: tuple[tuple[int, ...], ...],
+    replicas: tuple[int, ...],
+    partition_count: int,
+    topic_count: int,
+    observed_brokers: int | None,
+) -> Shards:
+    """Place partitions with even leaders on the brokers of each region, which are numbered zone by zone.
+
+    Brokers that were added since an observation stay empty until every rack has as many. A larger rack would
+    otherwise hand more leaders to the smaller ones when it fails.
+    """
+    used = [list(sizes) for sizes in zones]
+    for sizes, copies in zip(used, replicas, strict=True):
+        while (
+            max(sizes) > min(sizes) > 0 and sum(sizes) > copies and sum(map(sum, used)) > (observed_brokers or math.inf)
+        ):
+            sizes[max(range(len(sizes)), key=lambda rack: (sizes[rack], rack))] -= 1
+    used_zones = tuple(map(tuple, used))
+    has_small_topics = partition_count <= topic_count * (observed_brokers or 0)
+    shards, zone = partitioned(used_zones, replicas, partition_count)
+    if replicas[0] > 1:
+        shards = _with_random_followers(
+            shards, zone[: sum(used_zones[0])], replicas[0], has_small_topics=has_small_topics
+        )
+    rack = zone + np.repeat(np.cumsum([0, *map(len, zones[:-1])]), list(map(sum, used_zones)))
+    unused_brokers = np.concatenate(zones) - np.concatenate(used_zones)
+    broker = rack.argsort(kind="stable").argsort(kind="stable") + (unused_brokers.cumsum() - unused_brokers)[rack]
+    return Shards(broker[shards.members], shards.share)
+
+
+def _with_random_followers(shards: Shards, zone: Ints, copies: int, *, has_small_topics: bool) -> Shards:
     """Exchange the followers of partitions whose replicas are in the same zones, so that no brokers form fixed groups.
 
-    That changes only the failure of a single broker, which is the median one of several layouts. `zones` has the zone
+    That changes only the failure of a single broker, which is the median one of several layouts. `zone` has the zone
     of each broker of the leading region, which holds at least two `copies`. The followers of small topics are first
     put in the order of the racks, as Kafka's controller puts them.
     """
     members = shards.members[:, :copies]
-    zone = np.array(zones)
     if has_small_topics:
         racks_after_leader = (zone[members[:, 1:]] - zone[members[:, :1]] - 1) % (zone.max() + 1)
         followers = np.take_along_axis(members[:, 1:], racks_after_leader.argsort(axis=1, kind="stable"), axis=1)

@@ -9,7 +9,7 @@ from .._base.array_cache import array_cache
 from .._base.arrays import Ints
 from ..cluster import Cluster, HotKey, Limit, Need, Nodes, Route, Shards, groups, overlapping, ranges
 from ..cluster.placing import MAX_RANGES, Spread, partitioned, unequal_groups
-from ..cluster.striped import striped, with_random_followers
+from ..cluster.striped import reassigned, striped
 from . import find_store
 from .listings import Listing
 from .placing import Placing
@@ -71,13 +71,12 @@ def cluster_tables(
     elif partitions and (partitions <= MAX_RANGES or placing.topics) and has_kafka_placement(placing):
         shards = striped(zones, replicas, partitions, placing.topics or 1)
     elif partitions and partitions <= MAX_RANGES and not (placing.hosted or placing.successors):
-        shards, zone_of = partitioned(
-            zones, replicas, partitions, staggered=bool(shards_per_search), apart=placing.apart
-        )
-        if placing.has_balanced_leaders and placing.apart and runs_kafka(placing) and replicas[0] > 1:
-            leading_zones = tuple(zone_of[: sum(zones[0])].tolist())
-            has_small_topics = partitions <= (placing.topics or 1) * (placing._observed_brokers or 0)
-            shards = with_random_followers(shards, leading_zones, replicas[0], has_small_topics=has_small_topics)
+        if placing.has_balanced_leaders and placing.apart and runs_kafka(placing):
+            shards = reassigned(zones, replicas, partitions, placing.topics or 1, placing._observed_brokers)
+        else:
+            shards, zone_of = partitioned(
+                zones, replicas, partitions, staggered=bool(shards_per_search), apart=placing.apart
+            )
     elif placing.shards and shards_per_search:
         shards, zone_of = _index_layout(zones, replicas, shards_per_search, apart=placing.apart)
     elif placing.shards:
