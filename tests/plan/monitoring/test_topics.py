@@ -28,4 +28,11 @@ def test_quiet_topics_are_idle_only_up_to_a_twentieth_of_the_bytes(quiet_topics,
 
 
 def test_small_topics_of_equal_traffic_are_all_busy():
-    assert topics_of([9] * 50) == pytest.approx((50, 500, 3, 0))
+    assert topics_of([9] * 50) == pytest.approx((50, 500, 3, 0, 1 / 500))
+
+
+@pytest.mark.parametrize(
+    ("rates", "partitions"), [([100] * 5, 50), ([106, 100, 100, 100, 100], 50), ([107, 100, 100, 100, 100], 42)]
+)
+def test_nearly_equal_topics_keep_their_partitions(rates, partitions):
+    assert topics_of(rates).equal_partitions(6) == partitions

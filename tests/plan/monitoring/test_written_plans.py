@@ -1,8 +1,12 @@
 """The plans that `init` writes from a survey of Cassandra or Kafka, and the alerts that follow from them."""
 
-import numpy as np
+import math
+import random
 
-from scalemodel.plan import Metrics, Plan, export, read_plan
+import numpy as np
+import pytest
+
+from scalemodel.plan import Metrics, Model, Plan, export, read_plan
 from scalemodel.plan.file.starters.starters import store_kind
 from scalemodel.plan.monitoring.survey import Log, Peak, Survey, TimeSeries
 from scalemodel.plan.monitoring.survey_plan import _PlanWriter
@@ -51,6 +55,40 @@ def test_the_bytes_sent_are_the_observed_network_only_if_they_exceed_the_bytes_r
 
     assert network(2.0) == 3e7
     assert network(0.0) is None
+
+
+def bytes_sent(folder, brokers, topics, led_share, sizes):
+    """Return the share of all bytes that the busiest broker sends at some sizes, in the plan of an observed log."""
+    zones = tuple(zip("abc", np.bincount(np.arange(brokers) % 3).tolist(), strict=True))
+    plan = written_plan(folder, "kafka", brokers, {"sent_bytes": 2e8 * led_share}, zones, Log(topics, 2.0, 2.0))
+    plan = plan.replace(**{"cluster.network": 1e9, "cluster.zones": 3, "cluster.nodes": brokers})
+    plans = [plan.replace(nodes=size) for size in (brokers, *sizes)]
+    today, *uses = (Model(plan.design, plan.workload).under(1e4).resources["network out"] for plan in plans)
+    return [led_share * use / today for use in uses]
+
+
+def test_a_dominant_topic_keeps_its_leaders_busy(tmp_path):
+    """One of 11 topics has 80% of the bytes in its six partitions."""
+    assert min(bytes_sent(tmp_path, 6, BusyTopics(11, 66, 3.0, 0, 0.8 / 6), 1 / 6, (12, 18))) >= 0.8 / 6
+    assert "stand for 66 unequal ones" in (tmp_path / "plan.toml").read_text(encoding="utf-8")
+
+
+def test_equal_topics_gain_from_more_brokers(tmp_path):
+    shares = bytes_sent(tmp_path, 6, BusyTopics(11, 66, 3.0, 0, 1 / 66), 1 / 6, (12, 18))
+    assert shares == pytest.approx([6 / 66, 4 / 66], rel=0.01)
+
+
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize("seed", range(12))
+def test_no_broker_is_less_busy_than_the_busiest_partition(tmp_path, seed):
+    generator = random.Random(seed)
+    brokers = generator.choice([3, 4, 6, 9])
+    partitions = [generator.choice([1, 3, 6, 12, 30]) for _ in range(generator.randint(2, 8))]
+    rates = [math.exp(generator.gauss(0, 1.5)) for _ in partitions]
+    busiest = max(rate / count for rate, count in zip(rates, partitions, strict=True)) / sum(rates)
+    topics = BusyTopics(len(partitions), sum(partitions), 3.0, 0, busiest)
+    shares = bytes_sent(tmp_path, brokers, topics, max(busiest, 1 / brokers), (brokers + 1, 2 * brokers, 60))
+    assert min(shares) >= 0.99 * busiest
 
 
 def test_the_network_alert_selects_brokers_by_the_plan_if_the_labels_are_those_of_clients():

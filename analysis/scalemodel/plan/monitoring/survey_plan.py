@@ -335,13 +335,15 @@ class _PlanWriter:
         if self._replicas_line:
             yield self._replicas_line
         if (busy := self.survey.log.busy) is not None:
-            idle_text = f"of the busy topics; {busy.idle_partitions:,} idle ones also count towards a broker's limit"
-            yield Line(
-                "partitions",
-                busy.partitions,
-                idle_text if busy.idle_partitions else "of all topics, without Kafka's own",
-            )
-            yield Line("topics", busy.topics, "assumed to be equally busy")
+            partitions = busy.equal_partitions(self.survey.peak.nodes)
+            meaning = "of all topics, without Kafka's own"
+            if partitions < busy.partitions:
+                total = busy.partitions + busy.idle_partitions
+                meaning = f"stand for {total:,} unequal ones; the busiest has {busy.busiest_share:.1%} of the bytes"
+            elif busy.idle_partitions:
+                meaning = f"of the busy topics; {busy.idle_partitions:,} idle ones also count towards a broker's limit"
+            yield Line("partitions", partitions, meaning)
+            yield Line("topics", math.ceil(busy.topics * partitions / busy.partitions), "assumed to be equally busy")
         if self.survey.max_data and not self.survey.evicts and self.kind.store.has_reserve:
             yield Line("max_fill", "100%", "maxmemory already excludes the reserve")
         copies = self.survey.nodes if self.kind.has_full_copies else self._measured_replicas or 1

@@ -1,5 +1,6 @@
 """The topics of a log that carry its traffic, read from Prometheus."""
 
+import math
 from typing import NamedTuple
 
 import numpy as np
@@ -15,14 +16,31 @@ MAX_IDLE_RATIO = 0.1
 MAX_IDLE_SHARE = 0.05
 """All idle topics together get at most this share of the bytes. This is an assumption."""
 
+MAX_EQUAL_RATIO = 1.05
+"""Partitions are equal if the busiest gets at most this ratio of their mean. This is an assumption."""
+
 
 class BusyTopics(NamedTuple):
-    """The busy topics with their partitions, the mean replicas of a produced byte, and the other partitions."""
+    """The busy topics with their partitions, the mean replicas of a produced byte, and the other partitions.
+
+    `busiest_share` is the share of all bytes that one partition of the busiest topic gets.
+    """
 
     topics: int
     partitions: int
     replicas: float
     idle_partitions: int
+    busiest_share: float = 0.0
+
+    def equal_partitions(self, brokers: int) -> int:
+        """Return the number of equal partitions that stand for the real ones: none is less busy than the busiest.
+
+        Each broker leads a whole number of them. Otherwise, a resize would remove a rounding that was never observed.
+        """
+        if self.partitions * self.busiest_share <= MAX_EQUAL_RATIO:
+            return self.partitions
+        count = math.floor(1 / self.busiest_share + 1e-9)
+        return count if count < brokers else count - count % brokers
 
 
 def busy_topics(
@@ -56,6 +74,7 @@ def busy_topics(
         partitions=int(counts[~is_idle].sum()),
         replicas=float(shares @ [replicas[topic] for topic in partitions]),
         idle_partitions=int(counts[is_idle].sum()),
+        busiest_share=float((shares / counts).max()),
     )
 
 
