@@ -34,6 +34,8 @@ class SampledValue(float):
         The samples, if they have times.
     fixed_share : float
         The share of a number of connections that does not follow the rate.
+    named_unit : float
+        The unit in the name of the Series, in base units, if the samples were converted from it.
     """
 
     source: str
@@ -41,6 +43,7 @@ class SampledValue(float):
     warning: str
     week: "SampledWeek | None"
     fixed_share = 0.0
+    named_unit = 1.0
 
     def __new__(
         cls, value: float, source: str = "", text: str = "", warning: str = "", week: "SampledWeek | None" = None

@@ -1,12 +1,14 @@
 """Warnings about the files behind a verdict: what may be missing from them, and a load that does not fit the plan."""
 
 import math
+import re
 from collections.abc import Callable, Sequence
 
-from ...._planner.checks import Check
+from ...._planner.checks import Check, Target
 from ...._planner.headroom import LoadLimit
-from ....display import format_count, format_share
+from ....display import format_count, format_share, format_time
 from ....units import days
+from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...file.tables.timeline import Timeline
 from ...values.text import listed
@@ -24,6 +26,7 @@ def file_warnings(
     limit: Callable[[], LoadLimit],
     highest_rates: Sequence[tuple[CalibratedComponent, float]],
     peak_share: float,
+    targets: Sequence[Target],
 ) -> list[str]:
     """Return the warnings about a plan's histories, and about observations that do not fit its peak.
 
@@ -40,6 +43,13 @@ def file_warnings(
         )
     for component, planned_rate in highest_rates:
         warnings += [value.warning for value in component.sampled.values() if value.warning]
+        warnings += [
+            f"Warning: {component.observed_table}.{key} was read as {format_time(value)}, by the unit in the name of "
+            f"its Series, but {format_time(value / value.named_unit)} suits the target too. Pass seconds, and rename "
+            f'the Series to "{key}".'
+            for key, value in component.sampled.items()
+            if _may_be_seconds(key, component, targets)
+        ]
         if (rate := _highest_observed_rate(component)) > MAX_OBSERVED_OVER_PLANNED * planned_rate:
             warnings.append(
                 f"Warning: the highest planned load{component.of_name} is {format_count(planned_rate)} requests/s, but "
@@ -70,6 +80,16 @@ def file_warnings(
     headroom = math.inf if missed else limit().factor
     load_warning = reading.implausible_load_warning(headroom if math.isfinite(headroom) else None, utilisation)
     return [*warnings, load_warning] if load_warning else warnings
+
+
+def _may_be_seconds(key: str, component: CalibratedComponent, targets: Sequence[Target]) -> bool:
+    """Return whether the unconverted samples of a latency are nearer to its tightest target, by ratio."""
+    value = component.sampled[key]
+    if key not in LATENCY_KEYS or value.named_unit >= 1 or component.calibration.of(key) is None:
+        return False
+    pattern = rf"({key.removesuffix('p99')})?p\d+"  # a system's targets have no side
+    limits = [target.limit for target in targets if target.limit and re.fullmatch(pattern, target.metric.name)]
+    return bool(limits) and value / value.named_unit / min(limits) < min(limits) / value
 
 
 def _highest_observed_rate(component: CalibratedComponent) -> float:
