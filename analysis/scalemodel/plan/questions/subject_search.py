@@ -15,7 +15,7 @@ from ..evaluation.evaluate import decide, evaluate
 from ..evaluation.observations import fix_with_context
 from ..evaluation.options import Options
 from ..evaluation.verdict import Verdict
-from ..file.inputs.editing import BaseDescription
+from ..file.inputs.editing import BaseDescription, has_value
 
 T = TypeVar("T")
 
@@ -93,7 +93,7 @@ def suggested_fix(
     The result is None if the suggestion changes nothing, or misses a target with any number of nodes.
     Without `add_nodes`, a plan that meets its targets today must do so with the suggestion and today's nodes.
     """
-    if all(_is_unchanged(key, plan.value(key), value) for key, value in suggestion.change.items()):
+    if all(_is_unchanged(plan, key, value) for key, value in suggestion.change.items()):
         return None
     if decision.holds and not add_nodes and not holds_with(plan, suggestion.change):
         return None
@@ -102,9 +102,9 @@ def suggested_fix(
     return fix if fix is not None and holds_with(plan, fix.change) else None
 
 
-def _is_unchanged(key: str, old_value: Any, value: Any) -> bool:
+def _is_unchanged(plan: BaseDescription, key: str, value: Any) -> bool:
     """Return whether a setting keeps its value. The order of the regions matters: the first has the leader."""
-    return bool(old_value == value) and (key != "cluster.regions" or list(old_value) == list(value))
+    return has_value(plan, key, value) and (key != "cluster.regions" or list(plan.value(key)) == list(value))
 
 
 def nodes_alone(decision: Decision[Any]) -> Fix[Any] | None:

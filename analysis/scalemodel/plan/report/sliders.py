@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping
-from functools import lru_cache
+from functools import lru_cache, partial
 from heapq import nlargest
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
@@ -18,7 +18,7 @@ from ..evaluation.figures import headroom_text
 from ..evaluation.verdict import Verdict
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.defaults import machines
-from ..file.inputs.editing import BaseDescription
+from ..file.inputs.editing import BaseDescription, number_of
 from ..forecasting.models import decimal_bytes
 from ..values.managed_machines import system_machines
 from ..values.text import per_year
@@ -157,7 +157,7 @@ def controls(plan: BaseDescription) -> Iterator[Control]:
 def _cluster_controls(plan: ClusterDescription) -> Iterator[Control]:
     design = plan.design
     workload = plan.workload
-    value_of = plan.value
+    value_of = partial(number_of, plan)
     placing = design.placing
     has_node_count = design.listing is None and not design.nodes_in and not placing.partition
     if has_node_count:

@@ -8,6 +8,7 @@ from ..cluster_model.design.calibration import Calibration
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.state.corrections import LATENCY_KEYS
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
+from ..file.descriptions.observed_design import observed_numbers
 from ..values.text import listed
 from .deletions import removed_checks
 from .observations import calibration_of
@@ -69,7 +70,8 @@ def _combined(before: Calibration, after: Calibration | None, deleted_keys: Sequ
     restored = tuple(correction for correction in before.corrections if correction.resource in deleted_keys)
     if after is None:
         return replace(before, corrections=restored)
-    if all(before.observation.get(key) == value for key, value in after.observation.items()):
+    old_values = observed_numbers(before.observation)
+    if all(old_values.get(key) == value for key, value in observed_numbers(after.observation).items()):
         return replace(before, corrections=(*restored, *filter(None, map(before.of, after.observation))))
 
     def source_of(*keys: str) -> Calibration:

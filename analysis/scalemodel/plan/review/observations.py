@@ -8,7 +8,7 @@ from ..._io.toml import context_lines
 from ...errors import InputError
 from ..cluster_model.design.calibration import Calibration
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
-from ..file.descriptions.observed_design import value_of
+from ..file.descriptions.observed_design import observed_numbers, value_of
 from ..file.descriptions.observed_drift import MAX_DRIFT, changed_design_values, drifts, missing_context
 from ..file.inputs.differences import flattened
 from ..file.inputs.editing import BaseDescription
@@ -59,25 +59,25 @@ def _place_of(component: CalibratedComponent, plan: BaseDescription) -> str:
 
 
 def _observation(calibration: Calibration) -> dict[str, Any]:
-    return {key: value for key, value in flattened(calibration.observation) if key not in VOLUME_KEYS}
+    return {key: value for key, value in observed_numbers(calibration.observation).items() if key not in VOLUME_KEYS}
 
 
 def _lost_context(before: Calibration, after: Calibration) -> dict[str, Any]:
     """Return the values of the observed design that have changed without a new measurement, as they were."""
-    old_values = dict(flattened(before.observation))
-    new_values = dict(flattened(after.observation))
+    old_values = observed_numbers(before.observation)
+    new_values = observed_numbers(after.observation)
+    as_written = dict(flattened(before.observation))
     measurements = [key for key in MEASUREMENTS if key in old_values and key in new_values]
     deciding_keys = ("rate", "cpu") if "cpu" in measurements else ("rate", *measurements)
     if not measurements or any(old_values.get(key) != new_values.get(key) for key in deciding_keys):
         return {}
-    context = {
-        key: value for key, value in old_values.items() if key not in MEASUREMENTS and value != new_values.get(key)
-    }
+    changed_keys = [key for key, value in old_values.items() if value != new_values.get(key)]
+    context = {key: as_written[key] for key in changed_keys if key not in MEASUREMENTS}
     if "hits" in measurements:  # a new TTL, or a size in the other unit
         added_keys = [key for key in new_values if key.startswith("cache.") and key not in old_values]
         context |= {key: value_of(before.design_tables, key) or NOT_SET for key in added_keys}
     elif "hits" in old_values and any(key.startswith("cache.") for key in context):
-        context["hits"] = old_values["hits"]  # the other measurements belong to the requests that missed this cache
+        context["hits"] = as_written["hits"]  # the other measurements belong to the requests that missed this cache
     if max(drifts(before, after).values(), default=0.0) <= MAX_DRIFT:  # otherwise `moved_corrections` objects
         context = missing_context(before, changed_design_values(before, after)) | context
     for key in VOLUME_KEYS:

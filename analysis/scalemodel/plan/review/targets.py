@@ -13,7 +13,7 @@ from ..cluster_model.model import ClusterModel
 from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.verdict import Verdict
 from ..file.inputs.differences import current_name
-from ..file.inputs.editing import BaseDescription
+from ..file.inputs.editing import BaseDescription, number_of
 from ..file.tables.timeline import MONTH
 from ..values.text import joined, listed, money
 
@@ -87,7 +87,9 @@ def _limits(plan: BaseDescription, evaluation: Verdict[Any]) -> dict[str, Target
         Metric("stale_after"): STALE_AFTER,
     }
     for metric, default in defaults.items():
-        stated_limit = plan._timeline.lead_time if metric.name == "lead_time" else plan.value(f"targets.{metric.name}")
+        stated_limit = (
+            plan._timeline.lead_time if metric.name == "lead_time" else number_of(plan, f"targets.{metric.name}")
+        )
         is_stated = isinstance(stated_limit, int | float)
         limits.setdefault(metric.name, Target(metric, stated_limit if is_stated else default, implicit=not is_stated))
     return {name: target for name, target in limits.items() if target.limit is not None}
@@ -187,7 +189,7 @@ def _removed_lasting_events(old: BaseDescription, new: BaseDescription) -> Itera
 
 def _is_over(event: str, old: BaseDescription, new: BaseDescription) -> bool:
     """Return whether an event of the old plan lies before the date of the new plan."""
-    when = old.value(f"events.{event}.in")
+    when = number_of(old, f"events.{event}.in")
     old_date = old._timeline.start
     new_date = new._timeline.start
     if isinstance(when, int | float) and old_date is not None:

@@ -37,9 +37,9 @@ from ..inputs.code_links import CodeLink, link_cluster, unlinked
 from ..inputs.code_wording import code_notes, drift_notes
 from ..inputs.data_size import counted_bytes, history_size_warning
 from ..inputs.defaults import Assumption, assumed_price, fill_in, with_replica_defaults
-from ..inputs.editing import KEYS_REPLACED_BY_DATA, AmbiguousKey, BaseDescription, edited, with_current_names
+from ..inputs.editing import KEYS_REPLACED_BY_DATA, AmbiguousKey, BaseDescription, edited, number_of, with_current_names
 from ..inputs.misread_values import misreading_notes
-from ..inputs.normalise import can_be_total, counts_rf_per_region, named
+from ..inputs.normalise import can_be_total, counts_rf_per_region, named, with_numbers
 from ..inputs.stated_load import StatedLoad, assumed_retention, load_notes, stated_load
 from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note, speed_of
 from ..tables.cluster_tables import PlanTables
@@ -121,11 +121,10 @@ class ClusterDescription(BaseDescription):
         tables, links = link_cluster(named(tables, PlanTables))
         if observed is not None and calibration is None:
             calibration = calibration_of(tables)
-        uncertain_inputs = dict(_uncertain_inputs(tables))
+        median_tables, uncertain_inputs = _at_medians(tables)
         for key, quantiles in uncertain_inputs.items():
             if key != "workload.growth":  # only a growth of 0 is an ordinary value
                 _check.positive(quantiles.p5, f"{key}: p5")
-        median_tables = edited(tables, {key: quantiles.p50 for key, quantiles in uncertain_inputs.items()})
         if calibration is not None:
             del median_tables["observed"]
             calibration = in_force(with_facts_of(median_tables, calibration), median_tables)
@@ -293,7 +292,7 @@ class ClusterDescription(BaseDescription):
             popularity.recording._fills_warning if isinstance(popularity := self.workload.popularity, Traced) else "",
         ]
         notes = [*as_notes(self._timeline.file_notes, "file"), *as_notes(warnings, "warning")]
-        notes += misreading_notes(design, self.value("placement.replicas"))
+        notes += misreading_notes(design, number_of(self, "placement.replicas"))
         notes += load_notes(self._load, design) if self._load else []
         notes += [assumed_retention("workload.retention", is_log=False)] if self.workload._accumulation else []
         notes.append(Note(self.medians, "assumed", "medians of the uncertain inputs"))
@@ -312,11 +311,10 @@ class ClusterDescription(BaseDescription):
 def calibration_of(tables: Mapping[str, Any]) -> Calibration:
     """Return the corrections that the table [observed] makes to a plan as it was read."""
     tables = named(tables, PlanTables)
-    medians = {key: quantiles.p50 for key, quantiles in _uncertain_inputs(tables)}
-    median_tables = edited(tables, medians)
+    median_tables, uncertain_inputs = _at_medians(tables)
     observed = median_tables.pop("observed")
     calibration = CALIBRATOR.calibration(median_tables, observed)
-    return replace(calibration, observation=tables["observed"], _uncertain_keys=tuple(medians))
+    return replace(calibration, observation=tables["observed"], _uncertain_keys=tuple(uncertain_inputs))
 
 
 def renewed(calibration: Calibration, tables: Mapping[str, Any]) -> Calibration:
@@ -363,6 +361,13 @@ def _states_popularity(tables: Mapping[str, Any]) -> bool:
 def _model_of(tables: Mapping[str, Any]) -> Model:
     plan = ClusterDescription.of(**tables)
     return Model(plan.design, plan.workload)
+
+
+def _at_medians(tables: Mapping[str, Any]) -> tuple[dict[str, Any], dict[str, Quantiles]]:
+    """Return the tables to compute with, in which each amount is one number, and the uncertain inputs by key."""
+    parsed_tables = with_numbers(tables, PlanTables)
+    uncertain_inputs = dict(_uncertain_inputs(parsed_tables))
+    return edited(parsed_tables, {key: quantiles.p50 for key, quantiles in uncertain_inputs.items()}), uncertain_inputs
 
 
 def _uncertain_inputs(tables: Mapping[str, Any], prefix: str = "") -> Iterator[tuple[str, Quantiles]]:

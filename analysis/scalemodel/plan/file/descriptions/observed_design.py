@@ -19,7 +19,7 @@ from ...values.names import canonical_key
 from ...values.text import listed
 from ..inputs.differences import flattened
 from ..inputs.editing import AmbiguousKey, edited, path_of
-from ..inputs.normalise import named, with_base_units
+from ..inputs.normalise import named, number_at, with_base_units, with_numbers
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import validate
 from ..tables.observed import MEASUREMENTS, NOT_SET, ObservedTable
@@ -97,6 +97,11 @@ def read_observation(
     if not observation.measurements and not percentages_of(fields):
         raise InputError(f"[observed] has no measurement: add one of {', '.join(MEASUREMENTS)}")
     return observation, context
+
+
+def observed_numbers(table: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the keys of an observation with their amounts as numbers, to compare it with another."""
+    return {key: number_at(PlanTables, ["observed", *key.split(".")], value) for key, value in flattened(table)}
 
 
 def percentages_of(table: Mapping[str, Any]) -> dict[str, str]:
@@ -228,7 +233,7 @@ def with_context(tables: Mapping[str, Any], context: Mapping[str, Any]) -> dict[
         parent = value_of(new_tables, ".".join(parents)) if parents else new_tables
         if isinstance(parent, dict):
             parent.pop(name, None)
-    return new_tables
+    return with_numbers(new_tables, PlanTables)
 
 
 def value_of(tables: Mapping[str, Any], key: str) -> Any:

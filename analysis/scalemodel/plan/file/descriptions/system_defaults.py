@@ -12,7 +12,7 @@ from ....stores.any_store import CONTENTION_KEY
 from ...values.names import store_name
 from ..inputs.defaults import fill_in
 from ..inputs.editing import edited
-from ..inputs.normalise import named
+from ..inputs.normalise import named, number_at
 from ..inputs.other_store import other_stores, without_foreign_keys
 from ..inputs.reading import read_tables
 from ..inputs.store_data import workload_keys
@@ -64,7 +64,7 @@ def store_tables(store: Mapping[str, Any], load: Mapping[str, float] = UNIT_LOAD
         advice = capacity_advice if generic_key == "workers" and "capacity" not in store else "remove one of them"
         raise InputError(f"{generic_key} cannot be combined with system: {advice}")
     store = _with_connection_limit(store)
-    nodes = store.get("nodes")
+    nodes = number_at(PlanTables, ["cluster", "nodes"], store.get("nodes"))
     zones = min(DEFAULT_ZONES, nodes) if isinstance(nodes, int) and nodes > 0 else DEFAULT_ZONES
     has_listing = store.get("from") and not isinstance(store["from"], Mapping)
     tables: dict[str, Any] = {

@@ -45,7 +45,7 @@ from ..inputs.code_links import CodeLink, link_cluster, link_components, unlinke
 from ..inputs.code_wording import code_notes, drift_notes
 from ..inputs.component_speeds import component_speeds
 from ..inputs.editing import AmbiguousKey, BaseDescription, edited, path_of
-from ..inputs.normalise import named
+from ..inputs.normalise import named, with_numbers
 from ..inputs.reading import read_tables
 from ..inputs.stated_hits import StatedHits, stated_hits
 from ..inputs.stated_speeds import StatedSpeed, overridden_cpu_note
@@ -162,7 +162,7 @@ class SystemDescription(BaseDescription):
                     f"services.{name} cannot have the key system: move the component to [stores] or [queues]"
                 )
         filled_tables = dict(tables) | ({"stores": generic_stores} if stores_with_rules else {})
-        filled_tables, pool_calibrations = calibrated_pools(filled_tables, earlier)
+        filled_tables, pool_calibrations = calibrated_pools(with_numbers(filled_tables, SystemTables), earlier)
         if isinstance(caches, Mapping):
             caches = filled_tables["caches"]
             defaults = {name: cache_defaults(name, cache) for name, cache in caches.items()}

@@ -138,7 +138,7 @@ def _is_single_server(tables: Mapping[str, Any], store: Store) -> bool:
     """Return whether a plan has one node, which cannot hold a replica. A provider keeps replicas for a single unit."""
     is_hosted = any(rule.key in ("placement.hosted", "placement.partition") for rule in store.rules)
     is_hosted |= _is_set(tables, "placement.hosted") or _is_set(tables, "placement.partition")
-    return not is_hosted and _is_set(tables, "cluster.nodes") and tables["cluster"]["nodes"] in (1, "1")
+    return not is_hosted and _is_set(tables, "cluster.nodes") and tables["cluster"]["nodes"] == 1
 
 
 def _one_group(tables: Mapping[str, Any], rules: Sequence[Rule], replicas: Any) -> int | dict[str, int]:
@@ -153,7 +153,7 @@ def _one_group(tables: Mapping[str, Any], rules: Sequence[Rule], replicas: Any) 
     regions = _stated(tables, "cluster.regions")
     if is_replica_set and isinstance(regions, dict) and all(isinstance(nodes, int) for nodes in regions.values()):
         return dict(regions) if sum(regions.values()) in counts else 0
-    return next((count for count in counts if str(count) == str(_stated(tables, "cluster.nodes"))), 0)
+    return next((count for count in counts if count == _stated(tables, "cluster.nodes")), 0)
 
 
 def with_replica_defaults(design: Design, defaults: Iterable[Assumption]) -> tuple[Design, list[Assumption]]:

@@ -10,7 +10,7 @@ from ...._io.files import read_toml
 from ...._io.toml import printable, toml
 from ...values.names import canonical_key
 from ..tables.latency import is_one_distribution
-from .editing import BaseDescription, path_of
+from .editing import BaseDescription, as_number, path_of
 from .normalise import QUANTILES, with_base_units
 from .reading import find_files, model_of
 
@@ -74,7 +74,7 @@ def inputs_of(plan: BaseDescription) -> dict[str, KeyValue]:
     }
     values_as_written |= overrides
     inputs = {
-        key: KeyValue(value, values_as_written.get(key, value))
+        key: KeyValue(as_number(plan, key, value), values_as_written.get(key, value))
         for key, value in flattened(plan._tables)
         if key.partition(".")[0] not in NON_INPUT_KEYS
     }

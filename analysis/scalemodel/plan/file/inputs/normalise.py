@@ -4,6 +4,7 @@ import datetime
 import os
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import lru_cache, reduce
 from types import NoneType, UnionType
 from typing import Annotated, Any, Literal, NamedTuple, Union, cast, get_args, get_origin
@@ -11,7 +12,7 @@ from typing import Annotated, Any, Literal, NamedTuple, Union, cast, get_args, g
 import numpy as np
 from pydantic import BaseModel
 
-from ....errors import InputError
+from ....errors import BAD_INPUT, InputError
 from ....replication import LEVELS
 from ....stores import find_store
 from ....stores.dynamodb import DYNAMODB, READ_LEVELS
@@ -19,9 +20,10 @@ from ...values import names
 from ...values.managed_machines import with_engine
 from ..tables.amounts import amount_of, parse_unavailability
 from ..tables.cluster import PlacementTable
+from ..tables.cluster_tables import PlanTables
 from ..tables.errors import misleading_key_message, place_of, unknown_key_message
 from ..tables.timeline import as_date, is_date
-from ..tables.values import Amount, StrictTable, key_of
+from ..tables.values import Amount, StrictTable, WholeNumber, key_of
 
 DEFAULT_SCHEME_OPTIONS: Mapping[str, Mapping[str, Any]] = {
     "table": {},
@@ -97,10 +99,39 @@ def with_base_units(tables: Mapping[str, Any], model: type[StrictTable]) -> dict
     return cast(dict[str, Any], _map_values(tables, (AllowedType(model, ()),), (), _in_base_units))
 
 
+def with_numbers(tables: Mapping[str, Any], model: type[StrictTable]) -> dict[str, Any]:
+    """Return the tables with a number in base units for each amount. An invalid value is left to validation."""
+    return cast(dict[str, Any], _map_values(tables, (AllowedType(model, ()),), (), _as_number))
+
+
+def number_at(model: type[StrictTable], path: Sequence[str], value: Any) -> Any:
+    """Return the value of one key as `with_numbers` does.
+
+    A store of a system and the context of an observation have the keys of a cluster, with or without their tables.
+
+    Examples
+    --------
+    >>> number_at(PlanTables, ["workload", "objects"], "20M"), number_at(PlanTables, ["observed", "ttl"], "1 h")
+    (20000000, 3600.0)
+    """
+    if allowed_types := _types_at(model, path):
+        return _map_values(value, allowed_types, tuple(path), _as_number)
+    if path[0] in ("stores", "observed") and (inner_path := path[2 if path[0] == "stores" else 1 :]):
+        for table in ("", "workload.", "cluster.", "placement.", "cache.", "clients.", "latency."):
+            cluster_path = names.canonical_key(table + ".".join(inner_path)).split(".")
+            if has_key(PlanTables, cluster_path[:2]) or inner_path[0] == "observed":
+                return number_at(PlanTables, cluster_path, value)
+    return _as_number(value, (), tuple(path))
+
+
 def has_key(model: type[StrictTable], path: Sequence[str]) -> bool:
     """Return whether the tables of a plan can have a key."""
+    return bool(_types_at(model, path))
+
+
+def _types_at(model: type[StrictTable], path: Sequence[str]) -> tuple[AllowedType, ...]:
     root_types: tuple[AllowedType, ...] = (AllowedType(model, ()),)
-    return bool(reduce(_types_of_key, path, root_types))
+    return reduce(_types_of_key, path, root_types)
 
 
 def check_scheme(placement: Mapping[str, Any], regions: int, tables: type[BaseModel], fields: type[BaseModel]) -> None:
@@ -311,12 +342,25 @@ def _in_base_units(value: Any, allowed_types: tuple[AllowedType, ...], path: tup
     return value if amount is None else amount.typed(value, ".".join(path))
 
 
+def _as_number(value: Any, allowed_types: tuple[AllowedType, ...], path: tuple[str, ...]) -> Any:
+    """Read text as a file does, and then as validation does. A count becomes an integer."""
+    amount = _annotated_amount(allowed_types)
+    with suppress(*BAD_INPUT):
+        if isinstance(value, str):
+            number = _in_base_units(value, allowed_types, path)
+            return number if amount is None else amount.read(number)
+        if isinstance(value, float) and isinstance(amount, WholeNumber):
+            return amount.read(value)
+    return value
+
+
 def _amount(allowed_types: tuple[AllowedType, ...], path: tuple[str, ...]) -> Amount | None:
     """Return the rule for reading the number at a key path."""
-    annotated_rule = next(
-        (rule for choice in allowed_types for rule in choice.metadata if isinstance(rule, Amount)), None
-    )
-    return amount_of(path) or annotated_rule
+    return amount_of(path) or _annotated_amount(allowed_types)
+
+
+def _annotated_amount(allowed_types: tuple[AllowedType, ...]) -> Amount | None:
+    return next((rule for choice in allowed_types for rule in choice.metadata if isinstance(rule, Amount)), None)
 
 
 @lru_cache(maxsize=128)

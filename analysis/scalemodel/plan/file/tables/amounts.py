@@ -7,6 +7,7 @@ above 1 is a percentage. A number with two plausible readings is rejected with b
 import math
 from collections.abc import Mapping
 from fnmatch import fnmatchcase
+from functools import lru_cache
 from typing import Any
 
 from ....errors import InputError
@@ -186,6 +187,7 @@ def argument(text: str, name: str) -> float:
     return quantity(amount.typed(text, name), amount.kind, name)
 
 
+@lru_cache(maxsize=1024)
 def amount_of(path: tuple[str, ...]) -> Amount | None:
     """Return the rule for reading the number at a key path, or None if the key's type decides.
 

@@ -148,7 +148,9 @@ class BytePrice(Amount):
     def _number(self, value: Any) -> float:
         match = _PRICE_PER_SIZE.fullmatch(value.strip()) if isinstance(value, str) else None
         size = factor(match["size"], "bytes") if match else None
-        return super()._number(value) if match is None or size is None else super()._number(match["money"]) / size
+        if match is None or size is None:
+            return super()._number(value)
+        return float(as_decimal(super()._number(match["money"])) / as_decimal(size))
 
     def typed(self, value: Any, name: str) -> Any:
         """Return the typed value. Reject a price that is too high to be per byte."""
@@ -158,7 +160,7 @@ class BytePrice(Amount):
             return value
         if number >= 1e-6:
             raise InputError(f'{name} is {as_decimal(number):f} without a unit: write "{as_decimal(number):f} / GB"')
-        return value
+        return number
 
 
 _PRICE_PER_SIZE = re.compile(r"(?P<money>.+?)\s*(?:/|\bper\b|\ba\b)\s*(?P<size>\w+?)(?:\s*[-/ ]\s*month)?")

@@ -5,12 +5,11 @@ from typing import Any
 
 from ...._base.lazy import pd
 from ...._base.progress import steps
-from ....errors import InputError
 from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...file.inputs.differences import current_name, value_text
+from ...file.inputs.editing import as_number
 from ...values.text import joined
 from .evaluated_option import EvaluatedOption
-from .varied_values import parsed_value
 
 LIFETIME_TYPES = {"months": "Int64", "runs_out": "datetime64[s]"}
 
@@ -65,7 +64,4 @@ def _cell(option: EvaluatedOption, key: str) -> Any:
         value = next((default.value for default in defaults if current_name(default.key) == key), None)
     if isinstance(value, Mapping | list | tuple):
         return value_text(value)
-    try:
-        return parsed_value(plan, key, value, is_typed=False)
-    except InputError:  # text that only Python accepts
-        return value
+    return as_number(plan, key, value)

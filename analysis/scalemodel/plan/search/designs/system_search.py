@@ -15,6 +15,7 @@ from ....errors import InputError
 from ....services.components import Part, System
 from ...evaluation.system_evaluation import SystemEvaluation
 from ...file.descriptions.system_description import SystemDescription, component_of, read_choices
+from ...file.inputs.editing import has_value
 from ...file.inputs.stated_speeds import scaled_keys
 from ...forecasting.outlook import at_horizon
 from ...system_model.changes import ComponentKey, key_change
@@ -139,7 +140,7 @@ class SystemSearch:
         return steps(self.combinations, "Sizing designs", shown=self.progress)
 
     def _combination(self, values: Mapping[str, Any]) -> Combination:
-        change = {key: value for key, value in values.items() if value != self.plan.value(key)}
+        change = {key: value for key, value in values.items() if not has_value(self.plan, key, value)}
         differences: Differences = {(key, repr(value)): component_of(self.plan, key) for key, value in change.items()}
         problem = ""
         for keys in (change, change | self._more_nodes(change)):

@@ -17,7 +17,7 @@ from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.descriptions.system_defaults import own_tables, store_tables
 from ...file.descriptions.system_description import SystemDescription
-from ...file.inputs.editing import BaseDescription
+from ...file.inputs.editing import BaseDescription, number_of
 from ...file.tables.latency import MAX_CONTENTION, latency_table_of
 from ...forecasting.outlook import at_horizon
 from ...system_model.measurements import AVAILABILITY, TIMES
@@ -94,19 +94,11 @@ def _certain_inputs(plan: ClusterDescription, swing: float) -> Iterator[VariedIn
     for default in plan.assumed:
         if default.key.startswith("risks.down") and "availability" in targets:
             yield from default_input(default.key, default.value, DOWNTIME_UNCERTAINTY, "share")
-    kinds: Mapping[str, Kind] = {
-        "read_fraction": "share",
-        "alpha": "count",
-        "object_bytes": "bytes",
-        "objects": "count",
-        "data": "bytes",
-        "retention": "seconds",
-    }
-    for name, kind in kinds.items():
+    for name in ("read_fraction", "alpha", "object_bytes", "objects", "data", "retention"):
         key = f"workload.{name}"
         if plan.value(key) is not None and key not in plan.uncertain:
             varied_input = input_around(
-                key, quantity(plan.value(key), kind, key), swing, maximum=1.0 if kind == "share" else math.inf
+                key, number_of(plan, key), swing, maximum=1.0 if name == "read_fraction" else math.inf
             )
             yield (
                 varied_input._replace(low=math.ceil(varied_input.low), high=math.ceil(varied_input.high))
@@ -178,7 +170,7 @@ class SystemVariations:
         calibration = plan._pool_calibrations.get(file_key(part, "").removesuffix("."))
         yield from observed_inputs(calibration, file_key(part, "observed"), swing)
         if plan.value(capacity_key) is not None:
-            yield from scaled_input(capacity_key, plan.value(capacity_key), 1 - swing, 1 + swing, "count")
+            yield from scaled_input(capacity_key, number_of(plan, capacity_key), 1 - swing, 1 + swing, "count")
         if plan.value(latency_key) is not None and (with_latency or part.capacity is None):
             yield from scaled_input(latency_key, plan.value(latency_key), 1 - swing, 1 + swing)
         if 0 < part.hits < 1 and not (calibration and calibration.of("hits")):
@@ -232,7 +224,7 @@ def node_inputs(plan: ClusterDescription, swing: float, *, with_latency: bool) -
             if key in defaults:
                 yield from default_input(key, defaults[key], CPU_UNCERTAINTY, kind)
             elif plan.value(key) is not None and key not in plan.uncertain:
-                yield from scaled_input(key, plan.value(key), 1 - swing, 1 + swing, kind)
+                yield from scaled_input(key, number_of(plan, key), 1 - swing, 1 + swing, kind)
     if with_latency:
         yield from _latency_inputs(plan, defaults, swing)
 
