@@ -76,6 +76,14 @@ def title(path):
     return nbformat.read(path, 4).cells[0].source.splitlines()[0]
 
 
+def test_the_cache_lesson_and_its_sentence_name_the_same_cheapest_size():
+    cells = code(ROOT / "notebooks" / "08_cache_sizing.ipynb")
+    (position,) = (index for index, cell in enumerate(cells) if "def plot_cost" in cell.source)
+    costs, sentence = (cell.outputs[-1].data["text/plain"] for cell in cells[position : position + 2])
+    rows = [line.replace(",", "").split() for line in costs.splitlines()[1:]]
+    assert f"{min(rows, key=lambda row: float(row[2]))[0]} GB" in sentence
+
+
 def test_the_main_subjects_are_in_titles():
     titles = " ".join(map(title, NOTEBOOKS)).lower()
     subjects = ("consistent hashing", "tail latency", "quorum latency", "availability")
