@@ -219,6 +219,19 @@ def test_the_words_decide_what_counts_in_every_table(tmp_path, words, counts):
         assert (curve.count, curve.requests, curve.misses[-1]) == counts
 
 
+def test_a_column_of_operations_without_known_words_is_ignored(tmp_path):
+    log = pd.DataFrame({"key": 7, "op": [[1], [2]], "cmd": [3, 4]})
+    log.to_parquet(tmp_path / "a.parquet")
+    assert Trace.read(tmp_path / "a.parquet").writes is Trace(log).writes is None
+
+
+def test_a_block_trace_counts_a_write_that_follows_its_read(tmp_path):
+    records = (struct.pack("<IIIHHQQ", 0, 512, 1, (0x28, 0x2A)[row % 2], 256, row // 2, row) for row in range(100))
+    (tmp_path / "a.vscsi").write_bytes(b"".join(records))
+    assert counts_of(tmp_path / "a.vscsi") == ("requests", 100, 50)
+    assert counts_of(tmp_path / "a.vscsi", count="reads") == ("reads", 50, 50)
+
+
 def test_the_reads_of_any_trace_can_be_counted(tmp_path):
     path = saved(tmp_path / "a.csv", "key,write\na,1\na,0\nb,0\n")
     assert counts_of(path) == ("requests", 3, 2)

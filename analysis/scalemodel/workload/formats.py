@@ -347,7 +347,7 @@ def _read_parquet(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
         operation_names = operation_columns(
             file.schema_arrow.names if file.metadata.num_rows else [],
             column_names,
-            lambda name: next(file.iter_batches(columns=[name]))[0].unique().to_pylist(),
+            lambda name: next(file.iter_batches(columns=[name]))[0].to_pylist(),
         )
         read_names = [*column_names.values(), *time_columns.inferred, *operation_names]
         for batch in file.iter_batches(BLOCK_RECORDS, columns=read_names):

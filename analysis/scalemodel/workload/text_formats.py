@@ -97,7 +97,7 @@ def detect_text_format(source: Source, column: str | None = None) -> str:
         return "txt"
     if logs.ACCESS_LINE_START.match(complete_lines[0]):
         return "access-log"
-    if any(map(logs.MONITOR_LINE_START.match, complete_lines[:2])):  # the first is "OK", or is cut off
+    if any(map(logs.MONITOR_LINE_START.match, complete_lines[:2])):  # the first may be "OK"
         return "redis-monitor"
     if re.match(r'\{\s*"', complete_lines[0]):
         raise InputError("it contains JSON lines; extract the keys first, for example with jq -r .key FILE > keys.txt")
@@ -319,7 +319,7 @@ def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
     if writes is not None and writes.dtype.kind != "b":
         writes = _parse_booleans(pa.array(writes.to_numpy(str)))
     part = Columns(keys=frame[key_column], sizes=sizes, times=times, writes=writes, ttls=ttls)
-    for name in operation_columns(frame.columns, {"key": key_column}, lambda name: frame[name].unique()):
+    for name in operation_columns(frame.columns, {"key": key_column}, lambda name: as_verbs(frame[name]).unique()):
         part = part.with_verbs(as_verbs(frame[name]))
     return part
 
@@ -345,7 +345,7 @@ def operation_columns(
     """Return the first column of operations whose examples have a known one. The list is empty if there is none."""
     unused_names = {plain(name): name for name in names if name not in column_by_role.values()}
     candidates = filter(None, map(unused_names.get, OPERATION_COLUMNS))
-    return [name for name in candidates if any(map(side_of, map(str, set(examples(name)))))][:1]
+    return [name for name in candidates if any(map(side_of, set(map(str, examples(name)))))][:1]
 
 
 def as_verbs(column: Any) -> Any:
