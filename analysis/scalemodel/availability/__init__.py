@@ -2,7 +2,7 @@
 
 - Requests: `unavailability` of quorums on a topology, with its causes; `partition_unavailability` adds link failures;
   `replica_counts` finds the fewest replicas for an SLO; `k_of_n_unavailability` and `spread_unavailability` evaluate
-  many designs at once.
+  many designs at once; `key_downtimes` of a placement, for a key, a page of keys and some key.
 - Data: `cluster_loss` ranks the causes of data loss; `durability` of replicas and codes, `simulate_durability` when
   disks wear out, `copyset_loss` when many nodes fail at once.
 - SLAs: `composed_unavailability` of a service that depends on others, `error_budget` and `miss_probability`.
@@ -48,6 +48,8 @@ if TYPE_CHECKING:
     from .k_of_n import spread_unavailability as spread_unavailability
     from .loss_causes import ClusterLoss as ClusterLoss
     from .loss_causes import cluster_loss as cluster_loss
+    from .many_keys import KeyDowntimes as KeyDowntimes
+    from .many_keys import key_downtimes as key_downtimes
     from .partitions import PartitionUnavailability as PartitionUnavailability
     from .partitions import partition_unavailability as partition_unavailability
     from .replicas_needed import ReplicaCounts as ReplicaCounts

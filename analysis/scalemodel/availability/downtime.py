@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from typing import Any
 
 import numpy as np
 
@@ -81,12 +82,17 @@ class SystemUnavailability(Unavailability):
         """
         return self._contribution_table(self._system.without_each_kind())
 
+    def _shares_by_kind(self) -> dict[str, float]:
+        """Return the `contributions` of reads or writes, whichever fail more often, without importing pandas."""
+        rows = self._contribution_rows(self._system.without_each_kind())
+        return {cause: write if self.write >= self.read else read for cause, read, write, *_ in rows}
+
     @cached_property
     def by_domain(self) -> "pd.DataFrame":
         """Like `contributions`, but for each individual domain and node. It shows what to fix first."""
         return self._contribution_table(self._system.without_each_part())
 
-    def _contribution_table(self, systems: Mapping[str, FailingSystem]) -> "pd.DataFrame":
+    def _contribution_rows(self, systems: Mapping[str, FailingSystem]) -> list[tuple[Any, ...]]:
         """Return the unavailability without each cause, and the share of it that would be avoided."""
         rows = []
         for cause, system in systems.items():
@@ -96,8 +102,11 @@ class SystemUnavailability(Unavailability):
             reads_and_writes = (read, self.read), (write, self.write)
             shares = [max(0.0, 1 - remainder / total) if total else 0.0 for remainder, total in reads_and_writes]
             rows.append((cause, *shares, read, write))
+        return rows
+
+    def _contribution_table(self, systems: Mapping[str, FailingSystem]) -> "pd.DataFrame":
         columns = ["cause", "read_share", "write_share", "read_unavailability_without", "write_unavailability_without"]
-        frame = pd.DataFrame(rows, columns=columns)
+        frame = pd.DataFrame(self._contribution_rows(systems), columns=columns)
         return frame.sort_values(["write_share", "read_share"], ascending=False, kind="stable", ignore_index=True)
 
 

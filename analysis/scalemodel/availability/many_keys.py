@@ -1,0 +1,217 @@
+"""The three downtimes of a placement: of a key, of a page that reads several keys, and of some key."""
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .._base.arrays import Bools, Floats, Ints
+from .._base.check import whole
+from ..errors import InputError
+from ..failures import Failures, as_failures
+from ..streams import stream
+from ..topology import Topology
+
+if TYPE_CHECKING:  # the placement package is slow to import, and a plan does not need it
+    from ..placement import Neighbours
+
+MAX_CELLS = 2**23
+"""The replicas of all sets times the states of the cluster in which they are looked at."""
+
+CELLS_PER_NODE = 16
+"""Drawing the state of a node takes about as long as looking at this many replicas."""
+
+SETS_PER_BLOCK = 2048
+"""The states of this many sets fit into the processor's cache."""
+
+MIN_DOMAIN_STATES = 64
+MIN_SAMPLES = 1024
+MAX_SAMPLES = 16_384
+
+
+class KeyDowntimes(NamedTuple):
+    """The shares of the time in which keys lack replicas.
+
+    Attributes
+    ----------
+    average_key, worst_key : float
+        Of one key: the mean over all keys, and the highest. They differ if keys are spread differently over zones.
+    page : float
+        Of a request that needs several keys, which are independent and equally likely.
+    some_key : float
+        Of at least one key.
+    relative_error : float
+        Zero if all are exact; otherwise the larger relative standard error of `page` and `some_key`.
+    """
+
+    average_key: float
+    worst_key: float
+    page: float
+    some_key: float
+    relative_error: float
+
+
+def key_downtimes(
+    keys: "Neighbours",
+    topology: Topology,
+    failures: Failures | float | Mapping[str, object] | None = None,
+    *,
+    needed: int | None = None,
+    page_reads: int = 20,
+    seed: int = 0,
+) -> KeyDowntimes:
+    """Return the unavailability of a key, of a page that reads several keys, and of some key.
+
+    A small cluster is evaluated in all its states. For a larger one, the figures of one key are summed over the
+    likeliest states of the zones and regions, and the other two come from a sample of outages.
+
+    Parameters
+    ----------
+    keys : Neighbours
+        The replica sets of a placement, from `scalemodel.placement.neighbours`.
+    topology : Topology
+        The locations of the nodes.
+    failures : Failures, float or mapping, optional
+        As for `unavailability`, but with one probability for all nodes, and without maintenance.
+    needed : int, optional
+        The replicas of a key that must be up. By default, a majority.
+    page_reads : int
+        The number of keys that a page needs.
+    seed : int
+
+    Examples
+    --------
+    >>> from scalemodel.placement import HashRing, Topology, neighbours
+    >>> cluster = Topology.grid(12, zones=3)
+    >>> keys = neighbours(HashRing(cluster, vnodes=256), 3, spread="zone")
+    >>> down = key_downtimes(keys, cluster, Failures(node=0.005, zone=0.0001))
+    >>> [round(8766 * share, 1) for share in (down.average_key, down.page, down.some_key)]  # hours per year
+    [0.7, 7.5, 10.3]
+
+    References
+    ----------
+    Karp and Luby, "Monte-Carlo algorithms for enumeration and reliability problems", FOCS 1983.
+    """
+    replicas = keys.sets.shape[1]
+    needed = replicas // 2 + 1 if needed is None else whole(needed, "needed", 1, replicas)
+    whole(page_reads, "page_reads", 1)
+    failures = as_failures(failures, topology)
+    if isinstance(failures.node, Mapping) or failures.maintenance:
+        raise InputError("failures must have one probability for all nodes, and no maintenance")
+    return set_downtimes(keys.sets, keys.shares, keys.nodes, topology, failures, needed, page_reads, seed)
+
+
+def set_downtimes(
+    sets: NDArray[np.integer],
+    shares: Floats,
+    names: Sequence[str],
+    topology: Topology,
+    failures: Failures,
+    needed: int,
+    page_reads: int,
+    seed: int = 0,
+) -> KeyDowntimes:
+    """Return `key_downtimes` for replica sets of indices into `names`, each with its share of the keys."""
+    order = np.argsort(shares, kind="stable")  # so that a systematic sample has sets of every size
+    sets = sets[order].astype(np.int64)
+    shares = shares[order] / shares.sum()
+    replicas = sets.shape[1]
+    fatal_count = replicas - needed + 1
+    (node_down, *_), common_down = failures.of_nodes(names)
+    domains = [(np.isin(names, list(members)), down) for *_, members, down in failures.of_domains(topology, names)]
+    domains.append((np.ones(len(names), bool), common_down))
+    max_states = max(MAX_CELLS // sets.size, MIN_DOMAIN_STATES)
+    down, weights = _likeliest_states(domains, max_states)
+    omitted = 1 - weights.sum() if len(weights) == max_states else 0.0
+    in_failed_domains = down.T.take(sets.T, axis=1).sum(axis=1, dtype=np.int16)
+    fatal_counts = _failure_counts(replicas, node_down) * (np.arange(replicas + 1) >= fatal_count)
+    set_loss = fatal_counts.sum(axis=1)[in_failed_domains]
+    key_loss = weights @ set_loss
+    average_key = float(key_loss @ shares)
+    worst_key = float(key_loss.max())
+    if len(sets) == 1 or not average_key:
+        return KeyDowntimes(average_key, worst_key, average_key, worst_key, omitted / (average_key or 1.0))
+
+    is_exact = len(weights) * 2 ** len(names) <= max_states
+    if is_exact:
+        nodes = [(node, node_down) for node in np.eye(len(names), dtype=bool)]
+        down, weights = _likeliest_states([*domains, *nodes], max_states)
+    else:
+        # Draw a set and a state in which it is lost. Half of the draws favour the states in which few sets are lost.
+        expected_sets = set_loss.sum(axis=1)
+        rarity = 1 / (1 + expected_sets)
+        state_loss = weights * expected_sets
+        emphasis = 1 / state_loss.sum() + rarity / (rarity @ state_loss)
+        cumulative = np.cumsum((weights * emphasis)[:, None] * set_loss)
+        count = min(max(MAX_CELLS // max(sets.size, CELLS_PER_NODE * len(names)), MIN_SAMPLES), MAX_SAMPLES)
+        generator = stream(seed)
+        positions = (np.arange(count) + generator.random(count)) / count * cumulative[-1]
+        state, row = np.divmod(np.searchsorted(cumulative, positions), len(sets))
+        down = _with_lost_sets(down[:, state], sets[row], fatal_counts, node_down, generator)
+        weights = 1 / emphasis[state]
+    packed = np.ascontiguousarray(np.packbits(down, axis=1))
+    blocks = (slice(start, start + SETS_PER_BLOCK) for start in range(0, len(sets), SETS_PER_BLOCK))
+    losses = [_lost_keys(packed, sets[block], shares[block], fatal_count) for block in blocks]
+    lost_share, lost_sets = np.sum(losses, axis=0)[:, : len(weights)]
+    if not is_exact:
+        weights /= lost_sets  # any of the lost sets could have led to a draw
+    key, *others = weights * np.array([lost_share, 1 - (1 - lost_share.clip(max=1)) ** page_reads, lost_sets > 0])
+    ratios = np.sum(others, axis=1) / key.sum()
+    # Neighbouring draws come from nearly the same stratum, so their differences show the variance.
+    errors = np.linalg.norm(np.diff(others / ratios[:, None] - key), axis=1) / key.sum() / 2**0.5
+    page, some_key = (average_key * ratios.clip(1)).tolist()
+    error = 0.0 if is_exact else float(errors.max()) + omitted / average_key
+    return KeyDowntimes(average_key, worst_key, page, max(some_key, worst_key), error)
+
+
+def _likeliest_states(events: Sequence[tuple[Bools, float]], limit: int) -> tuple[Bools, Floats]:
+    """Return the nodes that are down in each state, ``bool[nodes, states]``, and the probability of each state.
+
+    Each of the independent events is a mask of the nodes that it takes down, and a probability.
+    """
+    down = np.zeros((1, len(events[0][0])), bool)
+    probabilities = np.ones(1)
+    for nodes, probability in events:
+        probabilities = np.append(probabilities * (1 - probability), probabilities * probability)
+        likeliest = np.argsort(-probabilities, kind="stable")[: min(np.count_nonzero(probabilities), limit)]
+        down = np.vstack([down, down | nodes])[likeliest]
+        probabilities = probabilities[likeliest]
+    return down.T, probabilities
+
+
+def _failure_counts(replicas: int, node_down: float) -> Floats:
+    """Return the probability that j replicas of a set are down if i of them are in failed domains, at ``[i, j]``."""
+    table = np.eye(replicas + 1)
+    for rows in range(replicas, 0, -1):
+        table[:rows] = (1 - node_down) * table[:rows] + node_down * np.roll(table[:rows], 1, axis=1)
+    return table
+
+
+def _with_lost_sets(
+    down: Bools, sets: Ints, fatal_counts: Floats, node_down: float, generator: np.random.Generator
+) -> Bools:
+    """Add random node failures to each state of the domains, on the condition that its own set is lost."""
+    members = sets, np.arange(len(sets))[:, None]
+    cumulative = fatal_counts.cumsum(axis=1)[down[members].sum(axis=1)]
+    counts = (cumulative <= generator.random((len(sets), 1)) * cumulative[:, -1:]).sum(axis=1, keepdims=True)
+    ranks = (generator.random(sets.shape) - down[members]).argsort(axis=1).argsort(axis=1)
+    down = down | (generator.random(down.shape) < node_down)
+    down[members] = ranks < counts
+    return down
+
+
+def _lost_keys(packed: NDArray[np.uint8], sets: Ints, shares: Floats, fatal_count: int) -> list[Floats]:
+    """Return the share of the keys and the number of sets that are lost in each state. A byte holds eight states."""
+    at_least = np.zeros((fatal_count, len(sets), packed.shape[1]), np.uint8)  # 1, 2, ... replicas are down
+    for nodes in sets.T:
+        is_down = packed[nodes]
+        at_least[1:] |= at_least[:-1] & is_down
+        at_least[0] |= is_down
+    row, byte = np.divmod(np.flatnonzero(at_least[-1] > 0), packed.shape[1])
+    patterns = 256 * byte + at_least[-1, row, byte]
+    bits = np.unpackbits(np.arange(256, dtype=np.uint8)[:, None], axis=1)
+    return [
+        np.ravel(np.bincount(patterns, weights, 256 * packed.shape[1]).reshape(-1, 256) @ bits)
+        for weights in (shares[row], np.ones(len(row)))
+    ]
