@@ -113,10 +113,10 @@ def test_a_node_is_replaced_if_no_other_can_hold_its_replicas(nodes, zones, repl
 
 
 def test_table_placement_uses_the_replica_count_of_the_plan():
-    """Of two nodes with one copy of 1 TB, the other one gets half of it."""
+    """Of two nodes with one copy of 1 TB, each gives a sixth of it to a third node."""
     cluster = {"nodes": 2, "capacity": 10_000, "rebalance_bandwidth": 100e6}
     answer = a_store(cluster=cluster, placement={"scheme": "table", "replicas": 1}).moving_data()
-    assert answer.numbers["failure_seconds"] == pytest.approx(5e3, rel=0.01)
+    assert answer.growth.moved == pytest.approx(1e12 / 3, rel=0.01)
 
 
 @pytest.mark.slow
@@ -224,3 +224,14 @@ def test_the_network_limits_what_a_cassandra_node_receives():
 def test_scylladb_also_throttles_the_receiver():
     growth = a_ring("scylladb").growth
     assert growth.longest == pytest.approx(growth.moved / (0.25 * 2**20))
+
+
+@pytest.mark.parametrize("system", ["cassandra", "kafka", "mongodb", "elasticsearch"])
+def test_with_one_replica_the_data_of_a_failed_node_is_lost(system):
+    cluster = {"nodes": 6, "capacity": 9_000, "disk": "1 TB"}
+    workload = {"rate": 1_000, "data": "1 TB", "object_bytes": "1 kB"}
+    answer = Plan.of(system=system, workload=workload, cluster=cluster, placement={"replicas": 1}).moving_data()
+    assert answer.decision == "With one replica, the data of a failed node is lost, and nothing is rebuilt"
+    assert answer.failure_seconds is None
+    assert answer.fullest_disk_after_a_failure == answer.fullest_disk
+    assert "a node fails" not in answer.to_frame()["change"].tolist()

@@ -38,7 +38,7 @@ class MovingData(Result):
     _wording = WORDING
     _documented_names = ("bandwidth",)
     data_bytes = Figure[float | None]("The size of the data, if the plan states it.")
-    failure_seconds = Figure[float]("The time to copy the data of a failed node.")
+    failure_seconds = Figure[float | None]("The time to copy the data of a failed node. None if it had the only copy.")
     growth_seconds = Figure[float]("The time to copy data to new nodes.")
     fullest_disk = Figure[float | None]("The share of the fullest disk that is used.")
     fullest_disk_after_a_failure = Figure[float | None]("The same after a failed node's data has been copied.")
@@ -63,7 +63,7 @@ class MovingData(Result):
         return {
             "data_bytes": self.data if self.known else None,
             "bandwidth": self.bandwidth,
-            "failure_seconds": self.failure.longest,
+            "failure_seconds": None if self._analysis.loses_data else self.failure.longest,
             "growth_seconds": self.growth.longest,
             "fullest_disk": self.disk_now,
             "fullest_disk_after_a_failure": self.disk_after,

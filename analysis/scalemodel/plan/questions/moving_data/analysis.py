@@ -84,7 +84,13 @@ class CopyingAnalysis(SubjectAnalysis):
     @property
     def copying_by_event(self) -> dict[str, Copying]:
         """The copying after a failure and after growth."""
-        return {"a node fails": self.failure, f"a {'shard' if self.grows_by_shards else 'node'} joins": self.growth}
+        failure = {} if self.loses_data else {"a node fails": self.failure}
+        return failure | {f"a {'shard' if self.grows_by_shards else 'node'} joins": self.growth}
+
+    @property
+    def loses_data(self) -> bool:
+        """Whether a failed node had the only copy of its data, so that nothing can be rebuilt."""
+        return self.plan.design.replicas == 1
 
     # ---- the time to copy
 
@@ -101,6 +107,8 @@ class CopyingAnalysis(SubjectAnalysis):
     @cached_property
     def _failure_without_writes(self) -> Copying:
         """The copying after a node failure, if no writes arrive meanwhile."""
+        if self.loses_data:
+            return Copying(0.0, np.zeros(1))
         if self.throttles_only_senders:
             return self._streaming_from_survivors()
         if self.disks is None or self.advises_replacement:
@@ -250,7 +258,7 @@ class CopyingAnalysis(SubjectAnalysis):
     @cached_property
     def disks(self) -> DiskUse | None:
         """The disk usage before and after each node failure, or None if a failed node must be replaced."""
-        if self.needs_replacement:
+        if self.needs_replacement or self.loses_data:
             return None
         region = fullest_region(self.plan.design)
         mean_node_data = self.data * region.replicas / region.nodes

@@ -43,6 +43,8 @@ def _room_text(copying: CopyingAnalysis) -> str:
 
 def _text_without_usage(copying: CopyingAnalysis) -> str:
     """State how full the disks may be, or only the time of a rebuild where the other nodes take no data."""
+    if copying.loses_data:
+        return "With one replica, the data of a failed node is lost, and nothing is rebuilt"
     if copying.max_mean_disk_use is None:
         return f"Rebuilding a failed node takes {format_time(copying.failure.longest)}"
     return (
@@ -63,14 +65,16 @@ def _findings_with_ample_bandwidth(copying: CopyingAnalysis) -> tuple[str, ...]:
     faster = copying.with_ample_bandwidth
     seconds = max(faster.failure.longest, faster.growth.longest)
     time_text = f"At {_bandwidth_text(faster.bandwidth)}, it needs up to {format_time(seconds)}."
-    if copying.disks is None:
+    if copying.disks is None and not copying.loses_data:
         return (time_text,)
     room_text = f"{_room_text(copying)}."
-    return time_text, Essential(room_text) if copying.lacks_room else room_text
+    return time_text, Essential(room_text) if copying.lacks_room or copying.loses_data else room_text
 
 
 def _failure_text(copying: CopyingAnalysis) -> str:
     """State how long it takes to restore a failed node's replicas, or why the other nodes receive no data."""
+    if copying.loses_data:
+        return ""
     if copying.survivors_can_take_over:
         step = "The replacement" if copying.advises_replacement else "Re-replication after a permanent node failure"
         return f"{step} takes {format_time(copying.failure.longest)}."
@@ -102,6 +106,8 @@ def gist(copying: CopyingAnalysis) -> Gist:
     if copying.never_catches_up:
         bandwidth = copying.min_bandwidth
         return Gist("throttle", f"a broker must copy more than {_bandwidth_text(bandwidth)}", bandwidth)
+    if copying.loses_data:
+        return Gist(None, "")
     if (usage := copying.disk_after) is None:
         return Gist("rebuild", f"a rebuild takes {format_time(copying.failure.longest)}", copying.failure.longest)
     return Gist(copying.lacks_room, f"the fullest node would reach {format_share(usage)}", usage)
