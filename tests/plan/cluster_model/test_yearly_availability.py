@@ -39,9 +39,13 @@ def test_failovers_miss_five_nines():
     evaluation = postgresql().evaluate()
     assert not evaluation.holds
     assert 1 - judged(evaluation) == pytest.approx(24 * 26 / YEAR + REPLICA**3, rel=1e-4)
-    assert says(evaluation.finding, snapshot("Failovers take {} min per year"), "10.4")
+    assert says(evaluation.finding, snapshot("cause of downtime is failovers ({}%), with 24 per year of 26 s"), "99.3")
     assert any("risks.failovers_per_year" in note for note in evaluation.to_know)
-    assert [name for name, _ in evaluation.explain("availability").steps] == ["replicas that are down", "failovers"]
+    assert [name for name, _ in evaluation.explain("availability").steps] == [
+        "node failures",
+        "zone failures",
+        "failovers",
+    ]
 
 
 def test_the_default_is_named_only_if_it_decides():

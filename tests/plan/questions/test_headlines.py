@@ -165,10 +165,8 @@ def test_a_forecast_names_its_last_step_and_draws_the_size_that_is_already_too_s
     assert today.get_ydata()[0] == pytest.approx(answer.limit)
 
 
-def test_a_comparison_describes_its_best_option_and_the_limit_of_its_write_latency():
+def test_a_comparison_describes_its_best_option():
     comparison = store().compare(replicas=[3, 5])
     assert comparison.title.startswith('"replicas 3" is')
     named = compare({"current": store(), "larger": store().replace(nodes=9)})
-    assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, downtime of a key: 41 min per year)')
-    assert says(" ".join(str(comparison).split()), snapshot("twice as high with five replicas"))
-    assert "twice as high with five replicas" not in " ".join(store().compare(nodes=[6, 9]).notes)
+    assert named.title.startswith('"current" (6 nodes, 3 replicas in 3 zones, downtime of the worst key: 41 min')

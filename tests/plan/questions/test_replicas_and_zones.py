@@ -61,7 +61,7 @@ def test_the_advice_meets_the_target():
 @pytest.mark.slow
 def test_an_unreachable_target_is_reported():
     answer = plan(targets={"availability": "99.9999999 %"}).replicas_and_zones()
-    assert starts_with(answer.decision, snapshot("Reduce the failure rates"))
+    assert starts_with(answer.decision, snapshot("Replace failed nodes faster"))
     assert answer.numbers["replicas"] is None
 
 
@@ -144,9 +144,8 @@ def test_a_region_with_lower_availability_is_reported():
         targets={"availability": "99.9 %"},
     ).evaluate()
     assert not answer.holds
-    assert says(
-        answer.finding, snapshot("is {} (target: {}). Availability is lowest for clients in b."), "98.98%", "99.9%"
-    )
+    assert says(answer.finding, snapshot("is {} (target: {})."), "98.98%", "99.9%")
+    assert says(answer.finding, snapshot("Availability is lowest for clients in b."))
 
 
 def test_the_former_name_of_the_target_column_works_but_is_not_displayed():

@@ -125,7 +125,7 @@ class Evaluation(Verdict[ClusterModel]):
     @cached_property
     def words(self) -> ClusterWording:
         """The clauses about the cluster."""
-        return ClusterWording(self.planned)
+        return ClusterWording(self.planned, self._rebuild)
 
     @cached_property
     def _decision(self) -> ClusterDecision:

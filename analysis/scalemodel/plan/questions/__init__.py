@@ -73,7 +73,9 @@ QUESTIONS = {
             {"object_bytes": Amount("bytes", plain=(8, math.inf), units=("kB", "B"))},
         ),
         Question("cold-cache", "Can the nodes handle a cold cache?", "09_when_the_cache_fails", {"lost": SHARE}),
-        Question("replicas-and-zones", "How many replicas and zones are needed?", "10_how_many_nines"),
+        Question(
+            "replicas-and-zones", "How many replicas and zones are needed?", "10_how_many_nines", {"page_reads": COUNT}
+        ),
         Question(
             "failover",
             "How long does a failover take?",

@@ -8,12 +8,24 @@ import numpy as np
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
+from ...._base.mapping import without_none
 from ....cluster import ClusterLatency
 from ....display import Shown, axes, html_table, plot_text
 from ....errors import InputError
-from ..state.state import Model, State
+from ...values.text import joined
+from ..state.key_availability import avoidable_downtimes, with_levels_down
+from ..state.state import Model, State, timeout_share
 from .situations import ClusterSituation
 from .targets import MEASURES, Targets
+
+CAUSE_LABELS = {
+    "common cause": "common-cause failures",
+    "nodes": "node failures",
+    "zones": "zone failures",
+    "regions": "region failures",
+    "other shards": "refusals while another shard is down",
+}
+"""The causes of downtime in words, where they differ from their names."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -31,6 +43,7 @@ class Explanation(Shown):
     situation: str
     steps: tuple[tuple[str, float], ...]
     _when: str = ""
+    _largest_cause: str = ""
 
     @property
     def title(self) -> str:
@@ -39,11 +52,9 @@ class Explanation(Shown):
         increases = [
             (after - before, cause) for (_, before), (cause, after) in zip(self.steps, self.steps[1:], strict=False)
         ]
-        largest_cause = ""
-        if increases and max(increases)[0] > self.steps[0][1]:
-            cause = max(increases)[1]
-            largest_cause = f" (largest contribution: {cause})"
-        return f"The {measure.words} is {measure.text(self.steps[-1][1])} {self._when}{largest_cause}"
+        cause = max(increases)[1] if increases and max(increases)[0] > self.steps[0][1] else self._largest_cause
+        value = measure.text(self.steps[-1][1])
+        return joined(f"The {measure.words} is {value}", self._when, cause and f"(largest contribution: {cause})")
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each cause: the number with it, and how much it adds; in base units."""
@@ -80,18 +91,22 @@ def explain(states: Mapping[ClusterSituation, State], target_name: str, situatio
     _check.known(situation, situation_by_name, f"situation {_check.quoted(situation)}")
     state = states[situation_by_name[situation]]
     measure = MEASURES[target_name]
+    cause = ""
     if measure.percentile is not None:
         steps = _latency(state, *measure.percentile)
     elif target_name == "utilisation":
         steps = _utilisation(state)
     elif target_name == "availability":
         steps = _availability(state)
+        cause = largest_cause(state.model)[0] if steps and not state.lost else ""
     else:
         value = measure.of(state, Targets())
         steps = [] if value is None else [(measure.words, value)]
     if not steps:
         raise InputError(f"cannot explain {target_name}: set {measure.needs}")
-    return Explanation(target_name, situation, tuple(steps), situation_by_name[situation].when)
+    return Explanation(
+        target_name, situation, tuple(steps), situation_by_name[situation].when, CAUSE_LABELS.get(cause, cause)
+    )
 
 
 def _latency(state: State, side: str, share: float) -> list[tuple[str, float]]:
@@ -142,13 +157,27 @@ def _other_influences(state: State) -> str:
     return f" (with {' and '.join(influences)})" if influences else ""
 
 
+def largest_cause(model: Model) -> tuple[str, float]:
+    """Return the cause without which the worst key would gain the most, and that gain as a share of its downtime."""
+    causes = avoidable_downtimes(model.design, model.workload.read_fraction, can_leave=model.clients_can_leave())
+    causes["timeouts"] = timeout_share(model)
+    cause = max(causes, key=causes.__getitem__)
+    return (cause, causes[cause] / (model.yearly_unavailability or 1.0)) if causes[cause] else ("", 0.0)
+
+
 def _availability(state: State) -> list[tuple[str, float]]:
     design = state.model.design
-    if state.uptime is None:
+    failures = design.risks.failures
+    if failures is None:
         return []
     without_timeouts = replace(design, clients=None)
-    instant_failovers = replace(without_timeouts, risks=replace(design.risks, failovers_per_year=0))
-    designs = {"replicas that are down": instant_failovers, "failovers": without_timeouts, "timeouts": design}
+    designs = {}
+    levels: dict[str, object] = {}
+    for level, down in {"node": None, **failures.levels}.items():
+        levels |= without_none({level: down})
+        risks = replace(design.risks, failures=with_levels_down(failures, levels), failovers_per_year=0)
+        designs[f"{level} failures"] = replace(without_timeouts, risks=risks)
+    designs |= {"failovers": without_timeouts, "timeouts": design}
     steps: list[tuple[str, float]] = []
     for cause, step_design in designs.items():
         uptime = Model(step_design, state.model.workload).under(state.rate, state.lost).uptime or 0.0

@@ -137,7 +137,7 @@ class ObservedDesign:
         The CPU times that an observed CPU corrects. They apply to every machine, so a vCPU counts as a vCPU.
     _searched_shards : float, optional
         The shards that each search queried.
-    _mean_write : tuple of float, optional
+    mean_write : tuple of float, optional
         The replicas of the mean write, and its relative CPU time.
     """
 
@@ -154,7 +154,7 @@ class ObservedDesign:
     data: float | None = None
     cpu_cost: CpuCost | None = field(default=None, repr=False)
     _searched_shards: float | None = field(default=None, repr=False)
-    _mean_write: tuple[float, float] | None = field(default=None, repr=False, compare=False)
+    mean_write: tuple[float, float] | None = field(default=None, repr=False, compare=False)
 
     @property
     def overloaded(self) -> tuple[tuple[str, float], ...]:

@@ -14,7 +14,7 @@ import numpy as np
 
 from ...._base.array_cache import array_cache
 from ...._base.arrays import Floats, Ints
-from ....cluster import Cluster
+from ....cluster import Cluster, Shards
 from ....cluster.placing import SINGLE_RACK_EXCESS, with_close_neighbours
 from ....cluster.shares import (
     fitted_shares,
@@ -255,6 +255,16 @@ def _shares_of_other_replicas(placing: Placing, nodes: int, racks: int, replicas
     tokens = int(placing.options.get("num_tokens", 16))
     rack_size = math.ceil(min(nodes, max(MAX_RING_TOKENS // tokens, 2 * replicas)) / racks)
     return _listed_shares(_allocated_ring(tokens, rack_size, racks), (replicas,), apart=True)
+
+
+def irregular_ring(placing: Placing, zone_sizes: tuple[int, ...], replicas: int) -> Shards | None:
+    """Return the allocator's own ranges for a small region with few tokens, or with other replicas than it expects."""
+    tokens = int(placing.options.get("num_tokens", 16))
+    is_irregular = _is_allocated(placing) and (tokens < MIN_REGULAR_TOKENS or replicas != ALLOCATED_REPLICAS)
+    has_equal_racks = placing.apart and len(set(zone_sizes)) == 1 and len(zone_sizes) >= ALLOCATED_REPLICAS
+    if not (is_irregular and has_equal_racks and tokens * sum(zone_sizes) <= MAX_RING_TOKENS):
+        return None
+    return _allocated_ring(tokens, zone_sizes[0], len(zone_sizes)).shards([replicas])
 
 
 @lru_cache(maxsize=128)

@@ -91,6 +91,13 @@ def remedies(
     return sorted(candidates, key=lambda remedy: (rank_of(remedy.move.disruption), remedy.move.can_lose_writes))
 
 
+def layout_remedies(design: Design, workload: Workload, targets: Targets) -> Iterator[Remedy[Design]]:
+    """Yield the changes that can cure an outage with the same replicas and consistency, the least disruptive first."""
+    yield from (*_settings(design), *_coordinator(design, targets), *_spreading(design))
+    if can_gain_from_zones(design, workload, targets) and (zones := zones_needed(design, workload, targets)):
+        yield _zone_count(zones)
+
+
 def savings(design: Design, workload: Workload, targets: Targets) -> Iterator[Remedy[Design]]:
     """Yield the changes that may spare nodes or cost."""
     yield from smallest_hot_key_cache(design, workload)

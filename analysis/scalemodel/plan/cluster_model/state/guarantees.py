@@ -303,7 +303,9 @@ def _safer_writes(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:
     elif (one.min_write_copies, one.write_copies) > (other.min_write_copies, other.write_copies):
         copies = other.min_write_copies if one.min_write_copies > other.min_write_copies else other.write_copies
         failures = f"{copies} node failures"
-        yield Advantage(f"durability against {failures}", f"{failures} can lose acknowledged writes")
+        names_lag_as_drawback = one.min_durable_levels < other.min_durable_levels
+        condition = " (unless replicas lag)" if copies >= one.min_write_copies and not names_lag_as_drawback else ""
+        yield Advantage(f"durability against {failures}{condition}", f"{failures} can lose acknowledged writes")
 
 
 def survival_advantages(one: Guarantees, other: Guarantees) -> Iterator[Advantage]:

@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import compress
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -29,6 +29,8 @@ if TYPE_CHECKING:
     from ....availability import SystemUnavailability
     from ....quorum import Node
 
+T = TypeVar("T")
+
 MAX_EXACT_VOTERS = 15
 """With more voters, only the failure of a zone that holds half of them counts as losing the majority."""
 
@@ -46,12 +48,15 @@ class QuorumLoss(NamedTuple):
         The index of the clients' region.
     causes : SystemUnavailability, optional
         None if too few replicas are left for any request.
+    shard : int
+        The key's row in the even tables.
     """
 
     read: float
     write: float
     client: int
     causes: "SystemUnavailability | None"
+    shard: int
 
 
 def unavailable(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[float, float] | None:
@@ -62,7 +67,7 @@ def unavailable(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[
     """
     if design.risks.failures is None:
         return None
-    read, write = _without_failovers(design, lost, can_leave=can_leave)
+    read, write = without_failovers(design, lost, can_leave=can_leave)
     read_failovers, write_failovers = failover_unavailability(design)
     return _either(read, read_failovers), _either(write, write_failovers)
 
@@ -76,7 +81,7 @@ def yearly_unavailability(
     """
     if design.risks.failures is None:
         return None
-    read, write = _without_failovers(design, lost, can_leave=can_leave)
+    read, write = without_failovers(design, lost, can_leave=can_leave)
     read_failovers = failover_unavailability(design)[0]
     return max(_either(read, read_failovers), _either(write, counted_failovers(design, read_fraction)))
 
@@ -102,12 +107,13 @@ def has_manual_region_failover(design: Design) -> bool:
     return store_of(placing.system).managed and not (placing.hosted or placing.partition)
 
 
-def failover_unavailability(design: Design) -> tuple[float, float]:
+def failover_unavailability(design: Design, *, of_followers: bool = True) -> tuple[float, float]:
     """Return the share of a year in which reads, and writes, wait for a failover; 0 if its duration is unknown."""
     if not has_failovers(design) or not design.risks.failovers_per_year:
         return 0.0, 0.0
     leaderless_share = min(design.risks.failovers_per_year * (design.takeover or 0.0) / years, 1.0)
-    stalls_per_year = write_stalls_per_year(design.risks.failovers_per_year, replicas_that_stall_writes(design))
+    stalling_replicas = replicas_that_stall_writes(design) if of_followers else 1
+    stalls_per_year = write_stalls_per_year(design.risks.failovers_per_year, stalling_replicas)
     stalled_share = min(stalls_per_year * (design.takeover or 0.0) / years, 1.0)
     return leaderless_share if design.placing.reads_need_leader else 0.0, stalled_share
 
@@ -135,9 +141,28 @@ def worst_quorum_loss(design: Design, *, can_leave: bool) -> QuorumLoss:
     return max(quorum_losses, key=lambda loss: round(max(loss.read, loss.write), 15))
 
 
-def system_unavailability(design: Design, *, can_leave: bool) -> "SystemUnavailability | None":
-    """Return the worst key's lost quorums with their causes; None without failure rates, or if it has no quorum."""
-    return None if design.risks.failures is None else worst_quorum_loss(design, can_leave=can_leave).causes
+def worst_loss(design: Design, side: str, *, can_leave: bool) -> tuple[Design, QuorumLoss]:
+    """Return the table whose "read" or "write" lacks a quorum most often, with the key and the clients."""
+    losses_by_table = (
+        (table, loss) for _, table, _ in design.parts for loss in _quorum_losses(table, None, can_leave=can_leave)
+    )
+    return max(losses_by_table, key=lambda pair: round(getattr(pair[1], side), 15))
+
+
+def avoidable_downtimes(design: Design, read_fraction: float, *, can_leave: bool) -> dict[str, float]:
+    """Return the share of the time that the worst key would gain without each cause of downtime, the largest first."""
+    loss = worst_quorum_loss(design, can_leave=can_leave)
+    if loss.causes is None:
+        return {}
+    quorum_loss = max(loss.causes.read, loss.causes.write)
+    avoidable = {cause: share * quorum_loss for cause, share in loss.causes._shares_by_kind().items()}
+    if failovers := counted_failovers(design, read_fraction):
+        avoidable["failovers"] = failovers * (1 - quorum_loss)
+    if 0 < (refusals := coverage_refusals(design)) < 1:
+        # The cluster rejects a key while another shard is down. Count the time when the key is otherwise up.
+        total = yearly_unavailability(design, read_fraction, can_leave=can_leave) or 0.0
+        avoidable["other shards"] = refusals * (1 - total) / (1 - refusals)
+    return dict(sorted(avoidable.items(), key=lambda item: -round(item[1], 15)))
 
 
 def coverage_refusals(design: Design) -> float:
@@ -156,7 +181,7 @@ def _either(first: float, second: float) -> float:
     return first + (1 - first) * second
 
 
-def _without_failovers(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[float, float]:
+def without_failovers(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[float, float]:
     """Return the read and write unavailability if a leader were replaced at once."""
     quorum_losses = _all_quorum_losses(design, lost, can_leave=can_leave)
     refusals = _refusal_probability(even_tables(design), design.topology, design.risks.failures, design, lost)
@@ -230,15 +255,14 @@ def _quorum_loss(
     failures = design.risks.failures
     assert failures is not None
     table = cluster.nodes
-    names = _node_names(cluster, design.topology)
+    names, topology = placed_nodes(design)
     shard_members = cluster.shards.members[shard]
     live_members = shard_members[cluster.up[shard]]
     if extra_node_fails and len(live_members):
         is_needed = np.isin(table.region[live_members], _needed_regions(cluster, client))
         live_members = np.delete(live_members, is_needed.argmax())
     nodes = [Node(names[i], place=str(table.zone[i])) for i in live_members]
-    needs_home = cluster.leaders_keep_region or (len(design.regions) > 1 and has_manual_region_failover(design))
-    home = int(cluster.region[shard, 0]) if needs_home else None
+    home = _home(design, cluster, shard)
     sides = [
         list(_required_quorums(cluster, route, nodes, table.region[live_members], client, home))
         for route in (cluster.reads, cluster.writes)
@@ -261,9 +285,8 @@ def _quorum_loss(
         gate(None, [choose(count, members) for count, members in side]) for side in sides if _has_enough_nodes(side)
     ]
     if not quorums:
-        return QuorumLoss(read=1.0, write=1.0, client=client, causes=None)
+        return QuorumLoss(read=1.0, write=1.0, client=client, causes=None, shard=shard)
     can_read, can_write = map(_has_enough_nodes, sides)
-    topology = _with_levels(design.topology, failures)
     live_regions = [design.regions[i] for i in np.unique(table.region[live_members])] if design.regions else []
     read_failures, write_failures = (
         _with_region_failover(failures, live_regions) if can_leave and _is_local(design, route, client) else failures
@@ -278,7 +301,31 @@ def _quorum_loss(
         write=writes.write if can_write else 1.0,
         client=client,
         causes=reads if reads.read > writes.write else writes,
+        shard=shard,
     )
+
+
+def _home(design: Design, cluster: Cluster, shard: int) -> int | None:
+    """Return the region that the leader of a shard cannot leave, if there is one."""
+    needs_home = cluster.leaders_keep_region or (len(design.regions) > 1 and has_manual_region_failover(design))
+    return int(cluster.region[shard, 0]) if needs_home else None
+
+
+def member_quorums(design: Design, loss: QuorumLoss, side: str) -> list[tuple[int, list[int]]]:
+    """Return how many of which members of a shard a "read" or "write" needs. Of nested groups, the tightest counts."""
+    cluster = even_tables(design)
+    route = getattr(cluster, f"{side}s")
+    region = cluster.region[loss.shard]
+    home = _home(design, cluster, loss.shard)
+    quorums = list(_required_quorums(cluster, route, range(len(region)), region, loss.client, home))
+    is_nested = sum(len(members) for _, members in quorums) > len(region)
+    return [min(quorums, key=lambda quorum: len(quorum[1]) - quorum[0])] if is_nested else quorums
+
+
+def placed_nodes(design: Design) -> tuple[NDArray[np.object_], Topology]:
+    """Return the names of the nodes in the order of the tables, and their topology with each level that can fail."""
+    assert design.risks.failures is not None
+    return _node_names(even_tables(design), design.topology), _with_levels(design.topology, design.risks.failures)
 
 
 def _is_local(design: Design, route: Route, client: int) -> bool:
@@ -293,7 +340,11 @@ def _with_region_failover(failures: Failures, regions: Sequence[str]) -> Failure
     if down is None or len(regions) < 2:
         return failures
     all_down = math.prod(float(down[region] if isinstance(down, Mapping) else down) for region in regions)
-    levels: dict[str, Any] = {**failures.levels, "region": all_down}
+    return with_levels_down(failures, {**failures.levels, "region": all_down})
+
+
+def with_levels_down(failures: Failures, levels: Mapping[str, Any]) -> Failures:
+    """Return failures in which only some levels fail, besides the nodes."""
     return Failures(
         failures.node, beta=failures.beta, maintenance=failures.maintenance, shared=failures.shared, **levels
     )
@@ -358,8 +409,8 @@ def _worst_shard(cluster: Cluster) -> Ints:
 
 
 def _required_quorums(
-    cluster: Cluster, route: Route, nodes: "list[Node]", region: Ints, client: int, home: int | None
-) -> Iterator[tuple[int, "list[Node]"]]:
+    cluster: Cluster, route: Route, nodes: Sequence[T], region: Ints, client: int, home: int | None
+) -> Iterator[tuple[int, list[T]]]:
     """Yield how many of which nodes must be up for a request from a region. A leader cannot leave its `home`."""
     replicas = sum(cluster.voters) or cluster.shards.members.shape[1]
     needs_majority = cluster.majority == "members" and route.needs_leader

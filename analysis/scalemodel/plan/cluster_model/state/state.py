@@ -126,6 +126,11 @@ class Model(Footprint):
         return peak, peak / utilisation if utilisation else math.inf, seconds
 
 
+def timeout_share(model: Model) -> float:
+    """Return the share of the requests that time out at the mean load."""
+    return model._with_timeouts(0.0, model.workload.load.mean()) or 0.0
+
+
 @dataclass(frozen=True, eq=False)
 class State:
     """A design under a load.

@@ -1,51 +1,131 @@
 """What makes up the downtime of a cluster, and what its yearly availability leaves out."""
 
 from collections.abc import Iterator
+from functools import lru_cache
 
+from ...._base.mapping import without_none
 from ...._planner.checks import holds
+from ...._planner.fix import Rebuild
 from ....display import format_share, format_time
+from ....errors import InputError
 from ....units import years
 from ...values.note import Note, assumed
-from ...values.text import joined, listed
+from ...values.text import joined, listed, money, per_year
+from ..checks.explanation import CAUSE_LABELS, largest_cause
 from ..checks.measurements import MeasuredCluster
 from ..checks.targets import availability_text
 from ..design.clients import client_timeout
 from ..design.design import Design, even_tables
+from ..model import ClusterModel
+from ..state.costs import currency_of
 from ..state.key_availability import counted_failovers, has_failovers, needs_region_failover, sla_of, worst_quorum_loss
-from ..state.state import Model
+from ..state.state import Model, timeout_share
+from .bill_wording import with_caveats
 
 MIN_TIMEOUT_SHARE = 0.001
 """Share of the requests from which timeouts get a warning."""
 
-MIN_FAILOVER_SHARE = 0.1
-"""Share of the downtime from which failovers are named as a cause."""
+CURES = {
+    "common cause": "roll out changes one zone at a time",
+    "nodes": "replace failed nodes faster",
+    "zones": "spread the replicas over more zones (cluster.zones)",
+    "regions": "add regions (cluster.regions)",
+    "failovers": "make failovers shorter (placement.takeover) or rarer (risks.failovers_per_year)",
+    "other shards": "keep serving the remaining keys (placement.full_coverage = false)",
+}
+"""What reduces each cause of downtime."""
+
+TRIAL_ROUND_TRIP = "1 ms"
+"""The distance of a region that has no name yet. It is too short to cause timeouts."""
 
 
-def downtime_causes(model: Model, target: float) -> Iterator[str]:
-    """Say why a cluster misses its availability target."""
+def downtime_causes(cluster: ClusterModel, target: float, rebuild: Rebuild[ClusterModel] | None) -> Iterator[str]:
+    """Say why a cluster misses its availability target, and what more regions would give if that is the cause."""
+    model = cluster.model
     design = model.design
-    unavailability = model.yearly_unavailability
-    if unavailability is None:
+    if model.yearly_unavailability is None:
         return
-    failover_share = counted_failovers(design, model.workload.read_fraction)
-    timed_out = model._with_timeouts(0.0, model.workload.load.mean()) or 0.0
-    if timed_out > min(1 - target, unavailability / 2):
+    cause, _ = largest_cause(model)
+    timed_out = timeout_share(model)
+    if cause == "timeouts" or timed_out > 1 - target:
         yield f"At the mean load, {timeout_clause(design, timed_out)}."
-    elif design.nodes == 1 and _places_nodes(design):
+    if cause == "nodes" and design.nodes == 1 and _places_nodes(design):
         yield "No replica can take over from the only node."
-    elif cause := replica_setting_cause(design):
-        yield cause
-    elif failover_share >= MIN_FAILOVER_SHARE * unavailability and design.takeover:
-        failovers_per_year = failover_share * years / design.takeover  # also those of followers that stall writes
-        yield (
-            f"Failovers take {format_time(failover_share * years)} per year ({failovers_per_year:g} of "
-            f"{format_time(design.takeover)} each), and the target allows {format_time((1 - target) * years)} "
-            "of downtime."
-        )
-    elif needs_region_failover(design, model.workload.read_fraction, target) and not model.clients_can_leave():
+    elif cause == "nodes" and (setting := replica_setting_cause(design)):
+        yield setting
+    elif cause != "timeouts":
+        yield largest_cause_text(model)
+    if cause == "regions":
+        yield more_regions_text(cluster, rebuild)
+    if needs_region_failover(design, model.workload.read_fraction, target) and not model.clients_can_leave():
         yield "A failed region counts as downtime, because the other regions cannot carry its load."
     elif region := _worst_region(model):
         yield f"Availability is lowest for clients in {region}."
+
+
+def largest_cause_text(model: Model) -> str:
+    """Name the largest cause of downtime with its share. Empty if there is none."""
+    cause, share = largest_cause(model)
+    detail = ""
+    if cause == "failovers" and (takeover := model.design.takeover):
+        count = counted_failovers(model.design, model.workload.read_fraction) * years / takeover
+        detail = f", with {count:g} per year of {format_time(takeover)} each"
+    return (
+        cause and f"The largest cause of downtime is {CAUSE_LABELS.get(cause, cause)} ({format_share(share)}){detail}."
+    )
+
+
+def cure(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> str:
+    """Say in a clause what reduces the largest cause of downtime. Empty if the plan has no such choice."""
+    cause, _ = largest_cause(cluster.model)
+    if cause == "regions" and _in_more_regions(cluster, rebuild) is None:
+        return ""
+    return CURES.get(cause, "") if cause == "regions" or _places_nodes(cluster.design) else ""
+
+
+def more_regions_text(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> str:
+    """Say what the regions with which a store survives the loss of one would give and cost. Empty if none help."""
+    if (spread := _in_more_regions(cluster, rebuild)) is None:
+        return ""
+    design = spread.design
+    subject = "A second region" if len(design.regions) == 2 else "Three regions, which a majority needs,"
+    sizes = "" if design.placing.partition else f", with {design.nodes:,} nodes and {design.replicas} replicas in all"
+    cost = ""
+    if spread.cost is not None:
+        currency = currency_of(design)
+        cost = with_caveats(
+            f" for {per_year(spread.cost, currency)}", spread.bill, f"now {money(cluster.cost, currency)}"
+        )
+    availability = availability_text(
+        1 - (spread.model.yearly_unavailability or 0.0), target=cluster.limits.availability
+    )
+    return f"{subject} would give {availability}{cost}{sizes}."
+
+
+@lru_cache(maxsize=8)
+def _in_more_regions(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> ClusterModel | None:
+    """Return a cluster with a copy in a second region, or spread over three if it needs a majority of all replicas.
+
+    Return None if the plan cannot have these regions, or if they leave the failure of a region the largest cause.
+    """
+    design = cluster.design
+    needs_majority = design.tables.majority or "QUORUM" in (design.consistency.reads, design.consistency.writes)
+    count = 3 if needs_majority else 2
+    if rebuild is None or len(design.regions) >= count:
+        return None
+    factor = 1 if needs_majority and design.replicas >= count else count
+    regions = [*design.regions, *(f"region {number + 1}" for number in range(len(design.regions), count))]
+    change = {
+        "cluster.regions": regions,
+        "cluster.round_trips": [{"between": [regions[0], other], "seconds": TRIAL_ROUND_TRIP} for other in regions[1:]],
+        "cluster.nodes": None if design.placing.partition else factor * design.nodes,
+        "placement.replicas": None if design.placing.everywhere else factor * design.replicas,
+    }
+    try:
+        spread = rebuild(without_none(change))
+    except InputError:
+        return None
+    return None if largest_cause(spread.model)[0] == "regions" else spread
 
 
 def timeout_clause(design: Design, share: float, requests: str = "requests") -> str:

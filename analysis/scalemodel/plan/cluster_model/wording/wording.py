@@ -2,11 +2,11 @@
 
 import math
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from ...._planner.checks import Check, Target, checks, first_failure, holds, missed_checks, without_cost
-from ...._planner.fix import Attempt
+from ...._planner.fix import Attempt, Rebuild
 from ...._planner.headroom import LoadLimit
 from ...._planner.moves import MoveChoice
 from ...._planner.situations import Situation
@@ -41,7 +41,7 @@ from ..moves.upgrades import HardwareSearch
 from ..state.costs import currency_of
 from ..state.resources import CPU, CPU_CREDITS, PER_NODE_QUOTAS
 from ..state.state import NEGLIGIBLE_SHARE, Model
-from .availability_wording import downtime_causes, replica_setting_cause, timeout_clause
+from .availability_wording import CURES, cure, downtime_causes, replica_setting_cause, timeout_clause
 from .connection_wording import connection_warnings, limit_failure, pool_failure
 from .growth_notes import cold_nodes_note, hot_key_note
 from .log_wording import leaders_cause, reassignment_text, return_text, segments_cause
@@ -70,6 +70,7 @@ class ClusterWording:
     """The clauses about a cluster that the sentences of an evaluation are made of."""
 
     cluster: ClusterModel
+    rebuild: Rebuild[ClusterModel] | None = field(default=None, repr=False)
 
     def _measure(self, target: Target) -> Measure:
         return measure_of(self.cluster.design, target.metric.name)
@@ -176,7 +177,7 @@ class ClusterWording:
         cluster = self.cluster
         name = check.target.metric.name
         if name == "availability" and check.target.limit is not None:
-            yield from downtime_causes(cluster.model, check.target.limit)
+            yield from downtime_causes(cluster, check.target.limit, self.rebuild)
         if name == "disk":
             yield rebuild_note(cluster) or f"The bottleneck is {cluster.model.space}."
             yield segments_cause(cluster.model)
@@ -442,9 +443,7 @@ class ClusterWording:
         ):
             return "Add a third region to cluster.regions, or relax the targets."
         if failovers_exceed_target(cluster):
-            return (
-                "Make failovers shorter (placement.takeover) or rarer (risks.failovers_per_year), or relax the target."
-            )
+            return sentence(f"{CURES['failovers']}, or relax the target")
         if self._misses_only_unmeasured_commits:
             return "Measure the commits for observed.write_p99, or relax the target."
         if missed_at_any_load:
@@ -483,33 +482,35 @@ class ClusterWording:
         sized_model, blocking_checks = resize(
             replace(cluster, stated_targets=replace(cluster.stated_targets, **removed_targets))
         )
+        remedy = cure(cluster, self.rebuild) if "availability" in target_names else ""
+        opening = remedy and f"{remedy}, or "
         if blocking_checks:
-            return "Relax the targets."
+            return sentence(f"{opening}relax the targets")
         metrics_text = listed(
             name if name == "availability" else measure_of(cluster.design, name).words for name in target_names
         )
-        advice = f"Relax the {'targets' if len(target_names) > 1 else 'target'} for {metrics_text}"
+        advice = sentence(f"{opening}relax the {'targets' if len(target_names) > 1 else 'target'} for {metrics_text}")
         if sized_model.design.nodes > cluster.design.nodes:
-            return f"{advice}. The other targets need {size_text(sized_model.design)}."
-        return f"{advice}."
+            return f"{advice} The other targets need {size_text(sized_model.design)}."
+        return advice
 
     def _larger_nodes_advice(self) -> str:
         """Say how much larger the nodes must be, or return an empty text if that is not enough."""
         cluster = self.cluster
         design = self.cluster.design
         limit_use = {
-            field: max(check.used for check in checks(cluster, [cluster.target(name)]) if check.binding)
-            for field, name in (("capacity", "utilisation"), ("disk", "disk"))
+            key: max(check.used for check in checks(cluster, [cluster.target(name)]) if check.binding)
+            for key, name in (("capacity", "utilisation"), ("disk", "disk"))
             if name in cluster.limits.given
         }
-        factors = {field: math.ceil(100 * share) / 100 for field, share in limit_use.items() if 1 < share < math.inf}
+        factors = {key: math.ceil(100 * share) / 100 for key, share in limit_use.items() if 1 < share < math.inf}
         if "capacity" in factors and not design.placing.partition and self._bottleneck != CPU:
             return f"use nodes with {factors['capacity']:g} times the {self._bottleneck}"
-        larger_design = replace(design, **{field: factor * getattr(design, field) for field, factor in factors.items()})
+        larger_design = replace(design, **{key: factor * getattr(design, key) for key, factor in factors.items()})
         if design.placing.partition or not factors or not holds(cluster.having(larger_design), without_cost(cluster)):
             return ""
         labels = {"capacity": "capacity", "disk": "memory" if design.placing.in_memory else "disk space"}
-        factors_text = listed(f"{factor:g} times the {labels[field]}" for field, factor in factors.items())
+        factors_text = listed(f"{factor:g} times the {labels[key]}" for key, factor in factors.items())
         return f"use nodes with {factors_text}"
 
     def _split(self) -> str:

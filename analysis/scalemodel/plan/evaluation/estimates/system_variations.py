@@ -25,8 +25,6 @@ from ...cluster_model.state.uncertain_defaults import (
     band_variation,
     capacity_text,
     cpu_times_text,
-    downtime_variation,
-    failover_variation,
     guessed_downtimes,
     size_ends,
     store_variations,
@@ -39,7 +37,7 @@ from ...file.inputs.stated_hits import memory_in_nodes
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules, store_cluster
-from ...values.guesses import DOWNTIME_UNCERTAINTY, FAMILY_SPEED_RANGE, GUESSES
+from ...values.guesses import DOWNTIME_UNCERTAINTY, FAMILY_SPEED_RANGE, GUESSES, downtime_variation, failover_variation
 from .observed_speed import (
     busy_slowdown,
     family_variation,

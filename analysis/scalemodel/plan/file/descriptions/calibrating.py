@@ -302,7 +302,7 @@ def _observed_design(state: State) -> ObservedDesign:
         data=None if total_bytes is None else total_bytes * fullest(design.tables),
         cpu_cost=design.node.cpu_cost(design.placing) if design.node.store else None,
         _searched_shards=design.placing.searched_shards,
-        _mean_write=mean_write(design, workload),
+        mean_write=mean_write(design, workload),
     )
 
 

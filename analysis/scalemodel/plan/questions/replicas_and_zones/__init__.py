@@ -5,11 +5,13 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+from ...._base import check as _check
 from ...._base.lazy import Axes, pd
-from ....display import Shown
+from ....display import Shown, format_share
 from ....errors import InputError
 from ....units import minutes, years
 from ...cluster_model.checks import targets
+from ...cluster_model.checks.downtimes import DEFAULT_PAGE_READS
 from ...cluster_model.state.guarantees import guarantees_of
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..base_result import Result
@@ -33,10 +35,13 @@ class ReplicasAndZones(Result):
     plan : Plan
     layouts : tuple of Layout
         The layouts that are compared, starting with the plan's.
+    page_reads : int
+        The number of keys that a page reads.
     """
 
     plan: ClusterDescription = field(repr=False)
     layouts: tuple[Layout, ...]
+    page_reads: int = DEFAULT_PAGE_READS
 
     _wording = WORDING
     _documented_names = ("nodes", "allowed")
@@ -44,6 +49,8 @@ class ReplicasAndZones(Result):
     zones = Figure[int | None]("The recommended number of zones.")
     unavailability = Figure[float | None]("The unavailability of a key with these.")
     unavailability_now = Figure[float]("The unavailability of a key as planned.")
+    page_unavailability = Figure[float | None]("That of a page of reads, as planned.")
+    some_key_unavailability = Figure[float | None]("The share of the time in which some key is down, as planned.")
     allowed = from_analysis(LayoutAnalysis.allowed_unavailability)
     best = from_analysis(LayoutAnalysis.best)
     sized = from_analysis(LayoutAnalysis.sized_design)
@@ -52,7 +59,7 @@ class ReplicasAndZones(Result):
 
     @cached_property
     def _analysis(self) -> LayoutAnalysis:
-        return LayoutAnalysis(self.plan, self._question, self.layouts)
+        return LayoutAnalysis(self.plan, self._question, self.layouts, self.page_reads)
 
     def meets(self, layout: Layout) -> bool:
         """Return whether a layout meets the availability target, or the default target if the plan has none."""
@@ -67,12 +74,15 @@ class ReplicasAndZones(Result):
     def numbers(self) -> Mapping[str, Any]:
         """The recommended replica and zone counts, and the unavailability of a key."""
         best = self.best
+        downtimes = self._analysis.downtimes
         return {
             "replicas": None if best is None else best.replicas,
             "zones": None if best is None else best.zones,
             "nodes": None if best is None else self.nodes,
             "unavailability": None if best is None else best.down,
             "unavailability_now": self.layouts[0].down,
+            "page_unavailability": downtimes and downtimes.page,
+            "some_key_unavailability": downtimes and downtimes.some_key,
             "allowed": self.allowed,
         }
 
@@ -107,13 +117,24 @@ class ReplicasAndZones(Result):
 
     @property
     def parts(self) -> Mapping[str, Shown]:
-        """The causes of downtime, and the availability during a failure."""
+        """The causes of downtime, today's downtimes, and the availability during a failure."""
         rows = [(failure, availability_text(unavailability)) for failure, unavailability in self.losses]
         losses = pd.DataFrame(rows, columns=["down", "availability_meanwhile"])
         return {
+            "downtimes": self._downtimes_table,
             "causes": Causes("", self.causes) if len(self.causes) else NotApplicable(),
             "losses": TitledTable("", losses),
         }
+
+    @property
+    def _downtimes_table(self) -> Shown:
+        if (downtimes := self._analysis.downtimes) is None:
+            return NotApplicable()
+        subjects = ["the worst-placed key", "the average key", f"a page of {self.page_reads} reads", "some key"]
+        down_minutes = years / minutes * pd.Series([self.layouts[0].down, *downtimes[:3]])
+        frame = pd.DataFrame({"downtime_of": subjects, "yearly_downtime_minutes": down_minutes})
+        error = downtimes.relative_error
+        return TitledTable(f"The last two have a standard error of {format_share(error)}" if error else "", frame)
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the downtime per year for each number of replicas and zones."""
@@ -129,8 +150,9 @@ class Causes(TitledTable):
 
 
 @question("replicas-and-zones")
-def replicas_and_zones(plan: ClusterDescription) -> Result:
+def replicas_and_zones(plan: ClusterDescription, page_reads: int = DEFAULT_PAGE_READS) -> Result:
     """Compare numbers of replicas and zones."""
+    _check.whole(page_reads, "page_reads", 1)
     placing = plan.design.placing
     if placing.hosted or placing.partition:
         return DoesNotApply(plan, "the provider chooses the replicas and their zones", instead="headroom")
@@ -140,4 +162,4 @@ def replicas_and_zones(plan: ClusterDescription) -> Result:
         )
     if plan.design.risks.failures is None:
         raise InputError("the downtime of a node is unknown: set risks.down in the plan")
-    return ReplicasAndZones(plan, tuple(layouts_to_compare(plan.design, plan.workload)))
+    return ReplicasAndZones(plan, tuple(layouts_to_compare(plan.design, plan.workload)), page_reads)

@@ -7,13 +7,12 @@ from ...._base.lazy import pd
 from ...._planner.fix import Fix
 from ...._planner.moves import NODES, REPLICAS, ZONES, KeyChange
 from ....units import minutes, years
+from ...cluster_model.checks.downtimes import DEFAULT_PAGE_READS, Downtimes, downtimes_of
 from ...cluster_model.design.design import Design, even_tables
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.changes import OTHER_ZONES, replicas_move
 from ...cluster_model.state.key_availability import (
-    counted_failovers,
-    coverage_refusals,
-    system_unavailability,
+    avoidable_downtimes,
     unavailable,
     yearly_unavailability,
 )
@@ -32,6 +31,7 @@ class LayoutAnalysis(SubjectAnalysis):
     """The calculations behind `ReplicasAndZones`. The first of the `layouts` is the plan's."""
 
     layouts: tuple[Layout, ...]
+    page_reads: int = DEFAULT_PAGE_READS
 
     suggested_moves = (REPLICAS, ZONES)
 
@@ -153,21 +153,11 @@ class LayoutAnalysis(SubjectAnalysis):
     @cached_property
     def causes(self) -> "pd.DataFrame":
         """The share of today's downtime that each kind of failure causes, the largest first."""
-        downtime = system_unavailability(self.plan.design, can_leave=self.current.can_leave)
-        if downtime is None:
-            return pd.DataFrame({"cause": [], "gone_percent": [], "downtime_without_minutes": []})
-        # All values are shares of the time. A cause's avoidable downtime is what would disappear without that cause.
-        worse_side = "write" if downtime.write >= downtime.read else "read"
-        total = self.current.down
-        quorum_loss = getattr(downtime, worse_side)
-        rows = downtime.contributions
-        avoidable_by_cause = dict(zip(rows["cause"], rows[f"{worse_side}_share"] * quorum_loss, strict=True))
-        if self.failover_unavailability:
-            avoidable_by_cause["failovers"] = self.failover_unavailability * (1 - quorum_loss)
-        if 0 < (refusals := coverage_refusals(self.plan.design)) < 1:
-            # The cluster rejects a key while another shard is down. Count the time when the key is otherwise up.
-            avoidable_by_cause["other shards"] = refusals * (1 - total) / (1 - refusals)
-        avoidable = pd.Series(avoidable_by_cause, dtype=float).sort_values(ascending=False, kind="stable")
+        current = self.current
+        total = current.down
+        avoidable = pd.Series(
+            avoidable_downtimes(current.design, current.read_fraction, can_leave=current.can_leave), dtype=float
+        )
         return pd.DataFrame(
             {
                 "cause": avoidable.index,
@@ -177,9 +167,10 @@ class LayoutAnalysis(SubjectAnalysis):
         )
 
     @property
-    def failover_unavailability(self) -> float:
-        """The share of the time in which requests wait for a new leader."""
-        return counted_failovers(self.plan.design, self.plan.workload.read_fraction)
+    def downtimes(self) -> Downtimes | None:
+        """Today's downtime of the average key, of a page and of some key. None if the placement is unknown."""
+        current = self.current
+        return downtimes_of(current.design, current.read_fraction, self.page_reads, can_leave=current.can_leave)
 
     @cached_property
     def unavailability_by_failure(self) -> list[tuple[str, float]]:

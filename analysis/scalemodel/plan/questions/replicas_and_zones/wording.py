@@ -1,30 +1,22 @@
 """The sentences on replicas, zones and availability."""
 
-from ...._base.lazy import pd
-from ....display import format_share, format_time
+from ....display import format_time
 from ....units import years
 from ...cluster_model.checks import targets
 from ...cluster_model.design.design import even_tables
-from ...cluster_model.wording.availability_wording import downtime_inputs_text, replica_setting_cause
-from ...values.shape import Essential
-from ...values.text import counted, digits_near, joined, sentence
+from ...cluster_model.wording.availability_wording import (
+    cure,
+    downtime_causes,
+    downtime_inputs_text,
+    largest_cause_text,
+    replica_setting_cause,
+)
+from ...values.shape import Detail, Essential, paragraph
+from ...values.text import counted, digits_near, joined
 from ..advice import AnswerWording, resize_clause
 from ..answer_estimates import Gist
 from .analysis import FULL_OUTAGE, LayoutAnalysis
 from .layouts import Layout
-
-CAUSES = {
-    "common cause": ("common-cause failures", "To reduce downtime, roll out changes one zone at a time."),
-    "nodes": ("node failures", "To reduce downtime, replace failed nodes faster."),
-    "zones": ("zone failures", ""),
-    "regions": ("region failures", ""),
-    "failovers": ("failovers", "More replicas do not shorten them: see `scalemodel ask failover`."),
-    "other shards": (
-        "refusals while another shard is down",
-        "To keep serving the remaining keys, set placement.full_coverage = false.",
-    ),
-}
-"""The label and the remedy of each cause of downtime."""
 
 
 def headline(analysis: LayoutAnalysis) -> str:
@@ -43,9 +35,8 @@ def headline(analysis: LayoutAnalysis) -> str:
     if analysis.decision.holds:
         return f"Keep {current}: {availability}{'' if analysis.has_target else ' (no target is set)'}{suggestion}"
     if analysis.has_target and best is None and analysis.fix_at_same_consistency is None:
-        failovers_alone_miss_target = analysis.failover_unavailability > analysis.allowed_unavailability
-        action = "Shorten or avoid failovers" if failovers_alone_miss_target else "Reduce the failure rates"
-        return f"{action}: no number of replicas or zones reaches {target}"
+        action = _cure(analysis) or "reduce the failure rates"
+        return f"{action.capitalize()}: no number of replicas or zones reaches {target}"
     if not suggestion and (analysis.misses_only_other_targets or analysis.fix_at_same_consistency is not None):
         return f"Stay with {current}: {availability}"
     return f"With {current}, {availability}{suggestion}"
@@ -66,9 +57,37 @@ def _places_keys_alike(analysis: LayoutAnalysis) -> bool:
 
 
 def findings(analysis: LayoutAnalysis) -> tuple[str, ...]:
-    """State today's downtime, its main cause, and the availability during the largest failure."""
-    causes = joined(downtime_inputs_text(analysis.current.design), _main_cause_text(analysis.causes))
-    return _downtime_and_target_text(analysis), causes, _risks_text(analysis)
+    """State today's downtimes, their main cause, and the availability during the largest failure."""
+    downtimes = joined(_downtime_and_target_text(analysis), _other_downtimes_text(analysis))
+    return downtimes, _causes_text(analysis), _risks_text(analysis)
+
+
+def _other_downtimes_text(analysis: LayoutAnalysis) -> str:
+    """State the downtimes that no target judges, unless all keys are on the same nodes."""
+    if (downtimes := analysis.downtimes) is None:
+        hint = " (set placement.partitions)" if analysis.plan.design.placing.scheme == "table" else ""
+        return f"The downtime of some key is unknown without the placement of the keys{hint}."
+    if _places_keys_alike(analysis):
+        return ""
+    average_key, page, some_key = (yearly_downtime_text(share, 2) for share in downtimes[:3])
+    is_average = average_key == yearly_downtime_text(analysis.current.down, 2)
+    average = "" if is_average else f"the average key for {average_key}, "
+    return f"Some key is down for {some_key}, {average}and a page of {counted(analysis.page_reads, 'read')} for {page}."
+
+
+def _cure(analysis: LayoutAnalysis) -> str:
+    return cure(analysis.decision.planned, analysis.decision.rebuild)
+
+
+def _causes_text(analysis: LayoutAnalysis) -> str:
+    """State the assumed downtimes and the largest cause. The short answer has that cause if the target is missed."""
+    cluster = analysis.decision.planned
+    inputs = Detail(downtime_inputs_text(cluster.design))
+    if analysis.has_target and not analysis.meets(analysis.current):
+        causes = downtime_causes(cluster, 1 - analysis.allowed_unavailability, analysis.decision.rebuild)
+        return Essential(paragraph(inputs, *causes))
+    remedy = _cure(analysis)
+    return joined(inputs, largest_cause_text(cluster.model), remedy and f"To reduce it, {remedy}.")
 
 
 def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
@@ -77,20 +96,11 @@ def _downtime_and_target_text(analysis: LayoutAnalysis) -> str:
     target = "The target" if analysis.has_target else "A typical target"
     misses_clearly = current.down >= 1.01 * allowed  # a narrower miss needs more digits to differ from the target
     digits = 3 if misses_clearly else max(availability_digits(analysis, current), 3)
-    verb = "is" if _places_keys_alike(analysis) else "is up to"
+    key = "a key" if _places_keys_alike(analysis) else "the worst-placed key"
     return (
-        f"Today, the downtime of a key {verb} {yearly_downtime_text(current.down, digits)} per year. "
+        f"Today, the downtime of {key} is {yearly_downtime_text(current.down, digits)} per year. "
         f"{target} of {availability_text(allowed)} allows {yearly_downtime_text(allowed, digits)}."
     )
-
-
-def _main_cause_text(causes: "pd.DataFrame") -> str:
-    """Name the largest cause of downtime and its remedy. Empty if that cause accounts for less than 1%."""
-    if causes.empty or (percent := causes["gone_percent"].iloc[0]) < 1:
-        return ""
-    name = causes["cause"].iloc[0]
-    cause, remedy = CAUSES.get(name, (name, ""))
-    return joined(sentence(f"{cause} play a part in {format_share(percent / 100)} of the downtime"), remedy)
 
 
 def _risks_text(analysis: LayoutAnalysis) -> str:
@@ -100,7 +110,12 @@ def _risks_text(analysis: LayoutAnalysis) -> str:
     availability = f"{_availability_name(analysis)} is {availability_text(unavailability)}"
     effect = "some keys are unavailable" if is_outage else availability
     surprise = _surprise_text(analysis)
-    text = joined(f"While {failure} is down, {effect}.", replica_setting_cause(analysis.current.design), surprise)
+    setting = (
+        replica_setting_cause(analysis.current.design)
+        if analysis.meets(analysis.current) or not analysis.has_target
+        else ""
+    )
+    text = joined(f"While {failure} is down, {effect}.", setting, surprise)
     return Essential(text) if is_outage or isinstance(surprise, Essential) else text
 
 

@@ -40,6 +40,7 @@ def size_and_downtime(option: EvaluatedOption) -> dict[str, Any]:
     """Return the seconds of downtime per year, and the size that the figures describe, even if no size passes."""
     return {
         "downtime": option.figures.downtime,
+        "some_key_downtime": option.some_key_downtime if option.has_figures else None,
         "evaluated_nodes": option.evaluated_nodes,
         "evaluated_cost": option.evaluated_cost,
     }

@@ -100,6 +100,8 @@ def _results(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
             yield joined(store, "fullest", "memory" if is_memory else "disk"), cells
     yield "availability", [option_availability_text(option) for option in options]
     yield DOWNTIME_LABEL, [downtime_text(option) for option in options]
+    if any(downtimes := [option.some_key_downtime for option in options]):
+        yield "downtime of some key/year", ["unknown" if down is None else format_time(down, 2) for down in downtimes]
 
 
 def _guarantees(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
@@ -123,6 +125,8 @@ def _guarantees(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
 
 def _costs(options: Sequence[EvaluatedOption]) -> Iterator[LabelledCells]:
     yield "nodes", [_nodes_text(option) for option in options]
+    if any(ranges := [_node_range_text(option) for option in options]):
+        yield "likely range of nodes", ranges
     yield "cost per year", [option_cost_text(option) for option in options]
     parts = [part for part in PART_LABELS if any(part in option.evaluation.bill.parts for option in options)]
     for part in parts if parts != ["nodes"] else ():
@@ -181,6 +185,11 @@ def _nodes_text(option: EvaluatedOption) -> str:
     return f"{option.evaluated_nodes:,}" if option.evaluated_nodes else "managed"
 
 
+def _node_range_text(option: EvaluatedOption) -> str:
+    counts = sorted({option.evaluated_nodes or 0, *option.node_range})
+    return f"{counts[0]:,}–{counts[-1]:,}" if len(counts) > 1 else ""
+
+
 def _part_text(option: EvaluatedOption, part: str) -> str:
     if part not in option.evaluation.bill.parts:
         return ""
@@ -196,11 +205,13 @@ def option_cost_text(option: EvaluatedOption) -> str:
 
 
 def p99_text(option: EvaluatedOption, subject: str) -> str:
-    """Write the p99 of a request, or of reads or writes."""
+    """Write the p99 of a request, or of reads or writes. A guessed latency of writes gets one digit."""
     seconds = option.figures.p99.get(subject)
     missed_checks = (check for check in option.evaluation.missed if check.target.metric.name.endswith("p99"))
-    digits = max((digits_near(check.used) for check in missed_checks if check.value == seconds), default=2)
-    return latency_text(seconds, digits)
+    digits = [digits_near(check.used) for check in missed_checks if check.value == seconds]
+    if subject == "write" and not digits and seconds not in (None, math.inf) and option.has_guessed_writes:
+        return f"~{latency_text(float(f'{seconds:.1g}'))}"
+    return latency_text(seconds, max(digits, default=2))
 
 
 def latency_text(seconds: float | None, digits: int = 2) -> str:

@@ -6,13 +6,15 @@ from collections.abc import Iterator, Sequence
 from ...._planner.moves import NODES
 from ...._planner.situations import LEVELS
 from ....display import format_share
+from ....stores.placing import ALLOCATED_REPLICAS
 from ....stores.resources import CPU_UNCERTAINTY
-from ....units import years
+from ...cluster_model.checks.explanation import largest_cause
 from ...cluster_model.checks.measurements import SURVIVAL_TARGET
 from ...cluster_model.checks.targets import availability_text
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.layouts import own_replica_setting
+from ...cluster_model.moves.sizes import size_text
 from ...cluster_model.state.guarantees import (
     LOST_WRITES,
     Advantage,
@@ -23,8 +25,8 @@ from ...cluster_model.state.guarantees import (
     write_safety_lost,
     zone_split,
 )
-from ...cluster_model.state.key_availability import counted_failovers, sla_of
-from ...cluster_model.wording.availability_wording import replica_setting_cause
+from ...cluster_model.state.key_availability import has_failovers, sla_of
+from ...cluster_model.wording.availability_wording import cure, replica_setting_cause
 from ...cluster_model.wording.bill_wording import unpriced_text, with_caveats
 from ...cluster_model.wording.notes import crowded_zone, split_text
 from ...cluster_model.wording.wording import ClusterWording
@@ -32,7 +34,7 @@ from ...evaluation.figures import headroom_text
 from ...forecasting.calendar import duration
 from ...forecasting.wording import runs_out
 from ...values.guesses import LATENCY_UNCERTAINTY, GuessName
-from ...values.text import counted, joined, listed, per_year
+from ...values.text import counted, joined, listed, per_year, sentence
 from .comparison_rows import downtime_text, has_regions, option_availability_text, p99_text
 from .evaluated_option import EvaluatedOption
 from .guarantees import credible_unavailability
@@ -40,9 +42,6 @@ from .option_sizes import is_outage
 
 MIN_RELATIVE_GAIN = 0.1
 """Share by which latency, downtime or the highest load must improve to count as a gain."""
-
-MAX_USUAL_REPLICAS = 3
-"""Above this count, measured writes slowed down, and those of the model do not."""
 
 MAX_SIZED_HEADROOM = 3.0
 """Headroom above which an option at its fewest nodes is said to be larger than it needs to be."""
@@ -145,7 +144,7 @@ def failure_text(option: EvaluatedOption) -> str:
     if option.failure is not None:
         words, check = option.failure
         cause = words.failure(check)
-    return joined(f'"{option.name}" misses its targets. {cause}', option.note)
+    return joined(f'"{option.name}" misses its targets. {cause}', option.note, repair_text(option))
 
 
 def short_failure_text(option: EvaluatedOption) -> str:
@@ -171,14 +170,28 @@ def failure_details(option: EvaluatedOption) -> str:
     if option.failure is None:
         return ""
     words, check = option.failure
-    if not isinstance(words, ClusterWording) or not is_outage(check):
+    if not isinstance(words, ClusterWording):
         return words.failure(check)
-    if check.target == SURVIVAL_TARGET:
+    if check.target == SURVIVAL_TARGET or check.met is None:
         return ""
     design = words.cluster.design
     is_shown = check.model is option.evaluation.planned and option.has_figures
     in_cause_notes = (crowded_zone(design), replica_setting_cause(design)) if is_shown else ()
-    return joined(*(cause for cause in words._causes(check) if cause not in in_cause_notes))
+    causes = (cause for cause in words._causes(check) if cause not in in_cause_notes)
+    is_curable = check.target.metric.name == "availability" and largest_cause(words.cluster.model)[0] in (
+        "zones",
+        "failovers",
+    )
+    return joined(*causes, repair_text(option) or (sentence(cure(words.cluster, None)) if is_curable else ""))
+
+
+def repair_text(option: EvaluatedOption) -> str:
+    """Name the smallest change with which a failing option passes, if a change of its layout has one."""
+    if option.repair is None:
+        return ""
+    label, repaired = option.repair
+    cost = "" if repaired.cost is None else f", at {per_year(repaired.cost, option.evaluation.words.currency)}"
+    return f"With {label} and {size_text(repaired.design)}, it passes{cost}."
 
 
 def tradeoff_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[EvaluatedOption]) -> str:
@@ -210,6 +223,7 @@ def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None
 def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], *, is_brief: bool) -> str:
     """Describe the cost of an option against the best one, its gains, and the main guarantee that it lacks."""
     drawbacks = _advantages(best, option)
+    drawback_clause = f", but {drawbacks[0].loss}" if drawbacks else ""
     if option.cost is None or best.cost is None:
         cost_clause = "also meets all targets"
     elif costs_the_same(option, best):
@@ -222,7 +236,6 @@ def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[
             return f'"{option.name}" (+{extra_cost}) offers {listed(gains)}.'
         cost_clause = f"costs {extra_cost} more"
     gain_clause = f" and offers {listed(gains) if gains else 'no clear gain'}" if gains or not drawbacks else ""
-    drawback_clause = f", but {drawbacks[0].loss}" if drawbacks else ""
     return f'"{option.name}" {cost_clause}{gain_clause}{drawback_clause}.'
 
 
@@ -261,7 +274,8 @@ def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
     cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, best) else 1.0
     comparable_subjects = best_figures.p99.keys() - {side for side, _ in option.remote_misses}
     for subject, seconds in figures.p99.items():
-        if subject in comparable_subjects and _clearly_less(latency_margin * seconds, best_figures.p99[subject]):
+        is_comparable = subject in comparable_subjects and p99_text(option, subject) != p99_text(best, subject)
+        if is_comparable and _clearly_less(latency_margin * seconds, best_figures.p99[subject]):
             yield f"a {subject} p99 of {p99_text(option, subject)} (instead of {p99_text(best, subject)})"
     has_more_headroom = _clearly_less(cpu_margin * (1 + best.headroom), 1 + option.headroom)
     if _clearly_less(best.months, option.months) and (cpu_margin == 1 or has_more_headroom):
@@ -288,13 +302,27 @@ def cause_notes(option: EvaluatedOption) -> Iterator[str]:
     if option.fits_load:
         yield "No size meets all targets. The node count shown only serves the load and holds the data."
     model = option.evaluation.planned
-    if isinstance(model, ClusterModel) and (downtime := option.figures.downtime):
-        failovers = years * counted_failovers(model.design, model.workload.read_fraction)
-        if failovers > downtime / 2:
-            yield "Failovers cause most of the downtime, and more replicas do not shorten them."
+    is_passing_cluster = isinstance(model, ClusterModel) and option.holds and option.figures.downtime
+    if is_passing_cluster and has_failovers(model.design) and largest_cause(model.model)[0] == "failovers":
+        yield "Failovers are the largest cause of downtime, and more replicas do not shorten them."
     for name, design in option.figures.stores.items():
         if option.has_figures and not (design.placing.hosted or design.placing.partition or design.placing.successors):
             yield from (joined(name and f"{name}:", cause) for cause in _layout_causes(design))
+        if any(key.endswith(".replicas") for key in option.changes) and _has_tokens_for_other_replicas(design):
+            yield (
+                "The tokens stay allocated for 3 replicas, as on an existing ring. A new ring can be more even "
+                "(set placement.replication_factor)."
+            )
+
+
+def _has_tokens_for_other_replicas(design: Design) -> bool:
+    """Return whether a ring's tokens were allocated for three replicas, although they could be for its own."""
+    placing = design.placing
+    copies = max(design.held.values())
+    is_allocated = placing.scheme == "cassandra" and math.isinf(placing.tokens) and design.listing is None
+    has_enough_racks = not 1 < design.zones < max(copies, ALLOCATED_REPLICAS)
+    allocated_for = placing.options.get("replication_factor", ALLOCATED_REPLICAS)
+    return is_allocated and has_enough_racks and allocated_for == ALLOCATED_REPLICAS != copies
 
 
 def _layout_causes(design: Design) -> Iterator[str]:
@@ -364,11 +392,6 @@ def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
         and not any(one.is_sized for one in options)
     ):
         yield "On the same nodes, fewer replicas form more shards. With --sized, the nodes follow the replicas."
-    if _differ_in_waited_replicas(options):
-        yield (
-            "The write p99 may be too low for more replicas. On saturated Cassandra nodes, it was twice as high with "
-            "five replicas as with three."
-        )
     if any(option.changes.get("placement.replicas") and option.figures.nodes is None for option in options):
         yield "Warning: the provider chooses the replicas of a serverless table, so other numbers cannot be ordered."
     if any(map(sla_of, stores)):
@@ -389,16 +412,6 @@ def notes_on_terms(options: Sequence[EvaluatedOption]) -> Iterator[str]:
             f"{'have' if len(oversized_names) > 1 else 'has'} over "
             f"{MAX_SIZED_HEADROOM:.0%} headroom. A smaller machine may cost less: compare other values of machine."
         )
-
-
-def _differ_in_waited_replicas(options: Sequence[EvaluatedOption]) -> bool:
-    """Return whether a store without a leader has over three replicas per region in only some of the options."""
-    counts_by_store: dict[str, set[int]] = {}
-    for option in options:
-        for name, design in option.figures.stores.items():
-            if not (design.placing.led or design.placing.partition) and option.guarantees[name].write_copies > 1:
-                counts_by_store.setdefault(name, set()).add(max(design.held.values()))
-    return any(len(counts) > 1 and max(counts) > MAX_USUAL_REPLICAS for counts in counts_by_store.values())
 
 
 def _is_oversized(option: EvaluatedOption) -> bool:

@@ -10,21 +10,25 @@ from ...._base.progress import Watched
 from ...._planner.checks import Check, checks
 from ...._planner.situations import LEVELS, Level
 from ....units import years
+from ...cluster_model.checks.downtimes import downtimes_of
 from ...cluster_model.checks.remote_clients import remote_misses
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.bill import Bill
 from ...cluster_model.state.guarantees import Guarantees
+from ...cluster_model.state.state import timeout_share
+from ...cluster_model.state.uncertain_defaults import REPLICA_COST
 from ...cluster_model.wording.notes import hit_ratio_note
 from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.decision import Decision
 from ...evaluation.display.wording import Wording
+from ...evaluation.estimates.estimates import TriedDesign
 from ...evaluation.evaluate import evaluate
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...values.note import NoteTexts, as_notes
 from .guarantees import RegionFailure, region_failure, worst_of
-from .option_sizes import is_outage, remaining_failure
+from .option_sizes import for_load_only, is_outage, layout_repair, remaining_failure
 
 if TYPE_CHECKING:
     from ....services.components import Part
@@ -177,7 +181,40 @@ class EvaluatedOption(Watched):
         check = check or verdict.failure
         if check is None:
             return None
-        return ClusterWording(check.model) if isinstance(check.model, ClusterModel) else verdict.words, check
+        if isinstance(check.model, ClusterModel):
+            return ClusterWording(check.model, self.decision.rebuild), check
+        return verdict.words, check
+
+    @cached_property
+    def repair(self) -> tuple[str, ClusterModel] | None:
+        """The change of its layout with which a failing cluster passes, and the changed cluster."""
+        is_failing_cluster = isinstance(self.evaluation.planned, ClusterModel) and not self.holds
+        return layout_repair(self.decision, self.changes) if is_failing_cluster else None
+
+    @cached_property
+    def node_range(self) -> list[int]:
+        """The nodes of a sized cluster at both ends of the range of a replica's cost. Empty if that is no guess."""
+        is_sized_cluster = isinstance(self.evaluation.planned, ClusterModel) and (self.is_sized or self.fits_load)
+        guesses = (guess for guess in self.decision.variations if guess.label == REPLICA_COST and guess.value)
+        if not is_sized_cluster or (guess := next(guesses, None)) is None:
+            return []
+        cluster = for_load_only(self.plan)[1] if self.fits_load else self.decision.at_horizon
+        return [nodes for end in guess.ends if (nodes := TriedDesign(cluster).at(end).fewest_nodes())]
+
+    @cached_property
+    def some_key_downtime(self) -> float | None:
+        """The seconds per year in which some key of a cluster is down. None if its placement is unknown."""
+        planned = self.evaluation.planned
+        if not isinstance(planned, ClusterModel):
+            return None
+        model = planned.model
+        downtimes = downtimes_of(model.design, model.workload.read_fraction, can_leave=model.clients_can_leave())
+        return downtimes and years * (downtimes.some_key + (1 - downtimes.some_key) * timeout_share(model))
+
+    @property
+    def has_guessed_writes(self) -> bool:
+        """Whether the latency of writes is neither stated nor observed at their level."""
+        return any(guess.name == "latency" and guess.value for guess in self.decision.variations)
 
     @property
     def remaining_cause(self) -> str:
@@ -218,7 +255,7 @@ class EvaluatedOption(Watched):
     @property
     def downtime_label(self) -> str:
         """Whose downtime the figures have."""
-        return f"downtime of a {'key' if isinstance(self.evaluation.planned, ClusterModel) else 'request'}"
+        return f"downtime of {'the worst key' if isinstance(self.evaluation.planned, ClusterModel) else 'a request'}"
 
     @property
     def stores(self) -> Mapping[str, ClusterModel]:
@@ -250,10 +287,11 @@ def _cluster_figures(model: ClusterModel) -> Figures:
         for side, (latency, share) in sides.items()
         if share > 0
     }
+    unavailability = model.model.yearly_unavailability
     nodes = None if model.design.placing.partition else model.design.nodes
     return Figures(
         nodes=nodes,
-        availability=state.uptime,
+        availability=None if unavailability is None else 1 - unavailability,
         p99=p99,
         stores={"": model.design},
         region_failure=region_failure(model.design),

@@ -1,6 +1,7 @@
 """The resize of an option in a comparison, or the cause that remains at every size."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
@@ -9,8 +10,12 @@ from ...._planner.checks import Check, first_failure, holds, missed_checks, with
 from ...._planner.fix import Fix, find_fixes
 from ...._planner.moves import RESIZES, MoveChoice
 from ...._planner.sizing import MAX_SIZES_SCANNED, resize
+from ....errors import InputError
 from ...cluster_model.model import ClusterModel
+from ...cluster_model.moves.layouts import is_available_enough
+from ...cluster_model.moves.moves import layout_remedies
 from ...cluster_model.moves.sizes import MAX_NODES, keeps_quorum, least_nodes
+from ...evaluation.decision import Decision
 from ...evaluation.evaluate import decide
 from ...evaluation.observations import fix_with_context
 from ...file.inputs.differences import flattened
@@ -40,7 +45,15 @@ QUALITY_SUFFIXES = ("p50", "p99", "p999", "availability", "stale_reads")
 
 
 def resize_for_load(plan: BaseDescription, choice: MoveChoice) -> Fix[Any] | None:
-    """Return the resize that meets only the targets on capacity until the horizon, or None if there is none.
+    """Return the resize that meets only the targets on capacity until the horizon, or None if there is none."""
+    decision, grown_model = for_load_only(plan)
+    search = find_fixes(grown_model, decision.limited(choice))
+    fix = search.over_budget or search.recommended
+    return fix and fix_with_context(fix, decision.calibrated)
+
+
+def for_load_only(plan: BaseDescription) -> tuple[Decision[Any], Any]:
+    """Return the decision on a plan with only its targets on capacity, and its model at the horizon.
 
     A cluster must still carry its load during a failure, although keys may lose their quorum.
     """
@@ -52,9 +65,27 @@ def resize_for_load(plan: BaseDescription, choice: MoveChoice) -> Fix[Any] | Non
     grown_model = decision.at_horizon
     if isinstance(grown_model, ClusterModel):
         grown_model = replace(grown_model, stated_targets=replace(grown_model.stated_targets, without_quorum=1.0))
-    search = find_fixes(grown_model, decision.limited(choice))
-    fix = search.over_budget or search.recommended
-    return fix and fix_with_context(fix, decision.calibrated)
+    return decision, grown_model
+
+
+def layout_repair(decision: Decision[ClusterModel], compared: Container[str]) -> tuple[str, ClusterModel] | None:
+    """Return the first change that makes a cluster available enough, with the cluster at a size that passes.
+
+    The change keeps the replicas and the `compared` keys. Only one candidate is sized and checked.
+    """
+    cluster = decision.at_horizon
+    situation = cluster.workload, cluster.limits
+    if decision.rebuild is None or is_available_enough(cluster.design, *situation):
+        return None
+    for remedy in layout_remedies(cluster.design, *situation):
+        with suppress(InputError):  # no such design can exist
+            if not any(key in compared for key in remedy.change) and is_available_enough(
+                design := remedy.apply(cluster.design), *situation
+            ):
+                sized = cluster.having(design).minimal()
+                repaired = sized and decision.rebuild({**remedy.change, **sized.resized(decision.planned)})
+                return (remedy.label, repaired) if repaired and holds(repaired) else None
+    return None
 
 
 def resizes_for(differences: Sequence[Mapping[str, Any]], model_moves: Iterable[moves.Move]) -> MoveChoice:

@@ -1,0 +1,152 @@
+"""A plan's downtimes of a key, of a page and of some key, and the largest cause of a missed availability."""
+
+import itertools
+import random
+
+import numpy as np
+import pytest
+from reference.sampled_downtimes import sampled_downtimes
+
+from scalemodel import Plan
+from scalemodel.errors import InputError
+from scalemodel.plan.cluster_model.checks.downtimes import downtimes_of
+from scalemodel.stores.listings import Listing, Member, TokenRange
+from scalemodel.units import hours, minutes, years
+
+REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
+ONE_REGION_RISKS = {"down": {"node": "0.2%", "zone": "0.02%", "region": "0.01%"}}
+
+
+def plan_of(system, nodes, zones=3, regions=(), **tables):
+    cluster = {"nodes": nodes, "zones": zones, "capacity": 20_000, "price": 1_000, "regions": list(regions)}
+    return Plan.of(system=system, workload={"rate": 10_000, "read_fraction": 0.7}, cluster=cluster, **tables)
+
+
+def downtimes(plan, **options):
+    return downtimes_of(plan.design, plan.workload.read_fraction, can_leave=True, **options)
+
+
+@pytest.mark.parametrize(("nodes", "expected"), [(3, [0.68] * 3), (12, [0.68, 7.6, 10.3]), (21, [0.68, 10.8, 30.7])])
+def test_scylladb_has_the_downtimes_of_all_triples_of_nodes(nodes, expected):
+    numbers = plan_of("scylladb", nodes).replicas_and_zones().numbers
+    shares = [numbers[name] for name in ("unavailability_now", "page_unavailability", "some_key_unavailability")]
+    assert np.multiply(shares, years / hours) == pytest.approx(expected, rel=0.02)
+
+
+@pytest.mark.parametrize(("tokens", "replicas"), [(1, 3), (16, 3), (16, 5)])
+def test_cassandra_has_the_sampled_downtimes_of_a_ring_from_its_allocator(tokens, replicas):
+    placement = {"num_tokens": tokens, "replicas": replicas}
+    plan = plan_of("cassandra", 21, placement=placement, risks={"down": {"node": 0.05, "zone": 0.005}})
+    ring = plan.replace(replicas=3).design.placement
+    zones = plan.design.topology.places["zone"]
+    ranges = sorted(TokenRange(end, (node,)) for node, ends in enumerate(ring.tokens) for end in ends)
+    shards = Listing(tuple(map(Member, ring.nodes, zones)), tuple(ranges), ring=True).shards([replicas])
+    zone_of = np.unique(zones, return_inverse=True)[1]
+    sampled = sampled_downtimes(shards.members, shards.share, zone_of, replicas // 2 + 1, node=0.05, zone=0.005)
+    assert downtimes(plan)[:3] == pytest.approx(sampled, rel=0.05)
+
+
+def test_only_the_worst_placed_keys_of_five_replicas_are_down_with_a_zone():
+    answer = plan_of("cassandra", 21, placement={"replicas": 5}).replicas_and_zones()
+    worst, average, _, _ = answer.parts["downtimes"].to_frame()["yearly_downtime_minutes"]
+    assert worst == pytest.approx(53.3, abs=0.1)
+    assert 2.25 < average < 10
+    assert "the average key for" in "".join(answer.reasons)
+
+
+@pytest.mark.parametrize("system", ["etcd", "postgresql"])
+def test_a_store_with_one_shard_has_one_downtime(system):
+    plan = plan_of(system, 3, placement={"reads_from": "first"})
+    assert downtimes(plan)[:3] == pytest.approx([1 - plan.evaluate().availability] * 3)
+
+
+def test_some_key_waits_for_the_failover_of_every_shard():
+    plan = plan_of("mongodb", 12, placement={"takeover": "10 s"}, risks={"down": {"node": 0, "zone": 0}})
+    one_shard = 24 * 10 / years
+    assert downtimes(plan, page_reads=2)[:3] == pytest.approx(np.multiply([1, 4 * (1 - 0.75**2), 4], one_shard))
+
+
+def test_a_region_that_clients_can_leave_adds_no_downtime_and_each_quorum_needs_both():
+    one, two = (plan_of("scylladb", 12 * count, regions=REGIONS[:count], risks=ONE_REGION_RISKS) for count in (1, 2))
+    local = np.array(downtimes(two)[:3])
+    assert downtimes(one)[:3] == pytest.approx(local + 0.0001, rel=0.01)
+    both = downtimes(two.replace(consistency={"reads": "LOCAL_QUORUM", "writes": "EACH_QUORUM"}))
+    assert list(both[:3]) == pytest.approx(local * [2, 1, 2] + [2e-4, 0, 2e-4], rel=0.01)
+
+
+def test_the_downtimes_are_unknown_until_the_partitions_are_stated():
+    plan = plan_of("kafka", 6)
+    assert plan.replicas_and_zones().some_key_unavailability is None
+    frame = plan.compare(**{"placement.partitions": [1, 60]}).to_frame()
+    assert frame["some_key_downtime"][0] == pytest.approx(frame["downtime"][0])
+    assert frame["some_key_downtime"][1] > 3 * frame["downtime"][1]
+
+
+def test_page_reads_is_an_option_of_the_question():
+    plan = plan_of("scylladb", 12)
+    answer = plan.ask("availability", page_reads=1)
+    assert answer.page_unavailability == pytest.approx(answer.unavailability_now)
+    with pytest.raises(InputError, match="page_reads"):
+        plan.replicas_and_zones(page_reads=0)
+
+
+def test_on_random_plans_the_downtimes_are_ordered():
+    systems = ["cassandra", "scylladb", "redis", "mongodb", "sharded-sql", "elasticsearch", "kafka", "cockroachdb"]
+    choose = random.Random(0).choice
+    for system, regions in itertools.product(systems, (1, 1, 2, 3)):
+        placement = {"replicas": regions * choose([1, 2, 3, 5])}
+        placement |= {"partitions": choose([3, 40])} if system in ("kafka", "cockroachdb") else {}
+        risks = {
+            "down": {"node": choose([0.001, 0.02]), "region": choose([0, 1e-4])},
+            "common_cause": choose([0, 0.01]),
+        }
+        nodes = placement["replicas"] * choose([3, 6])
+        plan = plan_of(system, nodes, choose([1, 2, 3]), REGIONS[:regions], placement=placement, risks=risks)
+        answer = plan.replicas_and_zones()
+        worst, average, page, some_key = answer.parts["downtimes"].to_frame()["yearly_downtime_minutes"]
+        read, write = plan._model.model.unavailability
+        slack = 1 + 1e-6
+        assert max(average, worst, page) <= slack * some_key, plan.summary
+        assert average <= slack * worst, plan.summary
+        assert read < write or average <= slack * page, plan.summary
+
+
+# ---- causes
+
+
+@pytest.fixture(scope="module")
+def one_region():
+    return plan_of("cassandra", 6, risks=ONE_REGION_RISKS, targets={"availability": "99.995%"})
+
+
+def test_every_answer_names_the_region_and_what_a_second_one_gives(one_region):
+    two = one_region.with_values({"cluster.regions": REGIONS[:2], "nodes": 12, "replicas": 6}).evaluate()
+    assert (1 - two.availability) * years / minutes == pytest.approx(7.6, abs=0.05)
+    evaluation = one_region.evaluate()
+    for answer in (evaluation, one_region.replicas_and_zones(), one_region.compare(nodes=[6, 9])):
+        text = " ".join(str(answer).split())
+        assert "The largest cause of downtime is region failures (87%)." in text
+        assert f"A second region would give 99.9985% for {two.cost:,.0f}/year" in text
+    assert evaluation.advice.startswith("Add regions")
+    assert evaluation.explain("availability").title.endswith("(largest contribution: region failures)")
+
+
+def test_a_majority_is_offered_three_regions_and_a_manual_failover_none():
+    tables = {"risks": {"down": {"node": "0.1%", "region": "0.02%"}}, "targets": {"availability": "99.99%"}}
+    assert "Three regions, which a majority needs, would give 99.999" in plan_of("etcd", 3, **tables).evaluate().verdict
+    verdict = plan_of("aurora", 3, **tables).evaluate().verdict
+    assert "region failures" in verdict
+    assert "would give" not in verdict
+    assert "Add regions" not in verdict
+
+
+def test_a_zone_and_a_failover_come_with_their_cures():
+    in_one_zone = plan_of("cassandra", 6, 1, risks={"down": {"node": "0.1%"}}, targets={"availability": "99.995%"})
+    assert "is zone failures" in in_one_zone.evaluate().verdict
+    assert in_one_zone.evaluate().recommended.change["cluster.zones"] == 3
+    assert "more zones (cluster.zones)" in " ".join(str(in_one_zone.compare(zones=[1, 2])).split())
+    primary = plan_of("postgresql", 3, targets={"availability": "99.999%"})
+    for answer in (primary.evaluate(), primary.replicas_and_zones(), primary.compare(nodes=[3, 4])):
+        text = " ".join(str(answer).split())
+        assert "The largest cause of downtime is failovers" in text
+        assert "Make failovers shorter (placement.takeover)" in text
