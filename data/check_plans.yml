@@ -86,4 +86,12 @@ jobs:
       # Write the JSON of Terraform or rendered manifests here too.
       - name: Check the notebooks
         if: hashFiles('plans/**/*.ipynb')
-        run: pytest --nbval --nbval-current-env -vv plans
+        run: |
+          # Pairs of a pattern and its replacement, with which nbval compares and reports text instead of HTML.
+          printf 'regex: %s\nreplace: %s\n' \
+            '</t[dh]>\s*' ' | ' \
+            '(<br>|</p>|( \| )?</tr>)\s*' '\n' \
+            '</?[a-z]+( [a-z]+="[^"]*")*>' '' \
+            '&quot;' '"' \
+            '&#x27;' "'" > "$RUNNER_TEMP/html_as_text.cfg"
+          pytest --nbval --nbval-current-env --nbval-sanitize-with "$RUNNER_TEMP/html_as_text.cfg" -vv plans

@@ -1,10 +1,11 @@
 """A user's own notebook passes nbval directly after `notebook --refresh`, and fails in words."""
 
+import os
 import re
-import shlex
 import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 import nbformat
 import pytest
@@ -47,19 +48,21 @@ def test_the_job_of_the_workflow_reports_the_failure_that_the_guide_shows(tmp_pa
 
     def run(command, plan):
         (folder.parent / "sessions.toml").write_text(plan, encoding="utf-8")
-        arguments = [sys.executable, "-m", *shlex.split(command, comments=True)]
-        return subprocess.run(arguments, cwd=tmp_path, capture_output=True, encoding="utf-8")
+        path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
+        environment = os.environ | {"PATH": path, "RUNNER_TEMP": str(tmp_path)}
+        arguments = ["bash", "-e", "-c", command]
+        return subprocess.run(arguments, cwd=tmp_path, env=environment, capture_output=True, encoding="utf-8")
 
     assert run(refresh, plan_text).returncode == 0
     result = run(job["steps"][-1]["run"], plan_text.replace("{ nodes = 12", "{ nodes = 6"))
     assert result.returncode == 1
     assert not re.search("</(p|b|td|table)>", result.stdout)
-    assert [line for line in failure.splitlines() if line not in result.stdout] == []
+    assert [line for line in failure.splitlines() if line not in result.stdout] == [], result.stdout
 
 
-def test_a_result_with_a_verdict_stores_its_text_before_its_html():
+def test_a_verdict_has_the_formats_that_earlier_releases_stored():
+    """nbval fails a cell that has gained a format, although its figures are the same."""
     plan = sm.Plan.of(workload={"rate": 1000}, cluster={"nodes": 6, "capacity": 5000}, targets={"utilisation": 0.7})
-    for result in (plan.evaluate(), plan.compare(nodes=[3, 6]), plan.optimize()):
+    for result in (plan.evaluate(), plan.optimize()):
         formats, _ = DisplayFormatter().format(result)
-        assert "text/html" in formats
-        assert formats[min(formats)] == str(result)
+        assert set(formats) == {"text/html", "text/plain"}

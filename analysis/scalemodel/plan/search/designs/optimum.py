@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
-from ...._base.reprs import ComparedAsText
 from ...._planner.checks import Check, Target, holds, missed_checks
 from ....display import Shown, html_table, small
 from ....errors import InputError
@@ -60,7 +59,7 @@ def design_text(design: Design) -> str:
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class Optimum(PricedSearchResult, Shown, ComparedAsText):
+class Optimum(PricedSearchResult, Shown):
     """The best design of a space.
 
     Attributes
