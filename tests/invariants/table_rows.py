@@ -143,7 +143,7 @@ def hedge_rows(answer):
 
 def level_rows(answer):
     """A store has its own names for levels, so the keys are those that the answer would propose."""
-    for level, row in zip(answer.ranked, _records(answer._short_table), strict=True):
+    for level, row in zip(answer.ranked, _records(answer), strict=True):
         figures = {f"{side}_p99": row[f"{side}_p99_ms"] / 1e3 for side in ("read", "write")}
         figures |= {"stale_reads": row["stale_reads_percent"] / 100, "passes": row["targets"] != "missed"}
         yield Row(row["consistency"], answer._analysis.keys_of(level.design), figures)
@@ -259,7 +259,8 @@ def recommended_rows(plan, answer):
     is_at_horizon = answer.workload != plan.workload
     for row in _records(answer):
         if row["consistency"] == str(plan.design.consistency):
-            yield Row(row["design"], _design_change(plan, row), _design_figures(row), is_at_horizon, ROUNDED_CACHE)
+            change = _design_change(plan, row) | _settings(row.get("other_changes", ""))
+            yield Row(row["design"], change, _design_figures(row), is_at_horizon, ROUNDED_CACHE)
 
 
 def optimum_rows(optimum):

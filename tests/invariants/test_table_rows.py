@@ -45,6 +45,11 @@ PRICED_RING = RING | {
     "cluster": {"nodes": 6, "zones": 3, "capacity": 15_000, "price": 3_000},
     "risks": {"down": {"node": 0.001}},
 }
+SLOW_VOLUMES = RING | {
+    "workload": {"rate": 30_000, "read_fraction": 0.7},
+    "cluster": {"nodes": 9, "zones": 3, "machine": "r6i.2xlarge", "disk": "1.5 TB", "iops": 4_000},
+    "observed": {"rate": 19_000, "nodes": 9, "machine": "r6i.2xlarge", "cpu": "20%", "iops": 2_100},
+}
 
 QUESTION_CASES = [
     ("tail-latency", RING),
@@ -63,6 +68,7 @@ QUESTION_CASES = [
 CASES = [
     *QUESTION_CASES,
     *((command, PRICED_RING) for command in SEARCH_TABLES),
+    ("recommend", SLOW_VOLUMES),
     *((command, RESIZED_SYSTEM) for command in SYSTEM_TABLES),
 ]
 
@@ -102,6 +108,22 @@ def test_a_hedge_that_needs_a_retry_budget_says_so_and_a_failing_one_is_marked()
     assert rows["adds_retry_budget"].to_list() == [False] + [True] * (len(rows) - 1)
     assert rows.loc["never", "missed target"] == "none"
     assert "zone down" in rows.loc["at once", "missed target"]
+
+
+def test_a_level_that_misses_a_target_is_marked_beside_its_other_drawback():
+    cluster = {"nodes": 18, "regions": ["us-east-1", "eu-west-1"], "zones": 3, "capacity": 15_000}
+    plan = Plan.of(system="cassandra", workload={"rate": 5_000}, cluster=cluster, targets={"write_p99": "20 ms"})
+    rows = plan.consistency().table.to_frame()
+    assert set(rows.loc[rows["write_p99_ms"] > 20, "targets"]) == {"missed"}
+
+
+@pytest.mark.slow
+def test_the_best_timers_keep_their_labels_among_all_timers_that_etcd_accepts(tmp_path):
+    answer = answers_of("configuration", tmp_path, seed=0).plan.failover()
+    best = answer.parts["timers"].to_frame()
+    rows = answer.timers.rows
+    assert rows.loc[best.index, "timeout_low_ms"].to_list() == best["timeout_ms"].to_list()
+    assert (rows["timeout_low_ms"] / rows["heartbeat_ms"]).min() == pytest.approx(5)
 
 
 @pytest.mark.weekly

@@ -18,10 +18,11 @@ from ..evaluation.evaluate import evaluate
 from ..evaluation.figures import cost_with_scope, named_frame
 from ..evaluation.options import Options
 from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.differences import flattened
 from ..search.designs.cluster_figures import formatted_columns, row_of
 from ..search.designs.exploration import Exploration, explore
 from ..search.designs.optimum import Optimum, design_text, optimize
-from ..search.designs.search_result import load_of
+from ..search.designs.search_result import keys_text, load_of
 from ..values.shape import Essential
 from ..values.text import joined
 from .advice import AnswerWording
@@ -32,6 +33,11 @@ from .tables import TitledTable
 
 CHOICES = ("replicas", "consistency", "zones", "machine", "cache")
 """The choices in which designs can differ, besides the node count."""
+
+KEYS_WITH_COLUMNS = (
+    *(f"cluster.{name}" for name in ("nodes", "regions", "zones", "machine")),
+    *("placement.replicas", "consistency", "cache.objects", "cache.bytes"),
+)
 
 MAX_COST_RATIO = 0.99
 """A design is named as cheaper if it costs at most this share."""
@@ -100,6 +106,13 @@ class RecommendationAnalysis(Analysis):
             if design not in distinct_designs.values():
                 distinct_designs[name] = design
         return distinct_designs
+
+    def other_changes(self, name: str) -> str:
+        """Write the keys that a design changes and that have no column, such as the speed of its volumes."""
+        sources = {"smallest change": self.fix, "recommended": self.evaluation.search.recommended}
+        source = self.cheapest if name == "cheapest" else sources.get(name)
+        keys = flattened({} if source is None else source.change)
+        return keys_text({key: value for key, value in keys if not key.startswith(KEYS_WITH_COLUMNS)})
 
     def _is_clearly_cheaper(self, design: Design, *others: Design) -> bool:
         """Return whether a design costs at most `MAX_COST_RATIO` of each other one that meets the targets."""
@@ -196,7 +209,7 @@ class Recommendation(Result):
         """Return a row for each design: its choices, its figures in base units, and the targets that it misses."""
         evaluations = [evaluate(design, self.workload, self.plan.targets) for design in self.designs.values()]
         return pd.DataFrame([row_of(evaluation, CHOICES) for evaluation in evaluations]).assign(
-            design=list(self.designs)
+            design=list(self.designs), other_changes=list(map(self._analysis.other_changes, self.designs))
         )
 
     @property
@@ -206,6 +219,8 @@ class Recommendation(Result):
         frame = self.to_frame().assign(cost=pd.Series(todays_costs, dtype=float))
         differing_choices = [name for name in CHOICES if frame[name].nunique() > 1]
         columns = formatted_columns(frame.to_dict("records"), ["design", *differing_choices], self.evaluation)
+        if any(frame["other_changes"]):
+            columns["other changes"] = list(frame["other_changes"])
         is_for_today = self.workload == self.plan.workload
         title = "" if is_for_today else f"Costs at today's load, and other figures for {load_of(self.plan)}"
         return TitledTable(title, named_frame(columns, self.evaluation))

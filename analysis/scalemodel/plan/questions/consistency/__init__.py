@@ -87,6 +87,7 @@ class ConsistencyChoice(Result):
                 "write_p99_ms": 1e3 * choice.p99[1],
                 "stale_reads_percent": 100 * choice.stale,
                 "replicas_of_a_new_write": choice.stored,
+                "targets": self._short_verdict(choice),
                 "drawback": drawbacks_text(self._analysis, choice),
             }
             for choice in self.ranked
@@ -94,9 +95,8 @@ class ConsistencyChoice(Result):
 
     @property
     def _short_table(self) -> TitledTable:
-        """The table with a short verdict in place of the drawbacks."""
-        verdicts = list(map(self._short_verdict, self.ranked))
-        return TitledTable("", self.to_frame().drop(columns="drawback").assign(targets=verdicts))
+        """The table without the drawbacks."""
+        return TitledTable("", self.to_frame().drop(columns="drawback"))
 
     def _short_verdict(self, level: ConsistencyOption) -> str:
         if level.missed:

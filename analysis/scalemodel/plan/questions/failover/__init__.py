@@ -112,7 +112,7 @@ class Failover(Result):
     def _best_timers(self, timers: "ElectionTuning") -> "pd.DataFrame":
         """Return the eight best pairs of timers."""
         best_rows = timers.rows.sort_values("downtime_per_year_s", kind="stable").head(8)
-        return pd.DataFrame(
+        frame = pd.DataFrame(
             {
                 "heartbeat_ms": row["heartbeat_ms"],
                 "timeout_ms": row["timeout_low_ms"],
@@ -125,6 +125,7 @@ class Failover(Result):
             }
             for row in best_rows.to_dict("records")
         )
+        return frame.set_index(best_rows.index)
 
 
 @question("failover")

@@ -200,7 +200,7 @@ class FailoverAnalysis(SubjectAnalysis):
 
     def _with_plan_takeovers(self, tuning: "ElectionTuning") -> "ElectionTuning":
         """Give each row the failover time of a plan, which counts its timers in ticks and waits for the first write."""
-        rows = tuning.rows.reset_index(drop=True)
+        rows = tuning.rows
         designs = map(self.design_with, rows["heartbeat_ms"] / 1e3, rows["timeout_low_ms"] / 1e3)
         takeovers_ms = 1e3 * np.array([design.takeover for design in designs])
         yearly_seconds = (
