@@ -1,10 +1,13 @@
 """A review has the verdict, the change, the figures that moved, the reasons, and the caveats that its base lacks."""
 
 import json
+from datetime import date, timedelta
 from pathlib import Path
 
 import pytest
 from repositories import PLAN, SMALL, change, check
+
+from scalemodel import read_plan
 
 OBSERVED = """
 system = "cassandra"
@@ -121,3 +124,17 @@ def test_a_plan_stays_out_of_date_although_its_base_is_too():
     set_base(dated)
     change(("nodes = 6", "nodes = 9"), text=dated)
     assert "out of date" in changed("text")
+
+
+def test_the_reading_of_a_history_and_its_warning_are_shown_by_the_change_that_adds_them():
+    days = [f"{date(2026, 1, 1) + timedelta(days=day)},1000\n" for day in range(100)]
+    for folder in (Path(), PLAN.parent):
+        (folder / "load.csv").write_text("".join(["date,requests/s\n", *days]), encoding="utf-8")
+    with_history = SMALL.replace("rate = 1000", 'history = "load.csv"')
+    change(("nodes = 6", "nodes = 9"), text=with_history)
+    evaluation = read_plan(PLAN).evaluate()
+    caveats = [*evaluation.files_read, *evaluation.file_warnings]
+    assert len(caveats) == 2
+    assert set(caveats) <= set(json.loads(changed("json"))[0]["notes"])
+    set_base(with_history)
+    assert [caveat for caveat in caveats if caveat in changed("text")] == []
