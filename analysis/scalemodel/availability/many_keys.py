@@ -99,11 +99,13 @@ def key_downtimes(
     failures = as_failures(failures, topology)
     if isinstance(failures.node, Mapping) or failures.maintenance:
         raise InputError("failures must have one probability for all nodes, and no maintenance")
-    return set_downtimes(keys.sets, keys.shares, keys.nodes, topology, failures, needed, page_reads, seed)
+    return set_downtimes(
+        keys.sets.astype(np.int64), keys.shares, keys.nodes, topology, failures, needed, page_reads, seed
+    )
 
 
 def set_downtimes(
-    sets: NDArray[np.integer],
+    sets: Ints,
     shares: Floats,
     names: Sequence[str],
     topology: Topology,
@@ -114,7 +116,7 @@ def set_downtimes(
 ) -> KeyDowntimes:
     """Return `key_downtimes` for replica sets of indices into `names`, each with its share of the keys."""
     order = np.argsort(shares, kind="stable")  # so that a systematic sample has sets of every size
-    sets = sets[order].astype(np.int64)
+    sets = sets[order]
     shares = shares[order] / shares.sum()
     replicas = sets.shape[1]
     fatal_count = replicas - needed + 1
