@@ -18,17 +18,6 @@ def short_repr(text: str) -> str:
     return f"<{text}>" if len(text) <= max_length else f"<{text[: max_length - 1]}…>"
 
 
-class ComparedAsText:
-    """A result whose output in a notebook also stores its text, so that nbval reports a difference in words.
-
-    nbval reports only the first format that differs, and a notebook stores its formats in alphabetical order.
-    "text/plain" would follow "text/html". No viewer shows this format.
-    """
-
-    def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:
-        return {"application/vnd.scalemodel.text": str(self)}
-
-
 def summarised(*names: str) -> Callable[[C], C]:
     """Make the repr of a dataclass show only some attributes, except within `full_reprs`."""
 

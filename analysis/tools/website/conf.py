@@ -15,7 +15,6 @@ myst_dmath_allow_space = False  # with the next line: "$5 or $6" are prices
 myst_dmath_allow_digits = False
 myst_heading_anchors = 4
 nb_execution_mode = "off"  # the tests check the stored outputs
-suppress_warnings = ["mystnb.unknown_mime_type"]  # a verdict also stores its text, for nbval
 
 default_role = "literal"
 add_module_names = False

@@ -63,6 +63,6 @@ def test_the_job_of_the_workflow_reports_the_failure_that_the_guide_shows(tmp_pa
 def test_a_verdict_has_the_formats_that_earlier_releases_stored():
     """nbval fails a cell that has gained a format, although its figures are the same."""
     plan = sm.Plan.of(workload={"rate": 1000}, cluster={"nodes": 6, "capacity": 5000}, targets={"utilisation": 0.7})
-    for result in (plan.evaluate(), plan.optimize()):
+    for result in (plan.evaluate(), plan.compare(nodes=[3, 6]), plan.optimize()):
         formats, _ = DisplayFormatter().format(result)
         assert set(formats) == {"text/html", "text/plain"}

@@ -14,7 +14,7 @@ from typing import Any
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ...._base.progress import steps
-from ...._base.reprs import ComparedAsText, short_repr
+from ...._base.reprs import short_repr
 from ...._base.terminal import COLUMN_GAP, WIDTH, bullet, wrap
 from ...._io.toml import printable
 from ...._planner.moves import RESIZES
@@ -84,7 +84,7 @@ LEGEND = (
 
 
 @dataclass(frozen=True, eq=False, repr=False)
-class Comparison(Shown, ComparedAsText, Taught):
+class Comparison(Shown, Taught):
     """Several plans side by side.
 
     Attributes
