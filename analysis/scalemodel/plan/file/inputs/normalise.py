@@ -23,7 +23,7 @@ from ..tables.cluster import PlacementTable
 from ..tables.cluster_tables import PlanTables
 from ..tables.errors import misleading_key_message, place_of, unknown_key_message
 from ..tables.timeline import as_date, is_date
-from ..tables.values import Amount, StrictTable, WholeNumber, key_of
+from ..tables.values import Amount, BytePrice, StrictTable, WholeNumber, key_of
 
 DEFAULT_SCHEME_OPTIONS: Mapping[str, Mapping[str, Any]] = {
     "table": {},
@@ -348,6 +348,8 @@ def _as_number(value: Any, allowed_types: tuple[AllowedType, ...], path: tuple[s
     with suppress(*BAD_INPUT):
         if isinstance(value, str):
             number = _in_base_units(value, allowed_types, path)
+            if isinstance(price := amount_of(path), BytePrice):
+                return price.read(number)
             return number if amount is None else amount.read(number)
         if isinstance(value, float) and isinstance(amount, WholeNumber):
             return amount.read(value)

@@ -160,7 +160,7 @@ class BytePrice(Amount):
             return value
         if number >= 1e-6:
             raise InputError(f'{name} is {as_decimal(number):f} without a unit: write "{as_decimal(number):f} / GB"')
-        return number
+        return value  # as text, which is how stored sweeps know it
 
 
 _PRICE_PER_SIZE = re.compile(r"(?P<money>.+?)\s*(?:/|\bper\b|\ba\b)\s*(?P<size>\w+?)(?:\s*[-/ ]\s*month)?")
