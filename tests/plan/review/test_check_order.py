@@ -138,3 +138,25 @@ def test_the_reading_of_a_history_and_its_warning_are_shown_by_the_change_that_a
     assert set(caveats) <= set(json.loads(changed("json"))[0]["notes"])
     set_base(with_history)
     assert [caveat for caveat in caveats if caveat in changed("text")] == []
+
+
+TRACED_CLUSTER = f'workload.trace = "keys.txt"\ncache.objects = 100\n{SMALL}'
+TRACED_SYSTEM = """
+requests.page = { rate = 9, service = "web" }
+services.web = { nodes = 3, workers = 4, latency = "5 ms", calls = ["pages"] }
+caches.pages = { nodes = 6, workers = 1, latency = "1 ms", hits = { trace = "keys.txt", objects = 100 } }
+targets.utilisation = "70%"
+"""
+
+
+@pytest.mark.parametrize("text", [TRACED_CLUSTER, TRACED_SYSTEM], ids=["cluster", "system"])
+def test_a_review_warns_of_a_trace_unless_its_base_did(text):
+    for folder in (Path(), PLAN.parent):
+        (folder / "keys.txt").write_text("\n".join("abcdefghij" * 2), encoding="utf-8")
+    change(("nodes = 6", "nodes = 9"), text=text)
+    assert [shown(form).count("is too short") for form in ("text", "markdown", "github", "json")] == [1] * 4
+    assert "is too short" in shown("github").partition("::warning")[2]
+    set_base(text.replace("objects = 100", "objects = 1"))
+    assert "for a cache of 100 objects" in changed("text")
+    set_base(text)
+    assert "is too short" not in changed("text")

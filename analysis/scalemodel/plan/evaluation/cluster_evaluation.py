@@ -270,16 +270,12 @@ class Evaluation(Verdict[ClusterModel]):
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation as JSON-compatible values. Unknown and infinite values are None."""
         answer = super().to_dict()
-        design = self.model.design
         warnings = [*self.words.risks, *self._calibration_warnings, *timeout_warnings(self.planned)]
-        if isinstance(popularity := self.model.workload.popularity, Traced):
-            hit_ratio_warning = hit_ratio_note(design, self.model.workload, design.cache).text
-            warnings += filter(None, [popularity.recording._fills_warning, hit_ratio_warning])
         return answer | {
             "advice": self.change.to_dict() | answer["advice"],
             "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
             "resources": self.resources.to_rows(),
-            "warnings": warnings,
+            "warnings": warnings + self._trace_warnings,
             "unchecked_resources": list(self.model.unchecked),
             "numbers": [
                 {"subject": number.subject, "name": number.name, "value": finite(number.value), "unit": number.unit}
@@ -309,6 +305,14 @@ class Evaluation(Verdict[ClusterModel]):
     def to_know(self) -> list[str]:
         """Notes on the confidence of the verdict and on the defaults that decide it."""
         return texts_of(self._notes_to_know)
+
+    @property
+    def _trace_warnings(self) -> list[str]:
+        design = self.model.design
+        if not isinstance(popularity := self.model.workload.popularity, Traced):
+            return []
+        hit_ratio_warning = hit_ratio_note(design, self.model.workload, design.cache).text
+        return list(filter(None, [popularity.recording._fills_warning, hit_ratio_warning]))
 
     @property
     def _model_notes(self) -> list[Note]:

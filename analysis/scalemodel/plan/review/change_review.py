@@ -46,7 +46,7 @@ def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
     known_guesses = [(old.to_dict(), old.is_shortfall) for old in before._decision.estimates] if same_outcome else []
     estimates = [new for new in review.estimates if (new.to_dict(), new.is_shortfall) not in known_guesses]
     known_texts = {"", *before.file_warnings, before.warning, *before.words.risks, *before.files_read}
-    known_texts.update(code_notes(base.plan._code_links))
+    known_texts.update(code_notes(base.plan._code_links), base.trace_warnings)
     warnings = [text for text in review.paragraphs if text in review.warnings]
     moved_texts = {estimate_sentence(review.estimates), *warnings, *known_texts}
     review.paragraphs = [text for text in review.paragraphs if text not in moved_texts]

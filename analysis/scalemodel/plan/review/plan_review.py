@@ -39,6 +39,8 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         estimates=decision.estimates,
         assumptions=evaluation._assumptions(decision.estimates),
     )
+    review.notes += version.trace_warnings
+    review.warnings += version.trace_warnings
     if plan.uncertain:
         scenarios = evaluation.scenarios or simulate_scenarios(plan)
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
