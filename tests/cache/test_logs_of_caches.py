@@ -151,6 +151,7 @@ def test_other_commands_make_no_hits_unless_the_answer_warns(tmp_path, pattern):
         ("SET a v PX 100; GETEX a EX 1", 0),
         ("SET a v PX 100; DEL a; HSET a field v", 0),
         ("SET a v; GETDEL a", 1),
+        ("JSON.SET a $ 1; JSON.DEL a", 1),
         ("SET a PX", 0),
     ],
 )
@@ -186,6 +187,12 @@ def test_other_policies_ignore_fills_and_miss_deleted_keys(tmp_path, policy):
     assert curve.miss_ratios.tolist() == [simulate(reads, policy, size).miss_ratio for size in (20, 80)]
     log = pd.DataFrame({"key": list("aaaaa"), "op": ["set", "get", "del", "get", "get"]})
     assert miss_ratio_curve(log, policy=policy, sizes=[20]).at(20) == pytest.approx(1 / 3)
+
+
+def test_an_object_that_exceeds_the_cache_evicts_nothing():
+    log = pd.DataFrame({"key": list("aaba"), "op": ["get", "set", "get", "get"], "size": [10, 10, 900, 10]})
+    curve = miss_ratio_curve(log, by="bytes", sizes=[100])
+    assert (curve.method, curve.at(100)) == ("estimated", pytest.approx(2 / 3))
 
 
 def test_a_warm_up_leaves_out_the_reads_among_its_rows():
@@ -261,6 +268,12 @@ def test_a_log_whose_times_fall_has_the_curve_of_its_reverse(tmp_path, words, ti
     assert miss_ratio_curve(log[::-1]).misses.tolist() == miss_ratio_curve(log).misses.tolist()
 
 
+def test_a_monitor_log_whose_times_fall_keeps_the_order_within_a_command(tmp_path):
+    path = monitor_log(tmp_path / "a.txt", ["MGET a b c", "GET c", "MGET c b"])
+    saved(path, "".join(reversed(path.read_text(encoding="utf-8").splitlines(keepends=True))))
+    assert [curve.misses.tolist() for curve in curves_of(path)] == [[4, 3, 3]] * 2
+
+
 def test_a_log_that_is_sorted_by_key_keeps_each_fill_behind_its_read():
     times = np.random.default_rng(0).permutation(50).repeat(2)
     log = pd.DataFrame({"time": times, "key": np.arange(100) // 2, "op": ["get", "set"] * 50})
@@ -329,6 +342,8 @@ def test_a_plan_warns_of_the_commands_that_it_does_not_replay(tmp_path, command,
     )
     texts = (" ".join(str(plan.evaluate()).split()) for plan in (cluster, read_plan(system)))
     assert [text.count("a.txt is the log of a cache") for text in texts] == warnings
+    fields = (" ".join(plan.evaluate().to_dict()["warnings"]) for plan in (cluster, read_plan(system)))
+    assert [text.count("a.txt is the log of a cache") for text in fields] == warnings
 
 
 def test_a_streamed_curve_ignores_a_write_column_that_has_no_booleans(tmp_path):
@@ -414,3 +429,4 @@ def test_mrc_also_names_the_memory_of_a_server(tmp_path):
     (tmp_path / "a.csv").write_text("key,size\n" + "".join(f"{n % 50},100\n" for n in range(500)), encoding="utf-8")
     answer = mrc_json(tmp_path / "a.csv", "--bytes", "--miss", "20%")
     assert (answer["enough"]["lru"], answer["server_bytes"]) == (50 * 100, 50 * 230)
+    assert "if keys have about 35 bytes" in mrc_text(tmp_path / "a.csv", "--bytes", "--miss", "20%")

@@ -25,6 +25,7 @@ from .._tables.dates import seconds
 from ..errors import InputError, InputTypeError
 from . import redis_keys
 from .operations import CLEARS_TTL, GET, SETS_TTL, effect_of, side_of
+from .time_order import is_newest_first
 
 ACCESS_LINE_START = re.compile(r'\S+ \S+ .{0,200}?\[\d{1,2}/[A-Za-z]{3}/\d{4}:[\d:]{8} [+-]\d{4}\] "')
 """The start of an access log line."""
@@ -140,8 +141,9 @@ def by_key(commands: Log) -> Log:
     if not is_special.any():
         return commands
     columns = (column.filter(is_special).to_pylist() for column in (commands.verb, commands.key, commands.trailer))
+    direction = -1 if is_newest_first(commands.time) else 1  # such a log is reversed later, entry by entry
     key_lists = [
-        list(filter(None, redis_keys.keys_of(verb, [first, *_ARGUMENT.findall(trailer)])))
+        list(filter(None, redis_keys.keys_of(verb, [first, *_ARGUMENT.findall(trailer)])))[::direction]
         for verb, first, trailer in zip(*columns, strict=True)
     ]
     key_counts = np.ones(len(is_special), np.int64)

@@ -73,7 +73,7 @@ _EFFECTS = {
     "|[hx]del|[lsz]rem|zremrangeby[a-z]+|b?[lrsz]m?pop(min|max)?|[lx]trim": 0,  # none of them creates a key
     "expire|p?expire(at)?|touch": SETS_TTL,
     "persist": CLEARS_TTL,
-    "delete|del|unlink|md": DELETES,
+    "delete|del|unlink|md|json[.](del|forget)": DELETES,
     "getdel": COUNTS | DELETES,
     "getex|gats?": GET | SETS_TTL,
     "getset": GET | SET,

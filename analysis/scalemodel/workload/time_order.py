@@ -48,6 +48,11 @@ def runs_like_a_clock(times: Floats) -> bool:
     return abs(_trend(times)) > MIN_TREND or _is_nearly_in_order(times) or _is_nearly_in_order(-times)
 
 
+def is_newest_first(times: Floats) -> bool:
+    """Return whether the times of a log fall, apart from late lines."""
+    return _trend(times) < -MIN_TREND or (_is_nearly_in_order(times[::-1]) and not _is_nearly_in_order(times))
+
+
 def arrival_order(times: Floats) -> Ints:
     """Return the positions of the lines in the order of their times. Neighbours with equal times keep their order.
 
@@ -60,7 +65,7 @@ def arrival_order(times: Floats) -> Ints:
     >>> arrival_order(np.array([3.0, 3.0, 1.0]))
     array([2, 1, 0])
     """
-    falls = _trend(times) < -MIN_TREND or (_is_nearly_in_order(times[::-1]) and not _is_nearly_in_order(times))
+    falls = is_newest_first(times)
     times = times[::-1] if falls else times
     with Stage("Sorting the requests"):
         order = np.argsort(times if _is_nearly_in_order(times) else _spread_over_ticks(times), kind="stable")
