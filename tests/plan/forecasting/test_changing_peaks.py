@@ -74,3 +74,12 @@ def test_fit_offers_the_spike_as_an_event(tmp_path):
     text = CliRunner().invoke(main, ["fit", str(tmp_path / "load.csv")]).output
     assert "brief spike of 2026-05-12" in text
     assert '"Like 2026-05-12" = { times = 4.5' in text
+
+
+@pytest.mark.parametrize(
+    ("weekday_growth", "saturday_growth", "peak"), [(1.6, 1, 0.9 * 1.6 * 30_000), (1, 0.6, 0.9 * 30_000)]
+)
+def test_a_fading_busy_day_does_not_hide_the_other_days(weekday_growth, saturday_growth, peak):
+    years = np.asarray((TIMES - TIMES[-1]).days) / 365
+    history = USUAL * np.where(IS_SATURDAY, saturday_growth**years, 0.9 * weekday_growth**years)
+    assert 0.95 * peak < np.median(cluster(history).forecast(12).paths[:, -1]) < 1.25 * peak
