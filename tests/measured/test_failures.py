@@ -5,6 +5,7 @@ import json
 import pytest
 
 from scalemodel.measured import read
+from scalemodel.measured.tables import is_served
 from scalemodel.plan import fit_plan
 
 K6 = """\
@@ -156,3 +157,23 @@ def test_the_labels_of_a_histogram_separate_its_failures(measured, write, name, 
     measurement = measured(write([(name, served), (name, failed)]))
     assert measurement.failures == 10
     assert measurement.only(ok=False).to_frame()["label"].str.contains(failed).all()
+
+
+@pytest.mark.parametrize(
+    ("labels", "served"),
+    [
+        ({"grpc_response_status": "", "response_code": "503"}, False),
+        ({"grpc_response_status": "14", "response_code": "200"}, False),
+        ({"grpc_response_status": "0", "response_code": "200"}, True),
+        ({"result": "error", "status": "404"}, True),
+        ({"status": "error"}, False),
+        ({"http.status_code": "0"}, False),
+        ({"exit_code": "0"}, True),
+    ],
+)
+def test_every_status_of_a_histogram_counts_in_any_order(labels, served):
+    assert is_served(labels) == is_served(dict(reversed(labels.items()))) == served
+
+
+def test_a_client_of_grpc_counts_every_status_but_ok_as_a_failure():
+    assert [is_served({"grpc_code": code}, server=False) for code in ("OK", "NotFound")] == [True, False]

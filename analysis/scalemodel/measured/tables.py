@@ -58,6 +58,8 @@ GRPC_SERVER_ERRORS = (
 )
 """The statuses that correspond to HTTP's 5xx, as numbers and as names."""
 
+ERROR_OUTCOMES = frozenset(("error", "servererror", "statuscodeerror", "failure", "failed", "timeout"))
+
 _PANDAS_DURATION = re.compile(r"\d+ days \d\d:\d\d:\d\d(?:\.\d+)?")
 
 CLIENT_ERRORS_FAIL_NOTE = "responses with a 4xx status count as failures, as in a load test"
@@ -270,16 +272,18 @@ def is_served(labels: Mapping[str, str], server: bool = True) -> bool:
     >>> is_served({"code": "5xx"}), is_served({"grpc_code": "NotFound"}), is_served({"error.type": "timeout"})
     (False, True, False)
     """
-    for name, value in labels.items():
-        if re.search(r"(?:^|[_.])(?:code|status|outcome|result)$", name):
-            word = value.lower().replace("_", "")
-            if "grpc" in name:
-                return word not in GRPC_SERVER_ERRORS if server else word in ("0", "ok")
-            if re.fullmatch(r"[1-5](?:\d\d|xx)", word):
-                return is_success(word.replace("x", "0"), server)
-            if word in ("error", "servererror", "statuscodeerror", "failure", "failed", "timeout"):
-                return False
-    return not (labels.get("error.type") or labels.get("error_type"))
+    words = {name: value.lower().replace("_", "") for name, value in labels.items() if value}
+    statuses = {name: word for name, word in words.items() if re.search(r"(?:^|[_.])(?:code|status)$", name)}
+    successes = []
+    for name, word in statuses.items():  # a failed call of gRPC also has the HTTP status 200
+        if "grpc" in name:
+            successes.append(word not in GRPC_SERVER_ERRORS if server else word in ("0", "ok"))
+        elif re.fullmatch(r"[1-5](?:\d\d|xx)", word) or (word == "0" and re.search("http|response", name)):
+            successes.append(is_success(word.replace("x", "0"), server))
+    if successes:
+        return all(successes)
+    outcomes = [word for name, word in words.items() if name in statuses or re.search("(outcome|result)$", name)]
+    return ERROR_OUTCOMES.isdisjoint(outcomes) and words.keys().isdisjoint(("error.type", "error_type"))
 
 
 def is_success(outcome: str, server: bool = False) -> bool:
