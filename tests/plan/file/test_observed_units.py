@@ -36,8 +36,10 @@ def test_seconds_under_a_name_in_milliseconds_draw_a_warning(index):
 @pytest.mark.parametrize(
     ("sample", "name", "targets", "warns"),
     [
-        (15, "p99_ms", {"read_p99": "500 ms"}, True),
-        (17, "p99_ms", {"read_p99": "500 ms"}, False),
+        (4.5, "p99_ms", {"read_p99": "500 ms"}, True),
+        (6, "p99_ms", {"read_p99": "500 ms"}, False),
+        (6, "p99_ms", {"read_p99": "200 ms"}, False),
+        (1.5, "p99_ms", {"read_p99": "200 ms"}, True),
         (1.5, "p99_ms", {"read_p99": "20 ms"}, False),
         (1.5, "p99_ms", {"read_p99": "20 ms", "read_p999": "1 s"}, False),
         (1.5, "p99_ms", {"write_p99": "500 ms"}, False),
@@ -47,7 +49,7 @@ def test_seconds_under_a_name_in_milliseconds_draw_a_warning(index):
         ("1.5 ms", "p99_ms", {"read_p99": "500 ms"}, False),
     ],
 )
-def test_only_samples_that_are_nearer_to_the_target_as_seconds_draw_it(sample, name, targets, warns):
+def test_only_samples_that_are_near_the_target_as_seconds_draw_it(sample, name, targets, warns):
     assert bool(unit_warnings(database(observation(sample, name), targets))) == warns
 
 

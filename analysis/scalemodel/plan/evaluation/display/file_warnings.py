@@ -83,13 +83,13 @@ def file_warnings(
 
 
 def _may_be_seconds(key: str, component: CalibratedComponent, targets: Sequence[Target]) -> bool:
-    """Return whether the unconverted samples of a latency are nearer to its tightest target, by ratio."""
+    """Return whether the unconverted samples of a latency have the order of magnitude of its tightest target."""
     value = component.sampled[key]
     if key not in LATENCY_KEYS or value.named_unit >= 1 or component.calibration.of(key) is None:
         return False
     pattern = rf"({key.removesuffix('p99')})?p\d+"  # a system's targets have no side
     limits = [target.limit for target in targets if target.limit and re.fullmatch(pattern, target.metric.name)]
-    return bool(limits) and value / value.named_unit / min(limits) < min(limits) / value
+    return bool(limits) and value / value.named_unit < 10 * min(limits)
 
 
 def _highest_observed_rate(component: CalibratedComponent) -> float:
