@@ -12,12 +12,12 @@ from scalemodel.plan import Model, Plan
 from scalemodel.topology import Topology
 
 
-def observed_log(brokers, partitions, topics=1, ingest=180e6, system="kafka", replicas=3, **reading):
+def observed_log(brokers, partitions, topics=1, ingest=180e6, system="kafka", replicas=3, zones=3, **reading):
     """With two groups, the mean broker sends four times its share of the ingest."""
     return Plan.of(
         system=system,
         workload={"ingest": ingest, "object_bytes": "1 kB", "groups": 2},
-        cluster={"nodes": brokers, "zones": 3, "machine": "m5.xlarge"},
+        cluster={"nodes": brokers, "zones": zones, "machine": "m5.xlarge"},
         placement={"partitions": partitions, "replicas": replicas} | ({"topics": topics} if system == "kafka" else {}),
         observed={"rate": ingest / 1000, "nodes": brokers, "replicas": replicas, "machine": "m5.xlarge"}
         | (reading or {"network": 4 * ingest / brokers}),
@@ -138,3 +138,13 @@ def test_a_list_of_nodes_has_the_handover_of_its_ring(tmp_path, nodes, tokens, a
     assert use(plan, "node", "CPU") / use(plan, None, "CPU") == pytest.approx(
         (owned + shared / 2).max() / owned.max(), rel=0.06
     )
+
+
+@pytest.mark.parametrize(("brokers", "partitions"), [(6, 72), (8, 36)])
+def test_the_loss_of_one_of_two_zones_never_decides_what_brokers_receive(brokers, partitions):
+    """Half of the partitions then take no writes. What is left depends on the layout, and can rise with a broker."""
+    plan = observed_log(brokers, partitions, zones=2)
+    for resource in ("network in", "disk bandwidth"):
+        plans = [plan.replace(nodes=brokers + added) for added in range(5)]
+        uses = np.array([max(use(larger, lost, resource) for lost in (None, "zone")) for larger in plans])
+        assert (uses[1:] <= 1.001 * uses[:-1]).all()
