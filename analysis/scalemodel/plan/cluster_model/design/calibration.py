@@ -223,6 +223,12 @@ class Calibration(OfOneRelease):
         """The observed hit ratio of the cache, unless a change has replaced it."""
         return None if "hits" in self.replaced_inputs else self._hits
 
+    def is_from(self, observed: Any) -> bool:
+        """Return whether an observation has the same numbers, from the same samples. Others differ at another load."""
+        if observed != self.observation:
+            return False
+        return getattr(observed.get("rate"), "week", None) is getattr(self.observation.get("rate"), "week", None)
+
     def of(self, resource: str) -> Correction | None:
         """Return the correction for a key of [observed], or None if there is none."""
         return next((correction for correction in self.corrections if correction.resource == resource), None)

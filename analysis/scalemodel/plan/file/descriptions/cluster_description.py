@@ -323,7 +323,7 @@ def renewed(calibration: Calibration, tables: Mapping[str, Any]) -> Calibration:
     A new measurement can take the place of a key that has been removed since.
     """
     observed = tables["observed"]
-    if observed == calibration.observation:
+    if calibration.is_from(observed):
         return calibration
     measurements = [name for name in MEASUREMENTS if value_of(tables, f"observed.{name}") is not None]
     rival_keys = [key for name in measurements for key in rivals_of(name, calibration.plan_tables)]

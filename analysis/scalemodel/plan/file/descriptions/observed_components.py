@@ -99,7 +99,7 @@ def _pool_calibration(
     observed = table["observed"]
     has_hits = table.get("hits") is not None
     calibration = earlier_calibration
-    if calibration is None or calibration.observation != observed:
+    if calibration is None or not calibration.is_from(observed):
         table_as_read = table if earlier_calibration is None else earlier_calibration.plan_tables
         calibration = _measured_pool(kind, table_as_read, observed, partitions)
         if calibration.of("hits") and has_hits and table_as_read.get("hits") is not None:
