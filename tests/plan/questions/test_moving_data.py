@@ -235,3 +235,8 @@ def test_with_one_replica_the_data_of_a_failed_node_is_lost(system):
     assert answer.failure_seconds is None
     assert answer.fullest_disk_after_a_failure == answer.fullest_disk
     assert "a node fails" not in answer.to_frame()["change"].tolist()
+
+
+def test_a_single_node_on_replicated_storage_is_rebuilt():
+    tables = {"workload": {"rate": 1_000}, "cluster": {"nodes": 3, "capacity": 9_000}, "placement": {"replicas": 1}}
+    assert Plan.of(system="memorydb", **tables).moving_data().failure_seconds > 0

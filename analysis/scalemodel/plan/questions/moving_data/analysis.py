@@ -90,7 +90,7 @@ class CopyingAnalysis(SubjectAnalysis):
     @property
     def loses_data(self) -> bool:
         """Whether a failed node had the only copy of its data, so that nothing can be rebuilt."""
-        return self.plan.design.replicas == 1
+        return self.plan.design.replicas == 1 and self.plan.design.placing.storage is None
 
     # ---- the time to copy
 
