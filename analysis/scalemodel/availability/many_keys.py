@@ -4,7 +4,6 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from .._base.arrays import Bools, Floats, Ints
 from .._base.check import whole
@@ -22,7 +21,7 @@ MAX_CELLS = 2**23
 CELLS_PER_NODE = 16
 """Drawing the state of a node takes about as long as looking at this many replicas."""
 
-SETS_PER_BLOCK = 2048
+SETS_PER_BLOCK = 512
 """The states of this many sets fit into the processor's cache."""
 
 MIN_DOMAIN_STATES = 64
@@ -116,7 +115,7 @@ def set_downtimes(
 ) -> KeyDowntimes:
     """Return `key_downtimes` for replica sets of indices into `names`, each with its share of the keys."""
     order = np.argsort(shares, kind="stable")  # so that a systematic sample has sets of every size
-    sets = sets[order]
+    sets = sets.take(order, axis=0)
     shares = shares[order] / shares.sum()
     replicas = sets.shape[1]
     fatal_count = replicas - needed + 1
@@ -152,10 +151,7 @@ def set_downtimes(
         state, row = np.divmod(np.searchsorted(cumulative, positions), len(sets))
         down = _with_lost_sets(down[:, state], sets[row], fatal_counts, node_down, generator)
         weights = 1 / emphasis[state]
-    packed = np.ascontiguousarray(np.packbits(down, axis=1))
-    blocks = (slice(start, start + SETS_PER_BLOCK) for start in range(0, len(sets), SETS_PER_BLOCK))
-    losses = [_lost_keys(packed, sets[block], shares[block], fatal_count) for block in blocks]
-    lost_share, lost_sets = np.sum(losses, axis=0)[:, : len(weights)]
+    lost_share, lost_sets = _lost_keys(down, sets, shares, fatal_count)
     if not is_exact:
         weights /= lost_sets  # any of the lost sets could have led to a draw
     key, *others = weights * np.array([lost_share, 1 - (1 - lost_share.clip(max=1)) ** page_reads, lost_sets > 0])
@@ -203,17 +199,21 @@ def _with_lost_sets(
     return down
 
 
-def _lost_keys(packed: NDArray[np.uint8], sets: Ints, shares: Floats, fatal_count: int) -> list[Floats]:
+def _lost_keys(down: Bools, sets: Ints, shares: Floats, fatal_count: int) -> Floats:
     """Return the share of the keys and the number of sets that are lost in each state. A byte holds eight states."""
-    at_least = np.zeros((fatal_count, len(sets), packed.shape[1]), np.uint8)  # 1, 2, ... replicas are down
-    for nodes in sets.T:
-        is_down = packed[nodes]
-        at_least[1:] |= at_least[:-1] & is_down
-        at_least[0] |= is_down
-    row, byte = np.divmod(np.flatnonzero(at_least[-1] > 0), packed.shape[1])
-    patterns = 256 * byte + at_least[-1, row, byte]
+    packed = np.ascontiguousarray(np.packbits(down, axis=1))
+    totals = np.zeros((2, packed.shape[1] * 256))  # for each value of each byte
+    for start in range(0, len(sets), SETS_PER_BLOCK):
+        block = sets[start : start + SETS_PER_BLOCK]
+        at_least = np.zeros((fatal_count, len(block), packed.shape[1]), np.uint8)  # 1, 2, ... replicas are down
+        for seen, nodes in enumerate(block.T):
+            is_down = packed.take(nodes, axis=0)
+            for count in range(min(seen, fatal_count - 1), 0, -1):
+                at_least[count] |= at_least[count - 1] & is_down
+            at_least[0] |= is_down
+        row, byte = np.divmod(np.flatnonzero(at_least[-1] > 0), packed.shape[1])
+        patterns = 256 * byte + at_least[-1, row, byte]
+        np.add.at(totals[0], patterns, shares[start + row])
+        np.add.at(totals[1], patterns, 1.0)
     bits = np.unpackbits(np.arange(256, dtype=np.uint8)[:, None], axis=1)
-    return [
-        np.ravel(np.bincount(patterns, weights, 256 * packed.shape[1]).reshape(-1, 256) @ bits)
-        for weights in (shares[row], np.ones(len(row)))
-    ]
+    return (totals.reshape(-1, 256) @ bits).reshape(2, -1)[:, : down.shape[1]]

@@ -1,4 +1,4 @@
-"""The replica sets of a token ring whose tokens are not known.
+"""The replica sets of a token ring, and a typical ring for tokens that are not known.
 
 Neighbouring ranges of a ring share most of their replicas, so fewer pairs of nodes share keys than in `ranges`.
 """
@@ -29,24 +29,33 @@ def token_ring(zone: Ints, copies: int, tokens: int, *, is_allocated: bool) -> S
         positions[indices] = (np.arange(len(indices)) + positions[indices]) / len(indices)
     order = positions.argsort()
     widths = np.diff(positions[order], prepend=positions.max() - 1)
-    return Shards(_next_nodes(owners[order], zone, copies), widths)
+    return Shards(next_nodes(owners[order], zone, copies), widths)
 
 
-def _next_nodes(owners: Ints, zone: Ints, copies: int) -> Ints:
+def next_nodes(owners: Ints, zone: Ints, copies: int) -> Ints:
     """Walk along the ring from each range. A zone is used again only as often as there are more copies than zones."""
-    members = np.full((copies, len(owners)), -1)
-    zone = np.append(zone, -1)  # of an empty slot
-    placed = np.zeros(len(owners), int)
-    repeats_left = np.full(len(owners), copies - len(np.unique(zone[:-1])))
+    node_gaps, zone_gaps = _gaps(owners), _gaps(zone[owners])
+    members = np.empty(len(owners) * copies, np.int64)
     ranges = np.arange(len(owners))
-    while len(ranges):
-        nodes = owners[ranges]
-        chosen = members.take(ranges, axis=1)
-        is_repeat = (zone[chosen] == zone[nodes]).any(axis=0)
-        is_taken = (chosen != nodes).all(axis=0) & (~is_repeat | (repeats_left[ranges] > 0))
-        members[placed[ranges], ranges] = np.where(is_taken, nodes, -1)
-        placed[ranges] += is_taken
-        repeats_left[ranges] -= is_taken & is_repeat
-        ranges = ranges[placed[ranges] < copies]
-        owners = np.roll(owners, -1)
-    return members.T
+    slots = ranges * copies
+    repeats_left = np.full(len(owners), copies - len(np.unique(zone[owners])))
+    for step in range(len(owners)):
+        tokens = (ranges + step) % len(owners)
+        is_new_zone = zone_gaps[tokens] > step
+        is_repeat = ~is_new_zone & (node_gaps[tokens] > step) & (repeats_left > 0)
+        members[slots] = owners[tokens]  # overwritten by the next token, unless this one is taken
+        slots += is_new_zone | is_repeat
+        repeats_left -= is_repeat
+        (walking,) = np.nonzero(slots < (ranges + 1) * copies)
+        if not len(walking):
+            break
+        ranges, slots, repeats_left = ranges[walking], slots[walking], repeats_left[walking]
+    return members.reshape(-1, copies)
+
+
+def _gaps(labels: Ints) -> Ints:
+    """Return the number of steps back along the ring to the previous token with the same label."""
+    order = np.tile(labels.astype(np.min_scalar_type(labels.max())), 2).argsort(kind="stable")
+    gaps = np.empty_like(order)
+    gaps[order[1:]] = np.diff(order)
+    return gaps[len(labels) :]

@@ -16,6 +16,7 @@ from .._base.arrays import Floats, Ints
 from ..cluster import Shards
 from ..cluster.placing import with_close_neighbours
 from ..cluster.shares import MIN_RELATIVE_SHARE, fitted_shares, with_fullest_share
+from ..cluster.token_ring import next_nodes
 from ..errors import InputError
 from ..hashing import hash_keys
 
@@ -228,7 +229,7 @@ class Listing:
             return Shards(members, widths / widths.sum(), absent=absent if absent.any() else None)
         ends = np.array([span.end for span in self.held], dtype=object)
         widths = ((ends - np.roll(ends, 1)) % RING_SIZE).astype(float)
-        members = self._replicas_on_ring([span.members[0] for span in self.held], replicas)
+        members = self._replicas_on_ring(np.array([span.members[0] for span in self.held]), replicas)
         return Shards(members, widths / RING_SIZE if len(ends) > 1 else np.ones(1))
 
     def shard_of(self, key: str) -> int:
@@ -260,7 +261,7 @@ class Listing:
         counts = np.array(self.ownership or self.token_counts, float)
         simulated_counts = np.ceil(counts * SIMULATED_TOKENS / counts.sum()).astype(int)
         owners = streams.stream(0).permutation(np.repeat(np.arange(len(counts)), simulated_counts))
-        ranges = self._replicas_on_ring(owners.tolist(), replicas)
+        ranges = self._replicas_on_ring(owners, replicas)
         zone_sizes = [size for sizes in self.sizes for size in sizes]
         zone = np.repeat(np.arange(len(zone_sizes)), zone_sizes)
         region = np.repeat(np.arange(len(self.sizes)), list(map(sum, self.sizes)))
@@ -282,44 +283,19 @@ class Listing:
             is_fitted[regions == region] = copies and round(ownership[regions == region].sum()) == copies
         return fitted_shares(members, shares, ownership * is_fitted)
 
-    def _replicas_on_ring(self, owners: Sequence[int], replicas: Sequence[int]) -> Ints:
-        """Return the replicas of each range by NetworkTopologyStrategy, in linear time.
-
-        A range's replicas are a subset of its owner and the next range's replicas. Walking backwards therefore needs
-        no search; the first of two laps only supplies the replicas to start with.
-        """
+    def _replicas_on_ring(self, owners: Ints, replicas: Sequence[int]) -> Ints:
+        """Return the replicas of each range by NetworkTopologyStrategy, which walks each region's tokens on its own."""
+        regions = np.array([member.region for member in self.members])
+        zone = np.unique([member.zone for member in self.members], return_inverse=True)[1]
         columns = []
         for region, copies in zip(self.regions or ("",), replicas, strict=True):
-            rack_of = {node: self.members[node].zone for node in set(owners) if self.members[node].region == region}
-            if copies > len(rack_of):
-                raise InputError(
-                    f"{copies} replicas do not fit on the {len(rack_of)} nodes of {region or 'the cluster'}"
-                )
-            rack_repeats = copies - len(set(rack_of.values()))
-            replica_nodes: list[int] = []
-            rows = []
-            for owner in [*reversed(owners)] * 2:
-                if owner in rack_of:
-                    replica_nodes = _choose_replicas(
-                        [owner, *(node for node in replica_nodes if node != owner)], rack_of, copies, rack_repeats
-                    )
-                rows.append(replica_nodes)
-            columns.append(np.array(rows[: -len(owners) - 1 : -1], np.int64).reshape(len(owners), copies))
+            (tokens,) = np.nonzero(regions[owners] == region)
+            if copies > (nodes := len(np.unique(owners[tokens]))):
+                raise InputError(f"{copies} replicas do not fit on the {nodes} nodes of {region or 'the cluster'}")
+            if copies:
+                next_tokens = np.searchsorted(tokens, np.arange(len(owners))) % len(tokens)
+                columns.append(next_nodes(owners[tokens], zone, copies)[next_tokens])
         return np.hstack(columns)
-
-
-def _choose_replicas(candidates: list[int], rack_of: dict[int, str], copies: int, repeats: int) -> list[int]:
-    """Return the first `copies` candidates in different racks, allowing a rack to be used again `repeats` times."""
-    replica_nodes = []
-    used_racks = set()
-    for node in candidates:
-        if rack_of[node] in used_racks:
-            if repeats <= 0:
-                continue
-            repeats -= 1
-        used_racks.add(rack_of[node])
-        replica_nodes.append(node)
-    return replica_nodes[:copies]
 
 
 def sorted_by_place(listing: Listing, regions: Sequence[str] = ()) -> Listing:

@@ -79,14 +79,16 @@ def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, ca
     judged_uptime = 1.0
     error = 0.0
     for needed, columns in [] if cluster.all_or_none or len(shards) == 1 else member_quorums(table, loss, side):
-        nodes, sets = np.unique(shards.members[:, columns], return_inverse=True)
+        members = shards.members[:, columns]
+        is_member = np.bincount(members.ravel()) > 0
+        nodes, sets = np.flatnonzero(is_member), (is_member.cumsum() - 1)[members]
         # What takes down all of these nodes at once is among the outages of the whole cluster, below.
         spans_regions = np.ptp(cluster.nodes.region[nodes]) > 0
         levels: dict[str, Any] = {
             level: down for level, down in failures.levels.items() if level != "region" or spans_regions
         }
         rules = topology, Failures(failures.node * (1 - failures.beta), **levels), needed, page_reads
-        down = set_downtimes(sets.reshape(len(shards), -1), shards.share, names[nodes].tolist(), *rules)
+        down = set_downtimes(sets, shards.share, names[nodes].tolist(), *rules)
         uptimes *= 1 - np.array([down.average_key, down.page, down.some_key])
         judged_nodes = names[cluster.shards.members[loss.shard, columns]].tolist()
         judged_uptime *= 1 - set_downtimes(np.arange(len(columns))[None], np.ones(1), judged_nodes, *rules).worst_key
@@ -95,7 +97,8 @@ def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, ca
     uptime = 1 - without_failovers(design, None, can_leave=can_leave)[side == "write"]
     uptimes *= min(uptime / judged_uptime, 1.0) if uptime else 0.0
     uptimes[2] = min(uptimes[2], uptime)
-    uptimes *= [1 - _failovers(design, shards, failovers, keys) for keys in (1, page_reads, np.inf)]
+    if failovers:
+        uptimes *= [1 - _failovers(design, shards, failovers, keys) for keys in (1, page_reads, np.inf)]
     average_key, page, some_key = (1 - uptimes).tolist()
     return Downtimes(average_key, page, some_key, error)
 
@@ -116,9 +119,9 @@ def _known_shards(design: Design, cluster: Cluster) -> Shards | None:
         zone = cluster.nodes.zone[nodes] if placing.apart else 0 * nodes
         ring = irregular_ring(placing, design.sizes[region], copies)
         ring = ring or token_ring(zone, copies, tokens, is_allocated=np.isinf(cluster.shards.tokens))
-        rings.append((nodes[ring.members], ring.share.cumsum()))
-    ends = np.unique(np.concatenate([ring_ends for _, ring_ends in rings]).round(12))
-    members = np.hstack([rows[np.searchsorted(ring_ends.round(12), ends)] for rows, ring_ends in rings])
+        rings.append((nodes[ring.members], ring.share.cumsum().round(12)))
+    ends = np.unique(np.concatenate([ring_ends for _, ring_ends in rings]))
+    members = np.hstack([rows[np.searchsorted(ring_ends, ends)] for rows, ring_ends in rings])
     return Shards(members, np.diff(ends, prepend=0))
 
 
