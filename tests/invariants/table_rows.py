@@ -197,9 +197,10 @@ def client_rows(answer):
 
 
 def layout_rows(answer):
-    """Other replicas can need other levels and node counts, so the keys are those that the answer would propose."""
+    """Other replicas can need other levels, so the keys are those that the answer would propose."""
     for layout, row in zip(answer._analysis.layouts_by_size, _records(answer), strict=True):
         figures = {"unavailability": row["downtime_minutes"] * minutes / years}
+        figures["nodes"] = row.get("nodes", answer.plan.design.nodes)
         if answer.plan.targets.availability:
             figures["meets", "availability"] = row["target"] == "met"
         yield Row(str(layout), answer._analysis.keys_of(layout.design), figures)
@@ -323,7 +324,7 @@ OTHER_TABLES = {
     "tail-latency": [""],
     "quorum-systems": ["older zone"],
     "cold-cache": ["", "refill", "expiry"],
-    "replicas-and-zones": ["causes", "losses"],
+    "replicas-and-zones": ["downtimes", "causes", "losses"],
     "failover": ["", "steps"],
     "headroom": ["", "latency", "spike"],
     "recovery": ["calls"],

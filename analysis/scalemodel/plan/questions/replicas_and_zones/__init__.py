@@ -87,11 +87,14 @@ class ReplicasAndZones(Result):
         }
 
     def to_frame(self) -> "pd.DataFrame":
-        """Return a row for each layout."""
+        """Return a row for each layout, with its nodes unless all layouts have those of the plan."""
+        layouts = self._analysis.layouts_by_size
+        has_other_nodes = any(layout.design.nodes != self.plan.design.nodes for layout in layouts)
         return pd.DataFrame(
             {
                 "replicas": layout.held,
                 "zones": layout.zones,
+                **({"nodes": layout.design.nodes} if has_other_nodes else {}),
                 "availability": targets.availability_text(
                     1 - layout.down, availability_digits(self._analysis, layout), 1 - self.allowed
                 ),
@@ -99,7 +102,7 @@ class ReplicasAndZones(Result):
                 "target": "met" if self.meets(layout) else "missed",
                 "writes_lost_with": guarantees_of(layout.design).lost_writes_text,
             }
-            for layout in self._analysis.layouts_by_size
+            for layout in layouts
         )
 
     @property

@@ -7,7 +7,7 @@ import numpy as np
 
 from ...._base.lazy import Axes, pd
 from ....display import axes, format_share
-from ...values.text import joined
+from ...values.text import counted, joined
 from ..charts import coloured_table
 from .analysis import LayoutAnalysis
 from .layouts import Layout
@@ -38,6 +38,8 @@ def draw_downtimes(analysis: LayoutAnalysis, ax: "Axes | None") -> "Axes":
 
 def _cell_text(analysis: LayoutAnalysis, layout: Layout) -> str:
     downtime = joined(yearly_downtime_text(layout.down), "✓" if analysis.meets(layout) else "")
+    if layout.design.nodes != analysis.current.design.nodes:
+        return f"{downtime}\n({counted(layout.design.nodes, 'node')})"
     return f"{downtime}\n(now)" if layout is analysis.current else downtime
 
 
