@@ -8,6 +8,7 @@ import pytest
 from reference.sampled_downtimes import sampled_downtimes
 
 from scalemodel import Plan
+from scalemodel.availability.many_keys import set_downtimes
 from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.checks.downtimes import downtimes_of
 from scalemodel.stores.listings import Listing, Member, TokenRange
@@ -33,17 +34,30 @@ def test_scylladb_has_the_downtimes_of_all_triples_of_nodes(nodes, expected):
     assert np.multiply(shares, years / hours) == pytest.approx(expected, rel=0.02)
 
 
+def allocated_shards(plan):
+    ring = plan.replace(replicas=3).design.placement
+    members = tuple(map(Member, ring.nodes, plan.design.topology.places["zone"]))
+    ranges = sorted(TokenRange(end, (node,)) for node, ends in enumerate(ring.tokens) for end in ends)
+    return Listing(members, tuple(ranges), ring=True).shards([plan.design.replicas])
+
+
 @pytest.mark.parametrize(("tokens", "replicas"), [(1, 3), (16, 3), (16, 5)])
 def test_cassandra_has_the_sampled_downtimes_of_a_ring_from_its_allocator(tokens, replicas):
     placement = {"num_tokens": tokens, "replicas": replicas}
     plan = plan_of("cassandra", 21, placement=placement, risks={"down": {"node": 0.05, "zone": 0.005}})
-    ring = plan.replace(replicas=3).design.placement
-    zones = plan.design.topology.places["zone"]
-    ranges = sorted(TokenRange(end, (node,)) for node, ends in enumerate(ring.tokens) for end in ends)
-    shards = Listing(tuple(map(Member, ring.nodes, zones)), tuple(ranges), ring=True).shards([replicas])
-    zone_of = np.unique(zones, return_inverse=True)[1]
+    shards = allocated_shards(plan)
+    zone_of = np.unique(plan.design.topology.places["zone"], return_inverse=True)[1]
     sampled = sampled_downtimes(shards.members, shards.share, zone_of, replicas // 2 + 1, node=0.05, zone=0.005)
     assert downtimes(plan)[:3] == pytest.approx(sampled, rel=0.05)
+
+
+@pytest.mark.parametrize("nodes", [60, 159])
+def test_a_large_ring_with_more_replicas_than_zones_has_the_downtimes_of_its_allocator(nodes):
+    """The allocator puts three of five replicas into one zone twice as often as evenly spaced tokens do."""
+    plan = plan_of("cassandra", nodes, placement={"replicas": 5})
+    shards, topology = allocated_shards(plan), plan.design.topology
+    whole = set_downtimes(shards.members, shards.share, topology.nodes, topology, plan.design.risks.failures, 3, 20)
+    assert downtimes(plan)[:3] == pytest.approx([whole.average_key, whole.page, whole.some_key], rel=0.05)
 
 
 def test_only_the_worst_placed_keys_of_five_replicas_are_down_with_a_zone():
@@ -80,6 +94,14 @@ def test_the_downtimes_are_unknown_until_the_partitions_are_stated():
     frame = plan.compare(**{"placement.partitions": [1, 60]}).to_frame()
     assert frame["some_key_downtime"][0] == pytest.approx(frame["downtime"][0])
     assert frame["some_key_downtime"][1] > 3 * frame["downtime"][1]
+
+
+def test_a_layout_names_its_nodes_unless_all_have_those_of_the_plan():
+    answer = plan_of("cockroachdb", 9, regions=REGIONS).replicas_and_zones()
+    rows = answer.to_frame()
+    assert set(zip(rows["zones"], rows["nodes"], strict=True)) == {(1, 9), (2, 12), (3, 9)}
+    assert sum("(12 nodes)" in text.get_text() for text in answer.plot().texts) == (rows["zones"] == 2).sum()
+    assert "nodes" not in plan_of("cockroachdb", 18, regions=REGIONS).replicas_and_zones().to_frame()
 
 
 def test_page_reads_is_an_option_of_the_question():

@@ -55,6 +55,10 @@ MAX_BUILT_NODES = 240
 MAX_RING_TOKENS = 600
 """The largest ring that is built for the imbalance of tokens that were allocated for other replicas."""
 
+MAX_PART_NODES = 150
+MAX_PART_TOKENS = 16 * MAX_PART_NODES
+"""The largest ring that is built for the downtimes of its keys."""
+
 VALIDATED_NODES = 3
 """The number of nodes with which the options of a plan's scheme are known to work."""
 
@@ -258,13 +262,23 @@ def _shares_of_other_replicas(placing: Placing, nodes: int, racks: int, replicas
 
 
 def irregular_ring(placing: Placing, zone_sizes: tuple[int, ...], replicas: int) -> Shards | None:
-    """Return the allocator's own ranges for a small region with few tokens, or with other replicas than it expects."""
+    """Return the allocator's own ranges for a region with few tokens, or with other replicas than it expects.
+
+    The allocator is slow, so a large region repeats the ring of a part of its nodes.
+    """
     tokens = int(placing.options.get("num_tokens", 16))
     is_irregular = _is_allocated(placing) and (tokens < MIN_REGULAR_TOKENS or replicas != ALLOCATED_REPLICAS)
-    has_equal_racks = placing.apart and len(set(zone_sizes)) == 1 and len(zone_sizes) >= ALLOCATED_REPLICAS
-    if not (is_irregular and has_equal_racks and tokens * sum(zone_sizes) <= MAX_RING_TOKENS):
+    racks, size = len(zone_sizes), zone_sizes[0]
+    has_equal_racks = placing.apart and len(set(zone_sizes)) == 1 and racks >= ALLOCATED_REPLICAS
+    parts = math.ceil(size / max(MAX_PART_NODES // racks, 1))
+    part_size = math.ceil(size / parts)
+    if not (is_irregular and has_equal_racks and tokens * part_size * racks <= MAX_PART_TOKENS):
         return None
-    return _allocated_ring(tokens, zone_sizes[0], len(zone_sizes)).shards([replicas])
+    ring = _allocated_ring(tokens, part_size, racks).shards([replicas])
+    assert ring is not None
+    rack, index = np.divmod(ring.members, part_size)
+    members = np.vstack([rack * size + (index + part * part_size) % size for part in range(parts)])
+    return Shards(members, np.tile(ring.share, parts) / parts)
 
 
 @lru_cache(maxsize=128)
