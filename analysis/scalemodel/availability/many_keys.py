@@ -215,5 +215,5 @@ def _lost_keys(down: Bools, sets: Ints, shares: Floats, fatal_count: int) -> Flo
         patterns = 256 * byte + at_least[-1, row, byte]
         np.add.at(totals[0], patterns, shares[start + row])
         np.add.at(totals[1], patterns, 1.0)
-    bits = np.unpackbits(np.arange(256, dtype=np.uint8)[:, None], axis=1)
+    bits = np.unpackbits(np.arange(256, dtype=np.uint8)[:, None], axis=1).astype(np.float64)
     return (totals.reshape(-1, 256) @ bits).reshape(2, -1)[:, : down.shape[1]]

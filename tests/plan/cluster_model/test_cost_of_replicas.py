@@ -13,6 +13,7 @@ from shared_plans import one_of_each_kind
 
 from scalemodel.errors import InputError
 from scalemodel.plan import Model, Plan
+from scalemodel.plan.cluster_model.state.resources import write_cpu_share
 from scalemodel.plan.file.starters.starters import starter_plan
 from scalemodel.stores import STORES
 
@@ -190,3 +191,9 @@ def test_a_store_in_a_system_has_the_range_too():
     )
     (estimate,) = system.evaluate()._decision.verdict_estimates
     assert (estimate.variation.subject, estimate.components) == ("the CPU with the new replicas", ("db",))
+
+
+def test_the_range_of_writes_weighs_more_if_a_cache_serves_reads():
+    plan = observed_plan("cassandra", 5_000, 0.8, {"nodes": 6}, {"cpu": "30%", "replicas": 3})
+    uncached, cached = (write_cpu_share(plan.design, plan.workload, hit_ratio) for hit_ratio in (0, 0.75))
+    assert 1 / cached - 1 == pytest.approx((1 / uncached - 1) / 4)  # the CPU time of reads, per that of writes
