@@ -49,7 +49,9 @@ def next_nodes(owners: Ints, zone: Ints, copies: int) -> Ints:
         (walking,) = np.nonzero(slots < (ranges + 1) * copies)
         if not len(walking):
             break
-        ranges, slots, repeats_left = ranges[walking], slots[walking], repeats_left[walking]
+        ranges = ranges[walking]
+        slots = slots[walking]
+        repeats_left = repeats_left[walking]
     return members.reshape(-1, copies)
 
 
