@@ -124,7 +124,8 @@ def token_rows(answer):
 
 def remedy_rows(answer):
     situation, _ = answer.worst
-    for row in _records(answer.parts["remedies"]):
+    table = answer.parts["remedies"]
+    for row in table.to_frame().join(table._formatted[["setting", "missed target"]]).to_dict("records"):
         figures = {("utilisation in", situation.name): row["busiest_percent"] / 100, "passes": _passes(row)}
         yield Row(row["with"], _settings(row["setting"]), figures)
 

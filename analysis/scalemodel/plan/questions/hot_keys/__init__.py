@@ -17,7 +17,7 @@ from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
-from ..tables import ExtraTable
+from ..tables import ExtraTable, in_words
 from .analysis import AS_PLANNED, HotKeyAnalysis
 from .chart import draw_key_loads, draw_remedies
 from .wording import WORDING
@@ -115,18 +115,28 @@ class Remedies(ExtraTable):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each remedy."""
-        hot = self.answer._analysis
+        bands = [state.utilisation for state in self.answer.ways.values()]
         return pd.DataFrame(
             {
-                "with": name,
-                "busiest_percent": 100 * state.utilisation.median,
-                "5th_percentile_percent": 100 * state.utilisation.low,
-                "95th_percentile_percent": 100 * state.utilisation.high,
+                "with": self.answer.ways.keys(),
+                "busiest_percent": [100 * band.median for band in bands],
+                "5th_percentile_percent": [100 * band.low for band in bands],
+                "95th_percentile_percent": [100 * band.high for band in bands],
+            }
+        )
+
+    @property
+    def _formatted(self) -> "pd.DataFrame":
+        """The table with the keys and the mark of each remedy. Saved notebooks unpack the columns of `to_frame`."""
+        hot = self.answer._analysis
+        remarks = pd.DataFrame(
+            {
                 "setting": "" if name == AS_PLANNED else keys_text(hot.suggestion(name).change),
                 **missed_target_cell(hot.plan, state.model.design),
             }
             for name, state in hot.states_by_remedy.items()
         )
+        return in_words(self.to_frame().join(remarks))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the median and the 90% interval over hot key placements."""
