@@ -7,12 +7,14 @@ import pkgutil
 from types import SimpleNamespace
 
 import numpy as np
+import pandas as pd
 import pytest
 
 import scalemodel
 from scalemodel._base import jit as _jit
 from scalemodel._base.jit import SAME_BITS, Compiled
 from scalemodel.availability import k_of_n_unavailability, spread_unavailability
+from scalemodel.cache import miss_ratio_curve
 from scalemodel.hashing import key_bytes
 from scalemodel.latency import Exponential, LogNormal, Pareto, from_percentiles, kth_of
 from scalemodel.placement import CassandraRing
@@ -88,6 +90,11 @@ def use_models():
     Zipf(10**6, 0.9).pmf(np.arange(5))
     fast = Exponential(0.002)
     Replication(3, 1, 1, write=[wide, fast, fast], ack=fast).staleness(0.001)
+    random = np.random.default_rng(0)
+    log = {"key": random.integers(0, 40, 600), "op": random.choice(["get", "get", "set", "delete"], 600)}
+    log |= {"bytes": random.integers(1, 900, 600), "time": np.arange(600.0), "ttl": random.choice([0, 30], 600)}
+    for by in ("objects", "bytes"):
+        miss_ratio_curve(pd.DataFrame(log), by=by)
 
 
 def twins():

@@ -67,7 +67,7 @@ READ = [
         "cluster",
         'traffic_prices = { zone = "$0.02 per GB" }',
         "design.traffic_prices",
-        {"zone": 0.02 / 1e9, "region": 2e-11},
+        {"zone": 2e-11, "region": 2e-11},
     ),
     ("cluster", 'rebalance_bandwidth = "400 Mbit"', "design.bandwidth", 50e6),
     ("cluster", 'rebalance_bandwidth = "50 MB/s"', "design.bandwidth", 50e6),
