@@ -65,6 +65,7 @@ def arrival_order(times: Floats) -> Ints:
     >>> arrival_order(np.array([3.0, 3.0, 1.0]))
     array([2, 1, 0])
     """
+    times = seconds(times, "times")
     falls = is_newest_first(times)
     times = times[::-1] if falls else times
     with Stage("Sorting the requests"):
