@@ -60,7 +60,7 @@ def test_another_cause_is_not_called_a_short_history(weeks, headroom, lead_time)
 @pytest.mark.slow
 def test_a_spike_is_not_called_a_short_history():
     history = growing(16, 10_000)
-    history.iloc[1000] *= 2
+    history.iloc[1000:1004] *= 2  # a briefer spike would be left out
     assert starts_with(
         cluster(history, headroom=1.0).evaluate().finding,
         snapshot("All targets are met today, but an order is overdue ("),

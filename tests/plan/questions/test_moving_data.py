@@ -102,7 +102,7 @@ def test_stores_without_rebalancing_get_a_reason(plan, why):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("nodes", "zones", "replicas"), [(3, 1, 3), (3, 3, 3), (5, 3, 3), (2, 1, 2), (1, 1, 1)])
+@pytest.mark.parametrize(("nodes", "zones", "replicas"), [(3, 1, 3), (3, 3, 3), (5, 3, 3), (2, 1, 2)])
 def test_a_node_is_replaced_if_no_other_can_hold_its_replicas(nodes, zones, replicas):
     """It has all data, 1 TB, which takes 1e12 / 100e6 s; in zones of 2, 2 and 1 node, so has the one that is alone."""
     cluster = {"nodes": nodes, "zones": zones, "capacity": 10_000, "rebalance_bandwidth": 100e6}

@@ -30,7 +30,7 @@ def slow_volumes(**changes):
 
 
 def small_cluster(**changes):
-    """Return a cluster at its minimum size, on which a cache saves a little traffic."""
+    """Return a cluster at its minimum size."""
     return Plan.of(
         system="cassandra",
         workload={"rate": 1_500, "read_fraction": 0.8, "objects": 5e7, "object_bytes": 500, "alpha": 0.9},
@@ -97,8 +97,11 @@ def test_optimize_finds_a_design_where_only_another_machine_helps():
 
 @pytest.mark.slow
 def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
-    plan = small_cluster()
-    listed = plan.optimize(cache=[0, 1_000])
+    """The cache spares three cheap nodes, and none of the traffic that makes up most of the cost."""
+    workload = {"rate": 20_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
+    cluster = {"nodes": 6, "zones": 3, "capacity": 80_000, "price": 200}
+    plan = Plan.of(system="cassandra", workload=workload, cluster=cluster, targets=TARGETS)
+    listed = plan.optimize(cache=[0, 10_000])
     assert 0.95 * plan.evaluate().cost < listed.cost < plan.evaluate().cost
     assert any("another service to run" in clause and "stale" in clause for clause in listed.tradeoffs)
     assert listed.recommended.disruption == "none"
