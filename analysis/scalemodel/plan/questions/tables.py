@@ -119,9 +119,12 @@ UNITS = {
 class ExtraTable(Shown):
     """An additional table of an answer, formatted for display."""
 
+    _remarks: Sequence[Mapping[str, str]] = ()
+    """Further cells of each row, which are displayed but are not in `to_frame`."""
+
     @property
     def _formatted(self) -> "pd.DataFrame":
-        return in_words(self.to_frame())
+        return in_words(self.to_frame().join(pd.DataFrame(self._remarks)))
 
     def _repr_html_(self) -> str:
         return html_table(self._formatted, self.title)

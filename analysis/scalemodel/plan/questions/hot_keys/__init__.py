@@ -1,6 +1,6 @@
 """Are some keys too hot for the nodes that hold them, and what helps?"""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -17,7 +17,7 @@ from ..analysis import missed_target_cell
 from ..base_result import Result
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
-from ..tables import ExtraTable, in_words
+from ..tables import ExtraTable
 from .analysis import AS_PLANNED, HotKeyAnalysis
 from .chart import draw_key_loads, draw_remedies
 from .wording import WORDING
@@ -94,7 +94,15 @@ class HotKeys(Result):
     @property
     def parts(self) -> Mapping[str, Shown]:
         """The effect of each remedy."""
-        return {"remedies": Remedies(self)}
+        hot = self._analysis
+        remarks = [  # not in the frame, whose four columns saved notebooks unpack
+            {
+                "setting": "" if name == AS_PLANNED else keys_text(hot.suggestion(name).change),
+                **missed_target_cell(self.plan, state.model.design),
+            }
+            for name, state in hot.states_by_remedy.items()
+        ]
+        return {"remedies": Remedies(self, _remarks=remarks)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the share of a node's capacity that each hot key uses."""
@@ -106,6 +114,7 @@ class Remedies(ExtraTable):
     """The utilisation of the busiest node with each remedy, over random hot key placements."""
 
     answer: HotKeys = field(repr=False)
+    _remarks: Sequence[Mapping[str, str]] = field(default=(), repr=False, kw_only=True)
 
     @property
     def title(self) -> str:
@@ -124,19 +133,6 @@ class Remedies(ExtraTable):
                 "95th_percentile_percent": [100 * band.high for band in bands],
             }
         )
-
-    @property
-    def _formatted(self) -> "pd.DataFrame":
-        """The table with the keys and the mark of each remedy. Saved notebooks unpack the columns of `to_frame`."""
-        hot = self.answer._analysis
-        remarks = pd.DataFrame(
-            {
-                "setting": "" if name == AS_PLANNED else keys_text(hot.suggestion(name).change),
-                **missed_target_cell(hot.plan, state.model.design),
-            }
-            for name, state in hot.states_by_remedy.items()
-        )
-        return in_words(self.to_frame().join(remarks))
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the median and the 90% interval over hot key placements."""
