@@ -145,3 +145,12 @@ def test_very_distant_members_get_a_heartbeat_of_a_round_trip_and_a_timeout_of_t
     timers = answer.timers.to_frame()
     assert (set(timers["heartbeat_ms"]), set(timers["timeout_low_ms"])) == ({300, 1000}, {3000, 10_000})
     assert (answer.best_timeout, list(answer.tradeoffs)) == (3, ["pauses cause more false failovers"])
+
+
+def test_only_timeouts_of_five_heartbeats_are_listed_but_all_can_be_looked_up():
+    answer = read_plan(ROOT / "notebooks" / "configuration.toml").failover(pauses=0)
+    listed = answer.parts["timers"].to_frame()
+    assert (listed["timeout_ms"] / listed["heartbeat_ms"]).min() == 5
+    assert len(answer.timers.to_frame()) == 3 * 8
+    assert 0 < answer.timers.downtime(0.05, 0.2) < answer.timers.downtime(0.05, 0.3)
+    assert answer.timers.downtime(0.1, 1.0) == pytest.approx(answer.downtime_per_year, rel=0.01)

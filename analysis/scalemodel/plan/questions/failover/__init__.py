@@ -58,7 +58,7 @@ class Failover(Result):
     head = from_analysis(FailoverAnalysis.leader_term)
     election = from_analysis(FailoverAnalysis.election)
     timeline = from_analysis(FailoverAnalysis.timeline)
-    timers = from_analysis(FailoverAnalysis.timers)
+    timers = from_analysis(FailoverAnalysis.all_timers)
     takeover = from_analysis(FailoverAnalysis.takeover)
     downtime = from_analysis(FailoverAnalysis.leaderless_seconds)
     used = from_analysis(FailoverAnalysis.share_of_error_budget)
@@ -99,7 +99,7 @@ class Failover(Result):
     def parts(self) -> Mapping[str, Shown]:
         """The steps of an election, and its timers."""
         steps = self.timeline
-        timers = self.timers
+        timers = self._analysis.timers
         return {
             "steps": NotApplicable() if steps is None else PlottedTable("", steps.to_frame(), steps),
             "timers": NotApplicable() if timers is None else PlottedTable("", self._best_timers(timers), timers),

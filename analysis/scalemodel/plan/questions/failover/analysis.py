@@ -172,8 +172,8 @@ class FailoverAnalysis(SubjectAnalysis):
         return None if election is None else failover_timeline(election)
 
     @cached_property
-    def timers(self) -> "ElectionTuning | None":
-        """The time without a leader for other timers; None where the plan does not describe any."""
+    def _tuning(self) -> "ElectionTuning | None":
+        """The time without a leader with continuous timers; None where the plan does not describe any."""
         from ....consensus import tune_election
 
         if self.election is None:
@@ -183,7 +183,7 @@ class FailoverAnalysis(SubjectAnalysis):
         heartbeats = heartbeats or [math.ceil(20 * round_trip) / 20]  # rounded up to a multiple of 50 ms
         timeouts = [seconds for seconds in TIMEOUTS if seconds >= MIN_TIMEOUT_ROUND_TRIPS * round_trip]
         timeouts = timeouts or [MIN_TIMEOUT_ROUND_TRIPS * heartbeats[0]]
-        tuning = tune_election(
+        return tune_election(
             self.election,
             self.restarts,
             heartbeats=sorted({*heartbeats, self.election.heartbeat}),
@@ -193,6 +193,20 @@ class FailoverAnalysis(SubjectAnalysis):
             trials=ELECTIONS_SIMULATED,
             disruption=self.disruption,
         )
+
+    @cached_property
+    def all_timers(self) -> "ElectionTuning | None":
+        """The time without a leader for other timers, including those that etcd refuses. None without an election."""
+        if self._tuning is None or self.timers is None:
+            return None
+        return replace(self._tuning, rows=self.timers.rows.combine_first(self._tuning.rows))
+
+    @cached_property
+    def timers(self) -> "ElectionTuning | None":
+        """The time without a leader for the plan's timers, and for the others that etcd accepts."""
+        tuning = self._tuning
+        if tuning is None or self.election is None:
+            return None
         timers_ms = tuning.rows[["heartbeat_ms", "timeout_low_ms"]].to_numpy()
         is_planned = np.isclose(timers_ms / 1e3, (self.election.heartbeat, timeout_of(self.election))).all(axis=1)
         is_allowed = timers_ms[:, 1] >= MIN_TIMEOUT_HEARTBEATS * timers_ms[:, 0]
