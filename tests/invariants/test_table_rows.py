@@ -118,12 +118,12 @@ def test_a_level_that_misses_a_target_is_marked_beside_its_other_drawback():
 
 
 @pytest.mark.slow
-def test_the_best_timers_keep_their_labels_among_all_timers_that_etcd_accepts(tmp_path):
+def test_the_best_timers_keep_their_labels_and_the_chart_shows_only_timers_that_etcd_accepts(tmp_path):
     answer = answers_of("configuration", tmp_path, seed=0).plan.failover()
-    best = answer.parts["timers"].to_frame()
-    rows = answer.timers.rows
-    assert rows.loc[best.index, "timeout_low_ms"].to_list() == best["timeout_ms"].to_list()
-    assert (rows["timeout_low_ms"] / rows["heartbeat_ms"]).min() == pytest.approx(5)
+    table = answer.parts["timers"]
+    best, plotted = table.to_frame(), table.source.rows
+    assert answer.timers.rows.loc[best.index, "timeout_low_ms"].to_list() == best["timeout_ms"].to_list()
+    assert (plotted["timeout_low_ms"] / plotted["heartbeat_ms"]).min() == pytest.approx(5)
 
 
 @pytest.mark.weekly
