@@ -18,12 +18,13 @@ import numpy as np
 from .._base import check as _check
 from .._base.array_cache import array_cache
 from .._base.lazy import Axes, pd
-from ..display import Shown, axes, format_count, format_share
+from ..display import Shown, format_count, format_share
 from ..latency import Latency, Mixture
 from ..latency.data import convert_latencies
 from .cluster_latency import Asked, Band, ClusterLatency, Copies, LoadProfile, LoadsFound, Wait, load_profile
 from .load_curve import LoadCurve
 from .uneven_nodes import KeyLoads, Layout, Lost, Quorum
+from .utilisation_display import draw_utilisations, utilisation_frame
 
 MIN_ROUNDED_SERVERS = 4
 """From this number upwards, a node's servers are rounded to a whole number."""
@@ -117,33 +118,11 @@ class Loaded(Shown):
 
     def to_frame(self) -> "pd.DataFrame":
         """Return the load and utilisation of the mean node, the busiest node and the hottest key alone."""
-        capacity = self.cluster.capacity
-        busiest = self.utilisation.median
-        utilisation_by_label = {
-            "mean node": self.mean_utilisation,
-            "busiest node": busiest,
-            "hottest key alone": self.hottest,
-        }
-        operations = [share * capacity for share in utilisation_by_label.values()]
-        return pd.DataFrame(
-            {
-                "load": utilisation_by_label.keys(),
-                "operations": operations,
-                "utilisation": utilisation_by_label.values(),
-            }
-        )
+        return utilisation_frame(self.mean_utilisation, self.utilisation.median, self.hottest, self.cluster.capacity)
 
     def plot(self, ax: "Axes | None" = None, limit: float = 1.0) -> "Axes":
         """Plot the utilisations of `to_frame` against the utilisation limit."""
-        ax = axes(ax, height=2.4)
-        frame = self.to_frame()
-        busiest = self.utilisation
-        ax.barh(frame["load"], 100 * frame["utilisation"])
-        ax.plot([100 * busiest.low, 100 * busiest.high], [1, 1], color="0.3", linestyle="-", marker="|")
-        ax.axvline(100 * limit, color="black", linewidth=1, linestyle="--")
-        ax.invert_yaxis()
-        ax.set(xlabel="utilisation (%; dashed: limit)", title="Node utilisation")
-        return ax
+        return draw_utilisations(ax, self.to_frame(), self.utilisation, limit, "utilisation")
 
     @property
     def hottest(self) -> float:

@@ -13,6 +13,7 @@ import numpy as np
 
 from .._base.array_cache import ArrayHolder, array_cache
 from .._base.arrays import Bools, Floats, Ints
+from ..capacity.cluster_latency import Band as Band
 from ..streams import stream
 from ..workload import Popularity
 from .extra_failure import ExtraFailure, handover_of, worst_failure
@@ -35,17 +36,6 @@ MAX_CELLS = 200_000
 """Placements times nodes: large clusters get fewer placements, whose busiest nodes differ less."""
 
 MAX_CELLS_FOR_CHANCE = 1_000_000
-
-
-class Band(NamedTuple):
-    """A value that depends on the placement of hot keys: its 5th percentile, median and 95th percentile."""
-
-    low: float
-    median: float
-    high: float
-
-    def __mul__(self, factor: float) -> "Band":  # type: ignore[override]
-        return Band(self.low * factor, self.median * factor, self.high * factor)
 
 
 class Keys(NamedTuple):
