@@ -7,7 +7,7 @@ from paths import TEST_PLANS
 from scalemodel._planner import fix as fixes
 from scalemodel._planner.moves import CACHE, MoveChoice
 from scalemodel.plan import Plan, read_plan
-from scalemodel.plan.evaluation.evaluate import find_options
+from scalemodel.plan.evaluation.evaluate import decide
 
 
 def primary(nodes):
@@ -79,7 +79,9 @@ def test_a_new_cache_says_that_requests_fail_while_it_is_cold():
         workload={"rate": 30_000, "read_fraction": 0.999, "objects": 10**8, "alpha": 1.0},
         cluster={"nodes": 3, "capacity": 10_000},
     )
-    option = find_options(plan, MoveChoice(frozenset({CACHE.name}))).recommended
+    decision = decide(plan)
+    search = decision.search_with(MoveChoice(frozenset({CACHE.name})), decision.horizon)
+    option = decision.option_of(search.recommended, is_recommended=True)
     assert "cache.objects" in option.change
     assert option.tradeoffs[-1] == snapshot("requests fail with a cold cache")
 

@@ -11,7 +11,7 @@ from scalemodel._planner.interface import Knob
 from scalemodel._planner.moves import HOT_KEY_CACHE, RESIZES, KeyChange, MoveChoice
 from scalemodel._planner.sizing import least_value
 from scalemodel.plan import Plan
-from scalemodel.plan.evaluation.evaluate import find_options
+from scalemodel.plan.evaluation.evaluate import decide
 
 TARGETS = {"utilisation": "70%", "tolerate": "zone"}
 
@@ -425,6 +425,10 @@ def test_the_verdict_and_the_headroom_start_no_search():
 
 @pytest.mark.slow
 def test_a_command_chooses_its_moves():
+    def find_options(plan, choice):
+        decision = decide(plan)
+        return decision.options_of(decision.search_with(choice, decision.horizon), choice, decision.horizon)
+
     assert find_options(slow_volumes(), MoveChoice(frozenset())) == []
     assert {option.disruption for option in find_options(slow_volumes(), RESIZES)} == {"resize"}
     cache = KeyChange(HOT_KEY_CACHE, "100 keys", {"cache.objects": 100, "cache.policy": "lfu"}, "reads may be stale")

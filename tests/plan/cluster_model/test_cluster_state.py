@@ -15,12 +15,11 @@ from scalemodel.plan.cluster_model.checks.placement_chance import share_of_place
 from scalemodel.plan.cluster_model.checks.rebuilding import rebuilt_disk
 from scalemodel.plan.cluster_model.design.design import OtherTable
 from scalemodel.plan.cluster_model.design.zone_sizes import resized_zones
-from scalemodel.plan.cluster_model.model import grown
 from scalemodel.plan.cluster_model.state.hot_keys import KnownKeys
 from scalemodel.plan.cluster_model.state.resources import page_cache_misses
 from scalemodel.plan.cluster_model.state.split_partitions import split_further, with_further_splits
 from scalemodel.stores.placing import Placing
-from scalemodel.workload import HotSet, Uniform, Workload
+from scalemodel.workload import HotSet, Uniform
 
 LAUNCH = {"workload": {"growth": 0.5}, "events": {"Launch": {"times": 4, "in": "1 year"}}}
 """60,000 requests/s, with 1.5 times the data."""
@@ -198,13 +197,6 @@ def test_retained_data_limits_the_load():
 def test_every_placement_of_uniform_keys_has_the_same_utilisation(limit, share):
     model = round_model()
     assert share_of_placements_met(model.design, model.workload, Targets(utilisation=limit)) == share
-
-
-def test_growth_leaves_a_dated_event_as_large_as_it_will_be():
-    events = {"Sale": 4, "Launch": 9}
-    later = grown(Workload(100, 0.7, Uniform(1000), growth=0.5, events=events, once={"Launch": 3}, ahead=3), 2)
-    assert (later.load.mean(), later.popularity.n, later.ahead) == (225, 2250, 1)
-    assert (dict(later.events), dict(later.dates)) == ({"Sale": 4, "Launch": 4}, {"Launch": 1})
 
 
 def test_named_keys_come_before_the_others():

@@ -9,9 +9,10 @@ from small_plans import GOOD, even, orders, read
 from wording import says
 
 from scalemodel.plan import Plan, interactive, read_plan
-from scalemodel.plan.file.inputs.defaults import fill_in, machines, systems
+from scalemodel.plan.file.inputs.defaults import fill_in, machines
 from scalemodel.plan.report.page import page
 from scalemodel.plan.values.price_list import BUILT_IN_LIST
+from scalemodel.stores import STORES
 from scalemodel.workload import Zipf
 
 
@@ -21,7 +22,7 @@ def test_a_minimal_plan_is_completed_with_defaults():
     assert {each.key for each in plan.assumed} >= {"placement.replicas", "consistency", "latency.read", "risks.down"}
 
 
-@pytest.mark.parametrize("system", systems())
+@pytest.mark.parametrize("system", STORES)
 def test_every_system_makes_a_plan_with_a_source_for_each_value(system):
     cluster = {"nodes": 6, "zones": 3, "capacity": 10_000}
     plan = Plan.of(
@@ -33,7 +34,7 @@ def test_every_system_makes_a_plan_with_a_source_for_each_value(system):
 
 def test_each_system_has_its_own_default_placement():
     cluster = {"nodes": 6, "zones": 3, "capacity": 10_000}
-    designs = {name: Plan.of(system=name, workload={"rate": 1}, cluster=cluster).design for name in systems()}
+    designs = {name: Plan.of(system=name, workload={"rate": 1}, cluster=cluster).design for name in STORES}
     assert designs["cassandra"].placing.options == {"num_tokens": 16, "allocation": "replicas"}
     assert designs["etcd"].replicas == 6  # every member has all keys
     assert designs["redis"].layout.grouped

@@ -3,7 +3,6 @@
 from typing import TYPE_CHECKING, Any, cast, overload
 
 from ..._base import check as _check
-from ..._planner.moves import ALL_MOVES, MoveChoice
 from ...errors import InputTypeError
 from ...workload import Workload
 from ..cluster_model.checks.targets import Targets
@@ -13,7 +12,6 @@ from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
 from .cluster_evaluation import Evaluation
 from .decision import Decision
-from .options import Options
 from .verdict import Verdict
 
 if TYPE_CHECKING:
@@ -73,11 +71,6 @@ def evaluate(
 def decide(plan: BaseDescription) -> Decision[Any]:
     """Return the figures of a plan's evaluation, for code that needs no sentences."""
     return evaluate(plan)._decision
-
-
-def find_options(plan: BaseDescription, choice: MoveChoice = ALL_MOVES, horizon: float | None = None) -> Options:
-    """Return the options of a plan with some moves. They last for `horizon` seconds, by default the plan's horizon."""
-    return decide(plan).options_with(choice, horizon)
 
 
 def require_workload(workload: Workload | None) -> Workload:

@@ -79,11 +79,7 @@ class ForecastAnalysis(Analysis):
     @property
     def months(self) -> int | None:
         """The months until today's cluster has run out of capacity more likely than not. None if it lasts."""
-        return self.months_left(MEDIAN_PROBABILITY)
-
-    def months_left(self, probability: float) -> int | None:
-        """Return the months until today's cluster is out of capacity with the given probability."""
-        return self.outlook.months_left(probability)
+        return self.outlook.months_left()
 
     @property
     def steps(self) -> list[Step]:
@@ -212,7 +208,7 @@ class Forecast(ForecastFigures, inherits_names=False):
         return self._run_out_date(LATE_PROBABILITY)
 
     def _run_out_date(self, probability: float) -> "pd.Timestamp | None":
-        month = self._analysis.months_left(probability)
+        month = self._outlook.months_left(probability)
         return None if month is None else self._outlook.calendar.date(month)
 
     @property

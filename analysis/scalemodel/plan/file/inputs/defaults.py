@@ -23,7 +23,7 @@ from ...values.round_trips import SOURCE, default_round_trips
 from ...values.text import per_year
 from .level_words import with_common_levels
 
-__all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price", "systems"]
+__all__ = ["Assumption", "Machine", "fill_in", "machines", "memory_price"]
 
 
 class Assumption(NamedTuple):
@@ -59,11 +59,6 @@ def assumed_price(defaults: Iterable[Assumption]) -> Note:
     if price is None:
         return Note("")
     return assumed("node price", price.key, f"{per_year(price.value, 'USD')} for {price.source}")
-
-
-def systems() -> list[str]:
-    """Return the names of the stores that a plan may name."""
-    return list(STORES)
 
 
 def fill_in(tables: dict[str, Any]) -> tuple[dict[str, Any], list[Assumption]]:
