@@ -8,7 +8,7 @@ from typing import Any, Generic, NamedTuple
 
 from ..errors import InputError
 from .checks import COST, holds, tolerates, uncovered, without_cost
-from .interface import CapacityModel, Change, M, Remedy, SizeMove
+from .interface import CapacityModel, Change, M, Remedy, SizeMove, keys_of_remedies
 from .moves import (
     ALL_MOVES,
     CONNECTION_SETTINGS,
@@ -339,8 +339,7 @@ def _as_read(
     original: M, changed: M, remedies: Sequence[Remedy[M]], rebuild: Rebuild[M] | None, ahead: Callable[[M], M] | None
 ) -> Fix[M] | None:
     """Return a changed model as the plan's file with its keys describes it, unchecked. None if the file is invalid."""
-    remedy_keys = {key: value for remedy in remedies for key, value in remedy.change.items()}
-    change = remedy_keys | dict(changed.resized(original))
+    change = keys_of_remedies(remedies) | dict(changed.resized(original))
     if rebuild is not None and change:
         try:
             changed = rebuild(change)

@@ -82,6 +82,11 @@ class Remedy(Generic[T]):
         return replace(cast("Remedy[U]", self), apply=apply)
 
 
+def keys_of_remedies(remedies: Iterable[Remedy[Any]]) -> dict[str, Any]:
+    """Return the keys that some remedies set together. Of two values for a key, the later one counts."""
+    return {key: value for remedy in remedies for key, value in remedy.change.items()}
+
+
 class CapacityModel(Measurable, Protocol):
     """What the planner needs to search for a fix. A model is immutable; each change makes a new one."""
 

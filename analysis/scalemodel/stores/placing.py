@@ -15,6 +15,9 @@ from .resources import MAX_FILL, REQUEST_OVERHEAD
 IN_SYNC = "IN_SYNC"
 """The level of stores such as Kafka: all replicas that are up must respond."""
 
+DEFAULT_NUM_TOKENS = 16
+"""Cassandra's default number of tokens, with which its allocator balances a ring."""
+
 ALLOCATED_REPLICAS = 3
 """The default of Cassandra's ``allocate_tokens_for_local_replication_factor``, whatever replicas a keyspace has."""
 
@@ -358,7 +361,7 @@ class Placing:
         if self.scheme == "ketama":
             return 160.0
         if self.scheme == "cassandra" and self.options.get("allocation", "random") == "random":
-            return float(self.options.get("num_tokens", 16))
+            return float(num_tokens_of(self))
         return math.inf
 
     def allocates(self, zones: int, copies: int) -> bool:
@@ -376,8 +379,12 @@ class Placing:
 
         If there are more replicas than zones, they go to the next nodes, which multiplies each node's ranges.
         """
-        options = self.options
         tokens = self.tokens
         if self.scheme == "cassandra" and not self.allocates(zones, copies):
-            tokens = float(options.get("num_tokens", 16))
+            tokens = float(num_tokens_of(self))
         return tokens if self.apart and zones >= copies else tokens * copies
+
+
+def num_tokens_of(placing: Placing) -> int:
+    """Return the tokens per node of a Cassandra ring, whether they are random or allocated."""
+    return int(placing.options.get("num_tokens", DEFAULT_NUM_TOKENS))

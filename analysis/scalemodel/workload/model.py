@@ -205,6 +205,11 @@ def popularity_of(workload: Workload | Popularity) -> Popularity:
     return popularity
 
 
+def busiest_rate(workload: Workload) -> float:
+    """Return the requests per second at peak, or during the largest event if that is more."""
+    return max([workload.load.peak(), *(times * workload.load.mean() for times in workload.events.values())])
+
+
 def load_of(workload: Workload | Load | float) -> Load:
     """Return the `Load` of a workload, a load or a number of requests per second."""
     return (workload if isinstance(workload, Workload) else Workload(workload)).load

@@ -41,7 +41,7 @@ from .state.guarantees import Guarantees, guarantees_of, lost_clauses, write_saf
 from .state.index_shards import exact_fits, misfit_rule
 from .state.key_availability import needs_region_failover
 from .state.split_partitions import split_further
-from .state.state import Model
+from .state.state import Model, state_at_peak
 
 MIN_NODES_SAVED = 0.15
 """Share of the nodes of a fix that zones of different sizes must spare to be mentioned."""
@@ -386,24 +386,8 @@ def at_fewest(
 def with_split_partitions(design: Design, workload: Workload, targets: Targets) -> Design:
     """Return a design with as many partitions as a provider makes: a hot key soon has its own."""
     fully_split = split_further(replace(design, splits=True))
-    if Model(fully_split, workload).under(workload.load.peak()).loaded.hottest < MAX_UNSPLIT_KEY_LOAD:
+    if state_at_peak(Model(fully_split, workload)).loaded.hottest < MAX_UNSPLIT_KEY_LOAD:
         return replace(
             fully_split, nodes=fewest_nodes(replace(design, splits=False), workload, targets) or fully_split.nodes
         )
     return fully_split
-
-
-def grown(workload: Workload, years: float = 1.0) -> Workload:
-    """Return the load and the data of a later time. A dated event stays as large as it will be."""
-    if workload.growth <= 0 and workload.data_after(years) <= 1:
-        return workload
-    factor = (1 + workload.growth) ** years
-    return replace(
-        workload,
-        rate=workload.load.grown(workload.growth, years),
-        popularity=None if workload.popularity is None else workload.popularity.grown(workload.data_after(years)),
-        events={name: load / factor if name in workload.once else load for name, load in workload.events.items()},
-        once={name: max(until - years, 0.0) for name, until in workload.dates.items()},
-        ahead=max(workload.ahead - years, 0.0),
-        _accumulation=workload._accumulation_after(years),
-    )

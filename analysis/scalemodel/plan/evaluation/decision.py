@@ -13,7 +13,7 @@ from ..._base.progress import Stage, Watched, steps
 from ..._planner.checks import Check, checks, first_failure, holds, largest_failure, missed_checks, uncovered
 from ..._planner.fix import Fix, FixSearch, Lookahead, Rebuild, Search, find_fixes, search_of
 from ..._planner.headroom import LoadLimit, headroom
-from ..._planner.interface import Change, M, needs_quota
+from ..._planner.interface import Change, M, keys_of_remedies, needs_quota
 from ..._planner.moves import ALL_MOVES, RESIZES, DesignAllowance, KeyChange, Move, MoveChoice
 from ..._planner.rule import recommended_of
 from ..._planner.situations import Situation
@@ -268,7 +268,7 @@ class Decision(Watched, Generic[M]):
         nodes_alone = self.search_without_context(MoveChoice(frozenset()), self.horizon)
         if chosen is None or not chosen.remedies:
             return nodes_alone
-        keys = {key: value for remedy in chosen.remedies for key, value in remedy.change.items()}
+        keys = keys_of_remedies(chosen.remedies)
         choice = MoveChoice(
             frozenset(),
             shrink=chosen.nodes < chosen.original.node_count,
@@ -333,13 +333,6 @@ class Decision(Watched, Generic[M]):
         """The recommended change; for a plan that needs none, a smaller size if that is enough."""
         fix = self.search.recommended
         return fix if fix is not None and fix.change else self.fix
-
-    def options_with(self, choice: MoveChoice, horizon: float | None = None) -> Options:
-        """Return the options with some moves, for some seconds ahead or for the plan's horizon."""
-        seconds = self.horizon if horizon is None else horizon
-        if choice == ALL_MOVES and seconds == self.horizon:
-            return self.options
-        return self.options_of(self.search_with(choice, seconds), choice, seconds)
 
     def search_with(self, choice: MoveChoice, horizon: float) -> Search[M]:
         """Return the fixes with some moves that last for some seconds, with their keys for [observed]."""

@@ -21,6 +21,7 @@ from .cluster_decision import ClusterDecision
 from .estimates.confidence import DEFAULT_CONFIDENCE
 from .observations import search_with_context
 from .scenarios.odds import DEFAULT_SCENARIO_COUNT, Odds, missed_targets, odds_at_horizon
+from .scenarios.sample_points import with_inputs
 from .scenarios.scenarios import Scenarios
 
 SHARES_OF_RISK = (1.0, 0.5, 0.2, 0.0)
@@ -104,7 +105,7 @@ class ScenarioDecision(ClusterDecision):
         ranks = (math.ceil((1 - share * (1 - self.confidence)) * len(order)) - 1 for share in SHARES_OF_RISK)
         for rank in dict.fromkeys(ranks):
             inputs = {key: float(values[order[rank]]) for key, values in scenarios.drawn.items()}
-            yield self.plan.with_values({key: int(x) if x.is_integer() else x for key, x in inputs.items()})
+            yield with_inputs(self.plan, inputs)
 
     def _confirmed_fixes(self, adverse_plan: ClusterDescription) -> list[Fix[ClusterModel]] | None:
         """Return the options of one scenario that change more than the nodes, and reach the confidence.

@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 
 from ..._io.toml import quoted
 from ...display import format_bytes, format_count, format_share, format_time
+from ...workload.model import busiest_rate
 from ..cluster_model.checks.rebuilding import rebuild_growth
 from ..cluster_model.checks.targets import MEASURES
 from ..forecasting.data_alert import data_alert
@@ -149,7 +150,7 @@ def _rules(plan: Plan, metrics: Metrics) -> Iterator[Rule]:
     headroom = headroom_of(plan)
     if (lowest_limit := headroom.lowest) is not None:
         yield load_alert("NoHeadroom", lowest_limit.rate, no_headroom(lowest_limit.rate, headroom.beyond), labels)
-    yield planned_load_alert(highest_load(plan), labels)
+    yield planned_load_alert(busiest_rate(plan.workload), labels)
     yield from node_alerts(plan.targets.utilisation, metrics, labels)
     yield from _network_alerts(plan, metrics, labels)
     if isinstance(metrics, StoreMetrics):
@@ -284,12 +285,6 @@ def node_alerts(limit: float | None, metrics: Metrics, labels: Labels) -> Iterat
     yield alert("NodeTooBusy", f"max({metrics.utilisation}) > {limit:g}", summary, labels, "15m")
     summary = "The NodeTooBusy query returns no series. Export again with --busy to set another query."
     yield alert("UtilisationMissing", f"absent({metrics.utilisation})", summary, labels, "1h")
-
-
-def highest_load(plan: Plan) -> float:
-    """Return the highest load of a plan in requests per second: its peak, or that of an event."""
-    load = plan.workload.load
-    return max(load.peak(), *(event_factor * load.mean() for event_factor in plan.workload.events.values()), 0.0)
 
 
 def selector(labels: Labels) -> str:

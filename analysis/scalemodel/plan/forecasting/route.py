@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from ..._planner.checks import holds, without_cost
 from ..._planner.fix import Fix, Rebuild, Search
-from ..._planner.interface import Change, Remedy
+from ..._planner.interface import Remedy, keys_of_remedies
 from ..._planner.moves import ALL_MOVES, NODES, QUOTA, VOLUME, MoveChoice
 from ..._planner.sizing import resize
 from ...errors import InputError
@@ -134,7 +134,7 @@ class UpgradePath:
 
     def _with_remedies(self, current: Fix[Any], remedies: Sequence[Remedy[Any]]) -> Fix[Any] | None:
         """Return a design with more remedies and the same sizes, or None if no such design can exist."""
-        change = {**current.change, **_keys_of(remedies)}
+        change = {**current.change, **keys_of_remedies(remedies)}
         model = current.model
         try:
             if self.rebuild is not None:
@@ -176,28 +176,24 @@ def leads_to(design: Fix[Any], goal: Fix[Any]) -> bool:
     return has_at_most(design, goal.model.nodes) and all(_is_applied(remedy, goal) for remedy in design.remedies)
 
 
-def _keys_of(remedies: Sequence[Remedy[Any]]) -> Change:
-    return {key: value for remedy in remedies for key, value in remedy.change.items()}
-
-
 def _latest(remedies: Sequence[Remedy[Any]]) -> tuple[Remedy[Any], ...]:
     """Leave out each remedy whose keys later ones all set again, such as the first of two machines."""
     return tuple(
         remedy
         for index, remedy in enumerate(remedies, 1)
-        if not remedy.change or not remedy.change.keys() <= _keys_of(remedies[index:]).keys()
+        if not remedy.change or not remedy.change.keys() <= keys_of_remedies(remedies[index:]).keys()
     )
 
 
 def _equips_new_machine(remedy: Remedy[Any], other_remedies: Sequence[Remedy[Any]]) -> bool:
     """Return whether a remedy sets the speed of a new machine's volume. Without it, a default would be assumed."""
     tables = [key.rpartition(".")[0] for key in remedy.change if key.endswith((".iops", ".disk_bandwidth"))]
-    return any(f"{table}.machine" in _keys_of(other_remedies) for table in tables)
+    return any(f"{table}.machine" in keys_of_remedies(other_remedies) for table in tables)
 
 
 def _adds_nodes_without(remedies: Sequence[Remedy[Any]], current: Fix[Any], design: Fix[Any] | None) -> bool:
     """Return whether a design gains nodes before a remedy that they need: a zone, a quota or a sufficient machine."""
-    changes_machine = any(key.endswith(".machine") for key in _keys_of(remedies))
+    changes_machine = any(key.endswith(".machine") for key in keys_of_remedies(remedies))
     if changes_machine and design is not None and design.model._adds_undersized_nodes(current.model):
         return True
     places_nodes = any(remedy.move in (NODES, QUOTA) for remedy in remedies)

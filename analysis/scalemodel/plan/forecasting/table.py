@@ -12,7 +12,7 @@ import numpy as np
 from ..._base.arrays import Floats
 from ..._planner.checks import holds, without_cost
 from ..._planner.fix import Fix, Lookahead, find_fixes
-from ..._planner.interface import M, needs_quota
+from ..._planner.interface import M, keys_of_remedies, needs_quota
 from ..._planner.moves import ALL_MOVES, QUOTA
 from ..._planner.repair import with_remedies
 from ...errors import InputError
@@ -170,7 +170,7 @@ class MonthTable:
         last_model = projection.ahead(model, max(projection.horizon, projection.months * MONTH))
         later_model = last_model if needs_quota(last_model) else projection.in_month(model, month)
         remedies = tuple(remedy for remedy in later_model.implied_remedies(later_model) if remedy.move == QUOTA)
-        change = {key: value for remedy in remedies for key, value in remedy.change.items()}
+        change = keys_of_remedies(remedies)
         raised = projection.schedule.size_of(Fix(model, with_remedies(model, remedies), change, remedies))
         return [*sizes[:month], raised, *(raised if size is today else size for size in sizes[month + 1 :])]
 

@@ -12,7 +12,7 @@ from ..cluster_model.checks.situations import ClusterSituation
 from ..cluster_model.design.design import Cache, Design
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.plan_keys import design_keys
-from ..cluster_model.state.state import Model, State
+from ..cluster_model.state.state import Model, State, state_at_peak
 from ..cluster_model.state.uncertain_defaults import Variation
 from ..cluster_model.wording.wording import first_broken
 from ..evaluation.cluster_evaluation import Evaluation
@@ -59,7 +59,7 @@ class Analysis(Watched):
     @cached_property
     def peak(self) -> State:
         """The cluster at its peak, with all nodes up."""
-        return Model(self.plan.design, self.plan.workload).under(self.plan.workload.load.peak())
+        return state_at_peak(Model(self.plan.design, self.plan.workload))
 
     # ---- the change
 

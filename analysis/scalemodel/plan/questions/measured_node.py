@@ -24,7 +24,7 @@ from ...measured.means import MAX_RANGE_RATIO
 from ...measured.runs import runs_of
 from ...units import ms
 from ...workload import Trace
-from ..cluster_model.state.state import Model
+from ..cluster_model.state.state import Model, p99_seconds
 from ..file import PlanTables
 from ..file.inputs.defaults import fill_in
 from ..values.guesses import MIN_SLOWER_REQUESTS
@@ -355,8 +355,7 @@ class FittedNode(Shown):
             )
             for step in load_steps(self.load, "" if self.load.read_fraction is None else side, with_pauses=True):
                 measured = plan_percentiles(step.requests).get("p99")
-                latency = getattr(model.under(step.throughput), f"{side}s")
-                planned = np.inf if latency is None else float(latency.quantile(0.99))
+                planned = p99_seconds(model.under(step.throughput), f"{side}s")
                 if measured and not 1 / MAX_STEP_ERROR <= planned / measured <= MAX_STEP_ERROR:
                     outcome = f"has {format_time(planned)}" if np.isfinite(planned) else "is overloaded"
                     fact = f"at {step.throughput:,.0f}/s, the {side} p99 was {format_time(measured)}"

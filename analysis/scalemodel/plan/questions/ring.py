@@ -10,7 +10,7 @@ import numpy as np
 from ..._base.array_cache import array_cache
 from ..._base.arrays import Floats
 from ...cluster.load import fullest
-from ...stores.placing import Consistency
+from ...stores.placing import DEFAULT_NUM_TOKENS, Consistency, num_tokens_of
 from ..cluster_model.design.design import Design
 
 if TYPE_CHECKING:
@@ -18,8 +18,6 @@ if TYPE_CHECKING:
 
 SAMPLED_TOKEN_COUNTS = (1, 4, 16, 64)
 """The tokens per node to try in place of an imported ring's unknown tokens, from very uneven to nearly even."""
-
-DEFAULT_NUM_TOKENS = 16
 
 RANDOM_RINGS = 20
 """The number of token assignments that are sampled if tokens are random."""
@@ -87,7 +85,7 @@ def typical_ring(design: Design) -> "Placement":
 
 def _rings_of_any_balance(design: Design) -> Iterator["Placement"]:
     """Yield a ring from Cassandra's token allocator, and random rings with up to the design's tokens per node."""
-    max_count = design.placing.options.get("num_tokens", DEFAULT_NUM_TOKENS)
+    max_count = num_tokens_of(design.placing)
     allocated_count = min(max_count, DEFAULT_NUM_TOKENS)
     yield with_options(design, {"num_tokens": allocated_count, "allocation": "replicas"}).placement
     for count in sorted({min(count, max_count) for count in SAMPLED_TOKEN_COUNTS}):

@@ -5,7 +5,7 @@ from enum import IntEnum
 from functools import partial
 from typing import Any, NamedTuple
 
-from ..._planner.interface import Remedy
+from ..._planner.interface import Remedy, keys_of_remedies
 from ...display import format_count, format_frequency, format_time
 from ..evaluation.display.option_table import NO_OPTIONS
 from ..evaluation.display.sample_checks import sample_warnings
@@ -139,7 +139,7 @@ def _own_remedies(analysis: Analysis) -> Sequence[Remedy[Any]]:
 
 
 def _subject_change(analysis: Analysis) -> dict[str, Any]:
-    return {key: value for remedy in _own_remedies(analysis) for key, value in remedy.change.items()}
+    return keys_of_remedies(_own_remedies(analysis))
 
 
 def repeats_sizing(analysis: Analysis) -> bool:

@@ -10,6 +10,7 @@ from ....cluster import Cluster, Shards
 from ....cluster.shares import node_shares
 from ....cluster.token_ring import token_ring
 from ....failures import Failures
+from ....stores.placing import num_tokens_of
 from ..design.design import Design, even_tables
 from ..design.imbalance import irregular_ring
 from ..state.key_availability import (
@@ -112,7 +113,7 @@ def _known_shards(design: Design, cluster: Cluster) -> Shards | None:
         return cluster.shards if cluster.shards.absent is None or cluster.all_or_none else None
     if placing.scheme != "cassandra" and np.isinf(placing.tokens):
         return cluster.shards if design.nodes == design.replicas else None
-    tokens = int(placing.options.get("num_tokens", 16) if placing.scheme == "cassandra" else placing.tokens)
+    tokens = num_tokens_of(placing) if placing.scheme == "cassandra" else int(placing.tokens)
     rings = []
     for region, copies in enumerate(design.held.values()):
         (nodes,) = np.nonzero(cluster.nodes.region == region)

@@ -25,7 +25,7 @@ from ....cluster.shares import (
 )
 from ....errors import InputError
 from ....stores.listings import Listing, Member, TokenRange
-from ....stores.placing import ALLOCATED_REPLICAS, Placing
+from ....stores.placing import ALLOCATED_REPLICAS, Placing, num_tokens_of
 from ....topology import Topology
 
 if TYPE_CHECKING:
@@ -149,7 +149,7 @@ def _slots(placing: Placing) -> int | None:
 
 def _allocated_excess(placing: Placing) -> float:
     """Return how far above and below the mean Cassandra's allocator spreads the nodes, to leave room for the next."""
-    return 1 / (2 * int(placing.options.get("num_tokens", 16)) + 1)
+    return 1 / (2 * num_tokens_of(placing) + 1)
 
 
 @array_cache(maxsize=256)
@@ -237,7 +237,7 @@ def _like_scheme(cluster: Cluster, placing: Placing, replicas: tuple[int, ...]) 
 @array_cache(maxsize=256)
 def _scheme_shares(placing: Placing, nodes: int, zones: int, replicas: int) -> Floats:
     """Return the shares that a scheme gives the nodes of equal zones. The tables already account for unequal zones."""
-    if _is_allocated(placing) and placing.options.get("num_tokens", 16) >= MIN_REGULAR_TOKENS:
+    if _is_allocated(placing) and num_tokens_of(placing) >= MIN_REGULAR_TOKENS:
         excess = _allocated_excess(placing) * (SINGLE_RACK_EXCESS if zones < replicas else 1.0)
         return np.array([1 + excess, 1 - excess])
     slots = _slots(placing)
@@ -256,7 +256,7 @@ def _scheme_shares(placing: Placing, nodes: int, zones: int, replicas: int) -> F
 
 def _shares_of_other_replicas(placing: Placing, nodes: int, racks: int, replicas: int) -> Floats:
     """Return the shares of a keyspace whose replicas are not those for which the tokens were allocated."""
-    tokens = int(placing.options.get("num_tokens", 16))
+    tokens = num_tokens_of(placing)
     rack_size = math.ceil(min(nodes, max(MAX_RING_TOKENS // tokens, 2 * replicas)) / racks)
     return _listed_shares(_allocated_ring(tokens, rack_size, racks), (replicas,), apart=True)
 
@@ -266,7 +266,7 @@ def irregular_ring(placing: Placing, zone_sizes: tuple[int, ...], replicas: int)
 
     The allocator is slow, so a large region repeats the ring of a part of its nodes.
     """
-    tokens = int(placing.options.get("num_tokens", 16))
+    tokens = num_tokens_of(placing)
     is_irregular = _is_allocated(placing) and (tokens < MIN_REGULAR_TOKENS or replicas != ALLOCATED_REPLICAS)
     racks, size = len(zone_sizes), zone_sizes[0]
     has_equal_racks = placing.apart and len(set(zone_sizes)) == 1 and racks >= ALLOCATED_REPLICAS

@@ -11,7 +11,7 @@ from ..design.machine_choice import may_be_named
 from ..design.search_space import Space
 from ..state.costs import HARDWARE_COSTS
 from ..state.resources import io_resources
-from ..state.state import Model
+from ..state.state import Model, state_at_peak
 
 
 def hardware_cost(model: Model) -> float:
@@ -26,7 +26,7 @@ def has_known_limits(design: Design, workload: Workload) -> bool:
         return True
     if not any(resource.lacks_supply for resource in io_resources(design, workload, 1 / design.nodes)):
         return True
-    return not Model(design, workload).under(workload.load.peak()).unknown_bottleneck
+    return not state_at_peak(Model(design, workload)).unknown_bottleneck
 
 
 def within_advised_fill(model: Model, targets: Targets) -> Targets:

@@ -10,7 +10,7 @@ from ....display import format_time
 from ..checks.highest_rates import excess_timeouts
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
-from ..state.state import Model
+from ..state.state import Model, timeout_share
 from .changes import design_remedy
 
 TIMEOUTS = (0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
@@ -32,8 +32,7 @@ def longer_timeout(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
         states = (state for _, state in MeasuredCluster(model, cluster.stated_targets).binding_states)
         if any(excess_timeouts(state, name) for state in states for name in cluster.limits.given):
             return False
-        failed_share = model._with_timeouts(0.0, cluster.workload.load.mean()) or 0.0
-        return target is None or failed_share <= MAX_TIMEOUT_SHARE * (1 - target)
+        return target is None or timeout_share(model) <= MAX_TIMEOUT_SHARE * (1 - target)
 
     longer_timeouts = [timeout for timeout in TIMEOUTS if timeout > stated_timeout]
     if longer_timeouts and not is_enough(stated_timeout):

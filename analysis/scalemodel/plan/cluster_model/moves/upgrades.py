@@ -38,7 +38,7 @@ from ..design.machine_families import family_of
 from ..design.node import Node
 from ..state.connection_load import machine_limits_connections
 from ..state.resources import CPU_CREDITS, stored_bytes
-from ..state.state import Model, State
+from ..state.state import Model, State, state_at_peak
 from .changes import classed_machine_kind, growth_move, is_managed, keeps_data_on_nodes
 from .machine_loads import MachineLoads
 from .machines import can_change_machine, has_known_limits, within_advised_fill
@@ -406,7 +406,7 @@ class HardwareSearch:
         cluster = self.cluster
         if cluster.design.node.sustained_vcpu is None or not self.choice.allows(MACHINE_FAMILY):
             return False
-        credit_use = cluster.model.under(cluster.workload.load.peak()).resources.get(CPU_CREDITS, 0.0)
+        credit_use = state_at_peak(cluster.model).resources.get(CPU_CREDITS, 0.0)
         return credit_use > (cluster.stated_targets.utilisation or 1.0)
 
     def _can_hold_the_data(self, design: Design) -> bool:

@@ -10,7 +10,7 @@ from ....errors import InputError
 from ..design.calibration import MAX_SERVED_USE, Calibration, Correction
 from .corrections import LATENCY_KEYS, MAX_STEPS, calibrated, scaled_latencies
 from .resources import OBSERVED_KEYS
-from .state import Model, State
+from .state import Model, State, p99_seconds
 
 PRECISION = 1e-3
 """Relative error at which the search for a latency factor stops."""
@@ -126,8 +126,7 @@ def _solve(
 
 def _p99(state: State, key: str) -> float:
     """Return the 99th percentile of the reads or the writes; refuse a state in which they are not served."""
-    latency = getattr(state, LATENCY_KEYS[key])
-    seconds = math.inf if latency is None else float(latency.quantile(0.99))
+    seconds = p99_seconds(state, LATENCY_KEYS[key])
     calibration = state.model.design.node.calibration
     measurement = OBSERVED_KEYS.get(state.bottleneck)
     cap = calibration and calibration.cap(measurement or "")

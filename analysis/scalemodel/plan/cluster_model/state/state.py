@@ -14,6 +14,7 @@ from ....cluster import Band, Cluster, ClusterLatency, Loaded
 from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand
 from ....latency import Constant, Latency
+from ....workload.model import busiest_rate
 from ..design.connections import CONNECTIONS
 from ..design.extra_calls import SINGLE_CALLS, CallLoad
 from ..design.failures import Lost
@@ -53,7 +54,7 @@ class Model(Footprint):
 
     @cached_property
     def _peak_state(self) -> "State":
-        """The state that the checks at peak and that of the recovery share."""
+        """The state at peak with all nodes up, which everything that reads it shares."""
         return State(self, self.workload.load.peak(), cold=self.design.cache is None)
 
     @property
@@ -80,9 +81,8 @@ class Model(Footprint):
         failures = self.design.risks.failures
         if len(self.design.regions) < 2 or failures is None or "region" not in failures.levels:
             return False
-        load = self.workload.load
         if rate is None:
-            rate = max([load.peak(), *(times * load.mean() for times in self.workload.events.values())])
+            rate = busiest_rate(self.workload)
         state = Model(split_further(self.design), self.workload).under(rate, "region")
         return state._loads.least_utilisation() <= 1 and state.utilisation.median <= 1
 
@@ -124,6 +124,17 @@ class Model(Footprint):
         seconds = 0.005 if latency.read is None else latency.read.mean() * latency._observed_stretch
         utilisation = self.under(peak)._loads.least_utilisation()
         return peak, peak / utilisation if utilisation else math.inf, seconds
+
+
+def state_at_peak(model: Model) -> "State":
+    """Return the state at the peak of the workload, with all nodes up."""
+    return model._peak_state
+
+
+def p99_seconds(state: "State", side: str) -> float:
+    """Return the p99 of "reads" or "writes" in seconds. It is infinite if they have no latency."""
+    latency = getattr(state, side)
+    return math.inf if latency is None else float(latency.quantile(0.99))
 
 
 def timeout_share(model: Model) -> float:

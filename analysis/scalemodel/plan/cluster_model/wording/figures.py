@@ -19,7 +19,7 @@ from ..state.costs import currency_of, volume_performance
 from ..state.guarantees import tolerated_failures
 from ..state.key_availability import counted_failovers, sla_of
 from ..state.resources import DISK_BANDWIDTH, DISK_OPERATIONS
-from ..state.state import Model, State
+from ..state.state import Model, State, state_at_peak
 
 PERCENTILES = {"p50": 0.5, "p99": 0.99, "p99.9": 0.999}
 
@@ -110,7 +110,7 @@ _FORMATS: dict[str, Callable[[float], str]] = {
 
 def numbers(model: Model, states: Mapping[ClusterSituation, State]) -> Iterator[ReportedValue]:
     """Yield all known figures of a design under a workload, at peak load unless they say otherwise."""
-    peak = model.under(model.workload.load.peak())
+    peak = state_at_peak(model)
     yield from _workload(model)
     yield from _cache(model, peak)
     yield from _capacity(model, peak)

@@ -13,6 +13,7 @@ from ....display import format_bytes, format_count, format_share, format_time
 from ....units import days, hours
 from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.state.resources import OBSERVED_KEYS
+from ...cluster_model.state.state import p99_seconds
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...values.text import joined, listed
 
@@ -177,8 +178,7 @@ def _planned_value(planned: Any, component: CalibratedComponent, key: str) -> fl
         return float(pool_state.utilisation(component.name) * rate / peak_rate) if peak_rate else None
     state = component.model.under(rate)
     if key in LATENCY_KEYS:
-        latency = getattr(state, LATENCY_KEYS[key])
-        seconds = math.inf if latency is None else float(latency.quantile(0.99))
+        seconds = p99_seconds(state, LATENCY_KEYS[key])
         return seconds if math.isfinite(seconds) else None
     return max((use for name, use in state.resources.items() if OBSERVED_KEYS.get(name) == key), default=None)
 

@@ -65,7 +65,7 @@ class SamplePoints:
         distinct_values = np.unique(values)
 
         def plan_at(position: int) -> "ClusterDescription":
-            return _with_inputs(plan, {key: float(distinct_values[position])})
+            return with_inputs(plan, {key: float(distinct_values[position])})
 
         positions = np.searchsorted(distinct_values, np.quantile(values, QUANTILES, method="nearest"))
         plans = {position: plan_at(position) for position in sorted(set(positions.tolist()))}
@@ -94,7 +94,7 @@ class SamplePoints:
             [exponents for exponents in product(*(range(len(axis)) for axis in axes)) if sum(exponents) <= order]
         )
         point_values = np.array([axis[powers[:, i]] for i, axis in enumerate(axes)])
-        plans = tuple(_with_inputs(plan, dict(zip(drawn, values, strict=True))) for values in point_values.T.tolist())
+        plans = tuple(with_inputs(plan, dict(zip(drawn, values, strict=True))) for values in point_values.T.tolist())
         scenarios, points = (
             np.array([_coordinates(key, row) for key, row in zip(drawn, rows, strict=True)]).T
             for rows in (drawn.values(), point_values)
@@ -129,13 +129,14 @@ def takes_whole_numbers(plan: "ClusterDescription", key: str) -> bool:
 def accepts(plan: "ClusterDescription", key: str, value: float) -> bool:
     """Return whether a plan is valid with a value for one of its uncertain inputs."""
     try:
-        _with_inputs(plan, {key: value})
+        with_inputs(plan, {key: value})
     except BAD_INPUT:
         return False
     return True
 
 
-def _with_inputs(plan: "ClusterDescription", values: Mapping[str, float]) -> "ClusterDescription":
+def with_inputs(plan: "ClusterDescription", values: Mapping[str, float]) -> "ClusterDescription":
+    """Return a plan with drawn values. Whole ones become integers, as counts must be."""
     return plan.with_values({key: int(value) if value.is_integer() else value for key, value in values.items()})
 
 

@@ -10,7 +10,7 @@ from ...._planner.moves import LEADER_REGION, KeyChange
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.layouts import with_leader_in
-from ...cluster_model.state.state import Model
+from ...cluster_model.state.state import Model, state_at_peak
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import SubjectAnalysis, first_missed_target
 
@@ -39,7 +39,7 @@ class LeaderRegion:
     @cached_property
     def seconds(self) -> Mapping[str, tuple[float, float]]:
         """The median (read, write) latency in seconds at peak, by client region. NaN without such requests."""
-        loaded_cluster = Model(self.design, self.plan.workload).under(self.plan.workload.load.peak()).loaded
+        loaded_cluster = state_at_peak(Model(self.design, self.plan.workload)).loaded
         medians = {}
         for i, region in enumerate(self.design.regions):
             latencies = loaded_cluster.reads_from(i), loaded_cluster.writes_from(i)

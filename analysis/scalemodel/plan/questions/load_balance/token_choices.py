@@ -11,6 +11,7 @@ from ...._base.arrays import Floats
 from ...._base.progress import Watched
 from ...._planner.moves import TOKENS, KeyChange
 from ....placement.schemes.cassandra import MAX_TOKENS
+from ....stores.placing import DEFAULT_NUM_TOKENS, num_tokens_of
 from ...cluster_model.design.design import Design
 from ...cluster_model.moves.sizes import resized
 from ...cluster_model.state.state import Model, State
@@ -18,9 +19,6 @@ from ..ring import fullest_node_ratios, fullest_region, with_options
 
 MAX_LOAD_RATIO = 0.95
 """A change is recommended if it reduces the busiest node's load to below this share of its planned load."""
-
-DEFAULT_NUM_TOKENS = 16
-"""Cassandra's default number of tokens, with which its allocator balances a ring."""
 
 LISTED_TOKENS = "the listed tokens"
 """The name of the assignment that a plan imports from a running cluster."""
@@ -121,7 +119,7 @@ def _cassandra_choices(peak: State) -> TokenChoices:
     design = peak.model.design
     placing = design.placing
     imports_ring = design._listed_ring is not None
-    count = DEFAULT_NUM_TOKENS if imports_ring else int(placing.options.get("num_tokens", DEFAULT_NUM_TOKENS))
+    count = DEFAULT_NUM_TOKENS if imports_ring else num_tokens_of(placing)
     other_count = MORE_TOKENS_FACTOR * count
     if other_count > MAX_TOKENS:
         other_count = count // MORE_TOKENS_FACTOR

@@ -15,6 +15,7 @@ from ....placement import DiskUse, Placement, RebalanceTime, disk_use, movement,
 from ....placement.rebalancing import one_more
 from ....stores import store_of
 from ....stores.cassandra import CASSANDRA
+from ....stores.placing import num_tokens_of
 from ....stores.resources import NETWORK_EFFICIENCY
 from ....stores.tables import runs_kafka
 from ...cluster_model.checks.rebuilding import rebuild_growth, rebuilt_disk
@@ -199,7 +200,7 @@ class CopyingAnalysis(SubjectAnalysis):
         has_one_replica_per_rack = region.spread is not None and region.zones >= region.replicas > 1
         smallest_rack_size = min(region.sizes[0])
         senders = region.nodes - (smallest_rack_size if has_one_replica_per_rack else 1)
-        ranges = int(region.placing.options.get("num_tokens", 16)) * region.replicas
+        ranges = num_tokens_of(region.placing) * region.replicas
         return max(min(senders, ranges), 1)  # each range has one sender
 
     # ---- the writes that arrive meanwhile

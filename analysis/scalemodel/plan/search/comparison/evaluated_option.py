@@ -16,7 +16,7 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.bill import Bill
 from ...cluster_model.state.guarantees import Guarantees
-from ...cluster_model.state.state import timeout_share
+from ...cluster_model.state.state import p99_seconds, timeout_share
 from ...cluster_model.state.uncertain_defaults import REPLICA_COST
 from ...cluster_model.wording.notes import hit_ratio_note
 from ...cluster_model.wording.wording import ClusterWording
@@ -281,12 +281,8 @@ class EvaluatedOption(Watched):
 def _cluster_figures(model: ClusterModel) -> Figures:
     state = model.state(model.demand.at_peak)
     read_fraction = model.workload.read_fraction
-    sides = {"read": (state.reads, read_fraction), "write": (state.writes, 1 - read_fraction)}
-    p99 = {
-        side: math.inf if latency is None else float(latency.quantile(0.99))
-        for side, (latency, share) in sides.items()
-        if share > 0
-    }
+    shares = {"read": read_fraction, "write": 1 - read_fraction}
+    p99 = {side: p99_seconds(state, f"{side}s") for side, share in shares.items() if share > 0}
     unavailability = model.model.yearly_unavailability
     nodes = None if model.design.placing.partition else model.design.nodes
     return Figures(

@@ -15,7 +15,7 @@ from ...cluster_model.design.design import Design
 from ...cluster_model.design.search_space import CHOICES, Space
 from ...cluster_model.model import meets_all
 from ...cluster_model.moves.sizes import by_region
-from ...cluster_model.state.state import Model
+from ...cluster_model.state.state import Model, state_at_peak
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.figures import cost_column
 from ...evaluation.verdict import finite
@@ -45,7 +45,7 @@ NOW_LABEL = "now"
 def figures(design: Design, workload: Workload, targets: Targets, names: Collection[str] = FIGURES) -> dict[str, float]:
     """Return the figures of a design; nan where a figure is unknown, or is not among `names`."""
     model = Model(design, workload)
-    peak = model.under(workload.load.peak())
+    peak = state_at_peak(model)
     measures: dict[str, Callable[[], float | None]] = {
         "cost": lambda: model.cost,
         "utilisation": lambda: peak.utilisation.median,

@@ -12,7 +12,7 @@ from typing import Any
 from ...._base.terminal import bullet, wrap
 from ...._io.toml import toml
 from ...._planner.fix import Fix
-from ...._planner.interface import Change
+from ...._planner.interface import Change, keys_of_remedies
 from ...._planner.sizing import resize
 from ....errors import InputError
 from ...evaluation.display.option_table import options_html, options_text
@@ -69,7 +69,7 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
             continue
         current = plan._model
         if implied_remedies := model.implied_remedies(current):  # the zone of a first standby, or a quota
-            change = {key: value for remedy in implied_remedies for key, value in remedy.change.items()} | dict(change)
+            change = keys_of_remedies(implied_remedies) | dict(change)
             continue
         proposal = Fix(current, verdict.planned, dict(change), grown_model=model)
         has_two_histories = plan._timeline.load and plan._timeline.data  # whose risks add up

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from ...._base.progress import steps
 from ...._planner.checks import holds
 from ...._planner.fix import Fix
-from ...._planner.interface import Change
+from ...._planner.interface import Change, keys_of_remedies
 from ....errors import InputError
 from ....services.components import Part, System
 from ...evaluation.system_evaluation import SystemEvaluation
@@ -263,7 +263,7 @@ class SystemSearch:
     def _in_safer_zones(self, proposal: Fix[Any]) -> Fix[Any] | None:
         """Return a proposal with the zones that keep its writes. None if it needs none, or the space lists them."""
         safeguards = proposal.model._write_safeguards(proposal.original) if proposal._write_safety_lost else ()
-        change = {key: value for remedy in safeguards for key, value in remedy.change.items()}
+        change = keys_of_remedies(safeguards)
         if not change or change.keys() & self.choices.keys():
             return None
         safer_proposal = propose_for_horizon(self.plan, {**proposal.change, **change})
