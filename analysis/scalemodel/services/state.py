@@ -206,13 +206,15 @@ class SystemState:
 
     @property
     def busiest(self) -> str:
-        """The most utilised component. Among overloaded components, one that waits for no other overloaded one."""
+        """The most utilised component, except one whose threads or pools are full because it waits for an overload."""
         return self.busiest_of(self.system.parts)
 
     def busiest_of(self, names: Collection[str]) -> str:
         """Return the busiest of the named components."""
         overloaded = {name for name in names if self.use(name) >= FULL}
-        causes = [name for name in overloaded if overloaded.isdisjoint(self.below(name))]
+        causes = [
+            name for name in overloaded if self.utilisation(name) >= FULL or overloaded.isdisjoint(self.below(name))
+        ]
         return max(sorted(causes) or names, key=self.use)
 
     def below(self, name: str) -> set[str]:

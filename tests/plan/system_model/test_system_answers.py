@@ -326,6 +326,32 @@ def test_an_outage_is_explained():
     assert outage.with_values({"stores.storage.latency": "60 ms"}).evaluate().holds
 
 
+@pytest.mark.parametrize(("threads", "web_nodes", "busiest"), [(None, 2, "web"), (None, 4, "api"), (9, 6, "api")])
+def test_a_caller_is_the_busiest_by_its_own_work_but_not_by_waiting(threads, web_nodes, busiest):
+    """The api is at 120%, and the workers of web at 180%, 90% and 60%."""
+    web = {"nodes": web_nodes, "capacity": 1_000, "latency": "2 ms", "calls": ["api"]}
+    answer = Plan.of(
+        requests={"page": {"rate": 3_600, "service": "web"}},
+        services={
+            "web": web | ({"threads": threads} if threads else {}),
+            "api": {"nodes": 3, "capacity": 1_000, "latency": "2 ms"},
+        },
+        targets={"utilisation": "70%"},
+    ).evaluate()
+    (in_table,) = (check for check in answer.shown if check.binding and check.target.metric.name == "utilisation")
+    assert (in_table.target.subject, in_table.value) == (busiest, pytest.approx({"web": 1.8, "api": 1.2}[busiest]))
+    assert f'service "{busiest}" is overloaded' in answer.finding
+
+
+def test_the_summary_of_the_best_design_is_no_warning():
+    plan = Plan.of(
+        requests={"page": {"rate": 1_000, "service": "web"}},
+        services={"web": {"nodes": 9, "capacity": 1_000, "latency": "2 ms"}},
+        targets={"utilisation": "70%"},
+    )
+    assert plan.optimize().to_dict()["warnings"] == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(("rate", "nodes"), [(240, 3), (300, 3), (300, 4)])
 def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
