@@ -11,6 +11,7 @@ from wording import says
 
 from scalemodel.latency import from_percentiles, kth_of
 from scalemodel.plan import Design, Model, Plan, Targets, evaluate, explore, simulate_scenarios
+from scalemodel.plan.cluster_model.checks.explanation import Explanation
 from scalemodel.plan.cluster_model.checks.highest_rates import highest_rates
 from scalemodel.plan.cluster_model.model import fewest_nodes
 from scalemodel.workload import Uniform, Workload
@@ -172,6 +173,12 @@ def test_the_last_step_of_an_explanation_is_the_measured_value(promise):
     assert told.to_frame()["adds"].sum() == pytest.approx(last)
     assert told.plot().get_xlabel()
     assert re.match(r"The .+ is .+ at peak", told.title)
+
+
+def test_an_explanation_shows_a_small_loss_of_availability():
+    told = Explanation("availability", "today", (("node failures", 0.999925), ("zone failures", 0.999922)))
+    assert str(told).split()[-4:] == ["zone", "failures", "99.9922%", "-0.0003%"]
+    assert "-0.0003%" in told._repr_html_()
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ...._base.mapping import without_none
 from ....cluster import ClusterLatency
-from ....display import Shown, axes, html_table, plot_text
+from ....display import Shown, axes, format_share, html_table, plot_text, text_table
 from ....errors import InputError
 from ...values.text import joined
 from ..state.key_availability import avoidable_downtimes, with_levels_down
@@ -62,12 +62,19 @@ class Explanation(Shown):
         frame["adds"] = frame["value"].diff().fillna(frame["value"])
         return frame
 
-    def _repr_html_(self) -> str:
+    @property
+    def _formatted(self) -> "pd.DataFrame":
         frame = self.to_frame()
         format_value = MEASURES[self.promise].text
-        return html_table(
-            frame.assign(**{name: frame[name].map(format_value) for name in ("value", "adds")}), self.title
-        )
+        is_availability = self.promise == "availability"  # its format would round a small loss to zero
+        changes = [format_share(step) if is_availability and step < 0 else format_value(step) for step in frame["adds"]]
+        return frame.assign(value=frame["value"].map(format_value), adds=changes)
+
+    def _repr_html_(self) -> str:
+        return html_table(self._formatted, self.title)
+
+    def __str__(self) -> str:
+        return f"{self.title}\n{text_table(self._formatted)}"
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw how the number builds up."""
