@@ -275,10 +275,10 @@ def optimum_rows(optimum):
 
 def system_design_rows(plan, result):
     for row in _records(result):
-        if "without" not in row["design"] and not math.isnan(row["nodes"]) and not result._search.choices:
+        if "without" not in row["design"] and not math.isnan(row["nodes"]):
             counts = {table: int(row[table.split(".")[1]]) for table in nodes_of(plan)}
             change = {f"{table}.nodes": count for table, count in counts.items() if count != nodes_of(plan)[table]}
-            change |= _settings(row.get("other_changes", ""))
+            change |= _settings(row["design"] if " = " in row["design"] else row.get("other_changes", ""))
             yield Row(row["design"], change, {"cost": row["cost"], "passes": row["meets_targets"]}, is_at_horizon=True)
 
 

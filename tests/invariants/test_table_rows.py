@@ -40,6 +40,9 @@ RESIZED_SYSTEM = {
     "stores": {"db": {"system": "mysql", "nodes": 2, "zones": 2, "machine": "m7g.xlarge"}},
     "targets": {"utilisation": "60%"},
 }
+SYSTEM_WITH_CHOICES = RESIZED_SYSTEM | {
+    "explore": {"api.capacity": [3_100, 6_000], "db.machine": ["m7g.xlarge", "m7g.4xlarge"]}
+}
 PRICED_RING = RING | {
     "workload": {"rate": 20_000, "peak": 1.5, "read_fraction": 0.8},
     "cluster": {"nodes": 6, "zones": 3, "capacity": 15_000, "price": 3_000},
@@ -70,6 +73,7 @@ CASES = [
     *((command, PRICED_RING) for command in SEARCH_TABLES),
     ("recommend", SLOW_VOLUMES),
     *((command, RESIZED_SYSTEM) for command in SYSTEM_TABLES),
+    ("explore", SYSTEM_WITH_CHOICES),
 ]
 
 
