@@ -160,3 +160,15 @@ def test_a_review_warns_of_a_trace_unless_its_base_did(text):
     assert "for a cache of 100 objects" in changed("text")
     set_base(text)
     assert "is too short" not in changed("text")
+
+
+def test_a_review_has_the_warnings_about_inputs_that_the_verdict_has():
+    doubtful = OBSERVED.replace('cpu = "36%"', 'cpu = "0.36%"')
+    change(("nodes = 12, zones", "nodes = 15, zones"), text=doubtful)
+    warnings = read_plan(PLAN).evaluate().to_dict()["warnings"]
+    assert any("observed.cpu" in warning for warning in warnings)
+    assert [shown("text").count(warning) for warning in warnings] == [1] * len(warnings)
+    set_base(OBSERVED)
+    assert all(warning in changed("text") for warning in warnings)
+    set_base(doubtful)
+    assert "observed.cpu" not in changed("text")

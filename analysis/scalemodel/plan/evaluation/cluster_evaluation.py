@@ -12,7 +12,6 @@ from ..._planner.checks import Check, Target, first_failure, missed_checks
 from ..._planner.fix import Rebuild
 from ...display import format_count
 from ...stores import store_of
-from ...workload.traced import Traced
 from ..cluster_model.checks.explanation import Explanation, explain
 from ..cluster_model.checks.measurements import SURVIVAL_TARGET
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
@@ -270,12 +269,11 @@ class Evaluation(Verdict[ClusterModel]):
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation as JSON-compatible values. Unknown and infinite values are None."""
         answer = super().to_dict()
-        warnings = [*self.words.risks, *self._calibration_warnings, *timeout_warnings(self.planned)]
         return answer | {
             "advice": self.change.to_dict() | answer["advice"],
             "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
             "resources": self.resources.to_rows(),
-            "warnings": warnings + self._trace_warnings,
+            "warnings": [*self.words.risks, *texts_of(self._assumptions(), "warning")],
             "unchecked_resources": list(self.model.unchecked),
             "numbers": [
                 {"subject": number.subject, "name": number.name, "value": finite(number.value), "unit": number.unit}
@@ -307,14 +305,6 @@ class Evaluation(Verdict[ClusterModel]):
         return texts_of(self._notes_to_know)
 
     @property
-    def _trace_warnings(self) -> list[str]:
-        design = self.model.design
-        if not isinstance(popularity := self.model.workload.popularity, Traced):
-            return []
-        hit_ratio_warning = hit_ratio_note(design, self.model.workload, design.cache).text
-        return list(filter(None, [popularity.recording._fills_warning, hit_ratio_warning]))
-
-    @property
     def _model_notes(self) -> list[Note]:
         design = self.model.design
         placing = design.placing
@@ -326,16 +316,16 @@ class Evaluation(Verdict[ClusterModel]):
             notes.append(assumed_price(self.assumed))
         notes += availability_notes(self.model, self.asked.availability)
         notes += as_notes(timeout_warnings(self.planned), "warning")
+        notes.append(hit_ratio_note(design, self.model.workload, design.cache))
         return notes + as_notes([node_price_note(design.node), trace_note(self.model.workload)])
 
     @property
     def _result_notes(self) -> list[Note]:
         design = self.model.design
-        notes = [
-            hit_ratio_note(
-                design, self.model.workload, design.cache, *(fix.model.design.cache for fix in self.search.options)
-            )
-        ]
+        notes = []
+        if not hit_ratio_note(design, self.model.workload, design.cache).text:  # else that note is enough
+            proposed_caches = (fix.model.design.cache for fix in self.search.options)
+            notes.append(hit_ratio_note(design, self.model.workload, *proposed_caches))
         notes.append(Note(self.chance, "other" if has_changes(self.options) else "warning"))  # the table has the chance
         miss = self._decision.largest_miss
         if miss is None or miss.target.metric.name != "disk":  # else the finding explains the disk

@@ -250,7 +250,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}
                 for name, bill in self.planned.bills.items()
             },
-            "warnings": [*self.warnings, *self._calibration_warnings, *self._trace_warnings],
+            "warnings": [*self.warnings, *texts_of(self._assumptions(), "warning")],
             "numbers": [{"subject": "system", "name": "cost", "value": self.cost, "unit": "a year"}],
         }
 
@@ -337,10 +337,6 @@ class SystemEvaluation(Verdict[SystemModel]):
             *assumed_polling(self.planned),
             *notes_behind(self.notes),
         ]
-
-    @property
-    def _trace_warnings(self) -> list[str]:
-        return [note.text for note in notes_behind(self.notes) if note.kind == "warning" and note.key.endswith(".hits")]
 
     @property
     def _result_notes(self) -> list[Note]:

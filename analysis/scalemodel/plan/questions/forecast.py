@@ -253,7 +253,7 @@ class Forecast(ForecastFigures, inherits_names=False):
     def _accuracy_notes(self) -> tuple[str, ...]:
         """The warnings, backtest results and risks that limit how far the forecast can be trusted."""
         evaluation = self.evaluation
-        warnings = texts_of(note for note in evaluation._assumptions() if note.kind == "warning")
+        warnings = texts_of(evaluation._assumptions(), "warning")
         history = wording.history_notes(self._outlook, self._analysis.backtest)
         notes = [*self._outlook.timeline.warnings, *history, *warnings, *evaluation.words.risks]
         return tuple(dict.fromkeys(filter(None, [*notes, evaluation.warning])))

@@ -8,7 +8,7 @@ from ..cluster_model.state.guarantees import Guarantees, lost_clauses, write_los
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
 from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
-from ..file.inputs.code_wording import code_notes
+from ..values.note import texts_of
 from ..values.text import joined, money
 from .code_review import unchecked_figures
 from .deleted_measurements import review_deleted_measurements
@@ -46,7 +46,8 @@ def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
     known_guesses = [(old.to_dict(), old.is_shortfall) for old in before._decision.estimates] if same_outcome else []
     estimates = [new for new in review.estimates if (new.to_dict(), new.is_shortfall) not in known_guesses]
     known_texts = {"", *before.file_warnings, before.warning, *before.words.risks, *before.files_read}
-    known_texts.update(code_notes(base.plan._code_links), base.trace_warnings)
+    known_notes = before._assumptions()
+    known_texts.update(texts_of(known_notes, "warning"))
     warnings = [text for text in review.paragraphs if text in review.warnings]
     moved_texts = {estimate_sentence(review.estimates), *warnings, *known_texts}
     review.paragraphs = [text for text in review.paragraphs if text not in moved_texts]
@@ -54,7 +55,7 @@ def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
         text for text in (*warnings, *review.notes, estimate_sentence(estimates)) if text not in known_texts
     ]
     review.warnings = [text for text in review.warnings if text not in known_texts]
-    known_labels = {note.label for note in before._assumptions() if note.text}
+    known_labels = {note.label for note in known_notes if note.text}
     review.assumptions = [note for note in review.assumptions if note.label not in known_labels]
     if before.bill.has_assumed_price:
         review.price_note = ""

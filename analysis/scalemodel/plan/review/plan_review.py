@@ -11,7 +11,8 @@ from ..evaluation.figures import headroom_text, percent_text
 from ..evaluation.scenarios.odds import simulate_scenarios
 from ..file import doubtful
 from ..file.descriptions.overrides import scaling_notes
-from ..file.inputs.code_wording import code_notes
+from ..file.inputs.code_wording import drift_notes
+from ..values.note import texts_of
 from ..values.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes
@@ -39,8 +40,10 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         estimates=decision.estimates,
         assumptions=evaluation._assumptions(decision.estimates),
     )
-    review.notes += version.trace_warnings
-    review.warnings += version.trace_warnings
+    reported = {*review.warnings, *review.doubts, *drift_notes(plan._code_links)}  # drift is a reason to fail
+    input_warnings = [text for text in dict.fromkeys(texts_of(review.assumptions, "warning")) if text not in reported]
+    review.notes += input_warnings
+    review.warnings += input_warnings
     if plan.uncertain:
         scenarios = evaluation.scenarios or simulate_scenarios(plan)
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
@@ -52,7 +55,6 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     if evaluation.bill.has_assumed_price and decision.node_price and (shows_cost or policy.base is not None):
         price = per_year(decision.node_price, evaluation.words.currency)
         review.price_note = f"Costs assume {price} per node. Set cluster.price or cluster.machine."
-    review.notes += code_notes(plan._code_links)
     review.problems += drift_problems(plan)
     review.problems += _headroom_problems(version, policy)
     return review

@@ -64,12 +64,6 @@ class Version:
         return list(evaluation.resources.to_rows())
 
     @cached_property
-    def trace_warnings(self) -> list[str]:
-        """Why the hit ratio or the share of writes that a trace gives may be wrong."""
-        evaluation: Any = self.evaluation
-        return list(evaluation._trace_warnings)
-
-    @cached_property
     def used_shares(self) -> dict[tuple[str, str], float]:
         """The highest use of each resource and of each limit that can be checked, by its component and its name."""
         evaluation: Any = self.evaluation

@@ -84,9 +84,9 @@ def as_notes(texts: Iterable[str], kind: NoteKind = "other") -> list[Note]:
     return [Note(text, kind) for text in texts if text]
 
 
-def texts_of(notes: Iterable[Note]) -> list[str]:
-    """Return the texts that are not empty."""
-    return [note.text for note in notes if note.text]
+def texts_of(notes: Iterable[Note], kind: NoteKind | None = None) -> list[str]:
+    """Return the texts that are not empty, of all notes or of those of one kind."""
+    return [note.text for note in notes if note.text and kind in (None, note.kind)]
 
 
 class NoteTexts(tuple[str, ...]):

@@ -365,8 +365,7 @@ class SystemDescription(BaseDescription):
             if "latency" in cache_defaults(name, cache):
                 yield assumed("node latency", f"caches.{name}.latency", "that of its system")
             if isinstance(cache.get("hits"), Mapping):
-                key = f"caches.{name}.hits"
-                yield Note(TracedHitsTable(**cache["hits"]).replay(key)[1], "warning", key=key)
+                yield Note(TracedHitsTable(**cache["hits"]).replay(f"caches.{name}.hits")[1], "warning")
                 yield Note(self._stated_hits[f"caches.{name}"].memory_warning(f"caches.{name}"), "warning")
         for name, store in self._tables.get("stores", {}).items():
             if isinstance(store, Mapping):

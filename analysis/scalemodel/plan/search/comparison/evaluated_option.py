@@ -18,7 +18,6 @@ from ...cluster_model.state.bill import Bill
 from ...cluster_model.state.guarantees import Guarantees
 from ...cluster_model.state.state import p99_seconds, timeout_share
 from ...cluster_model.state.uncertain_defaults import REPLICA_COST
-from ...cluster_model.wording.notes import hit_ratio_note
 from ...cluster_model.wording.wording import ClusterWording
 from ...evaluation.decision import Decision
 from ...evaluation.display.wording import Wording
@@ -163,8 +162,6 @@ class EvaluatedOption(Watched):
             sizing_notes = [f"The nodes are sized for growth {basis}."]
         reading_warnings = self.evaluation.file_warnings if self.decision.calibrated else []
         warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
-        if isinstance(model := self.evaluation.planned, ClusterModel):
-            warnings.append(hit_ratio_note(model.design, model.workload, model.design.cache).text)
         return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
 
     @cached_property

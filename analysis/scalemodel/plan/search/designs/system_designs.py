@@ -18,6 +18,7 @@ from ...evaluation.system_evaluation import SystemEvaluation
 from ...system_model.measurements import of_request
 from ...system_model.model import SystemModel
 from ...system_model.sizes import changed_sizes, file_key, size_text, sizes_of
+from ...values.note import NoteTexts, as_notes
 from ...values.text import joined, money, per_year
 from .cluster_figures import AT_PEAK_NOTE, NOW_LABEL, design_table, json_row
 from .search_result import PricedSearchResult, SearchResult, SearchSummary, keys_text
@@ -304,7 +305,7 @@ def optimum(search: SystemSearch, objective: str = "cost") -> SystemOptimum:
     decision = f"{criterion} {_targets_met(best)}: {nodes_of(system):,} nodes (now {nodes_of(search.system):,}){price}."
     return SystemOptimum(
         system,
-        (decision, f"Node counts: {_sizes_text(system, search.system)}"),
+        NoteTexts.of(as_notes([decision, f"Node counts: {_sizes_text(system, search.system)}"])),
         _search_summary=summary,
         _stated=search.plan.value,
     )
