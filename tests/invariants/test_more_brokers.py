@@ -78,6 +78,13 @@ def test_one_more_broker_is_never_busier(seed):
             assert (uses[1:] <= 1.001 * uses[:-1]).all(), (resource, lost, uses)
 
 
+@pytest.mark.parametrize(("brokers", "partitions"), [(5, 72), (8, 200), (11, 200)])
+def test_the_broker_that_makes_three_racks_equal_helps_two_replicas_in_a_failure(brokers, partitions):
+    plan = observed_log(brokers, partitions, 5, 60e6, replicas=2)
+    for lost in ("node", "zone"):
+        assert use(plan.replace(nodes=brokers + 1), lost) <= 1.001 * use(plan, lost)
+
+
 @pytest.mark.parametrize("zones", [(5, 4, 4), (3, 2, 2), (7, 6), (4, 4, 3, 3)])
 def test_whole_partitions_have_even_leaders_in_unequal_zones(zones):
     for partitions in range(1, 80):

@@ -82,7 +82,7 @@ def reassigned(
             sizes[max(range(len(sizes)), key=lambda rack: (sizes[rack], rack))] -= 1
     used_zones = tuple(map(tuple, used))
     has_small_topics = partition_count <= topic_count * (observed_brokers or 0)
-    shards, zone = partitioned(used_zones, replicas, partition_count)
+    shards, zone = partitioned(used_zones, replicas, partition_count, mixes_zones=True)
     if replicas[0] > 1:
         shards = _with_random_followers(
             shards, zone[: sum(used_zones[0])], replicas[0], has_small_topics=has_small_topics
