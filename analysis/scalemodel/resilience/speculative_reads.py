@@ -158,7 +158,7 @@ class SpeculativeReads(Shown):
         """Return one row per choice: the delay, the resulting load and the read latency."""
         rows = []
         for after, (delay, latency) in self.choices.items():
-            row = {"one more replica": _delay_label(after), "delay_ms": 1e3 * delay}
+            row = {"one more replica": delay_label(after), "delay_ms": 1e3 * delay}
             row["busy_percent"] = 100 * self.busy * (1 + self.extra_load[after])
             for p in (0.5, self.percentile):
                 row[f"p{100 * p:g}_ms"] = math.inf if latency is None else 1e3 * latency.quantile(p)
@@ -183,7 +183,7 @@ class SpeculativeReads(Shown):
         """Plot the percentile against utilisation, with a line at `busy`."""
         ax = axes(ax)
         for after, seconds in self.curves.items():
-            ax.plot(100 * np.array(CHART_UTILISATIONS), 1e3 * seconds, label=_delay_label(after))
+            ax.plot(100 * np.array(CHART_UTILISATIONS), 1e3 * seconds, label=delay_label(after))
         ax.axvline(100 * self.busy, color="0.3", linewidth=1, linestyle="-")
         ax.annotate("your node", (100 * self.busy, 0), (4, 6), textcoords="offset points", color="0.3")
         ax.set(xlabel="node utilisation without speculative reads (%)", xlim=(0, 100), title="Speculative reads")
@@ -192,6 +192,6 @@ class SpeculativeReads(Shown):
         return ax
 
 
-def _delay_label(after: float) -> str:
+def delay_label(after: float) -> str:
     """Return the label of a delay."""
     return {1.0: "never", 0.0: "at once"}.get(after, f"after the p{100 * after:g}")

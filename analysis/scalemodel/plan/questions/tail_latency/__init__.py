@@ -10,6 +10,7 @@ from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ....display import Shown, format_share
 from ....errors import InputError
+from ....resilience.speculative_reads import delay_label
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import missed_target_cell
 from ..base_result import Result
@@ -95,11 +96,11 @@ class TailLatency(Result):
         table = TitledTable("No spare replica can serve a speculative read")
         if speculative_reads is not None:
             correlation = f"{format_share(self.correlation)} correlation between replicas"
-            rows = map(self._hedge_row, speculative_reads.to_frame()["one more replica"], speculative_reads.choices)
+            rows = map(self._hedge_row, speculative_reads.extra_load)
             table = TitledTable(f"Speculative reads at peak, assuming {correlation}", pd.DataFrame(rows))
         return {"one more replica": table}
 
-    def _hedge_row(self, label: str, quantile: Any) -> dict[str, Any]:
+    def _hedge_row(self, quantile: float) -> dict[str, Any]:
         """Return the cluster's figures with a hedge after a quantile of the reads."""
         tail = self._analysis
         assert tail.speculative is not None
@@ -111,7 +112,7 @@ class TailLatency(Result):
         if hedge is not None:
             delay = 0.0 if quantile == 0 else hedge.delay  # at quantile 0, both replicas are asked at once
         return {
-            "one more replica": label,
+            "one more replica": delay_label(quantile),
             "delay_ms": 1e3 * delay,
             "node_utilisation_percent": 100 * state.utilisation.median,
             "p50_ms": 1e3 * percentile(state.reads, 0.5),
