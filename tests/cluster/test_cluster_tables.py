@@ -12,6 +12,7 @@ from scalemodel.cluster import Cluster, Keys, Loaded, Need, Nodes, Route, Shards
 from scalemodel.cluster.load import fullest
 from scalemodel.cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
 from scalemodel.cluster.responses import ClusterLatency, MemberGroup, _StandbyLatency
+from scalemodel.cluster.striped import reassigned
 from scalemodel.cluster.tables import HotKey, Limit
 from scalemodel.cluster.traffic import crossed
 from scalemodel.latency import Constant, Exponential
@@ -200,3 +201,11 @@ def test_groups_and_partitions_of_two_regions():
     assert overlapping.members.tolist() == [[0, 1, 6], [1, 2, 7], [2, 0, 8]] * 2
     staggered, _ = placing.partitioned(((2, 2), (4,)), (2, 1), 4, staggered=True)
     assert np.sort(staggered.members).tolist() == [[0, 1, 4], [2, 3, 5], [1, 2, 6], [0, 3, 7]]
+
+
+@pytest.mark.parametrize(("racks", "copies"), [((2, 2, 2), 2), ((4, 4, 4), 2), ((2, 2, 2, 2), 3)])
+def test_reassigned_replicas_are_even_in_equal_racks_that_outnumber_them(racks, copies):
+    for partitions in (6, 12, 25, 72):
+        members = reassigned((racks,), (copies,), partitions, 1, sum(racks)).members
+        assert np.bincount(members.ravel()).max() == math.ceil(members.size / sum(racks))
+        assert np.diff(np.sort(members // racks[0])).all()  # each replica is in another rack
