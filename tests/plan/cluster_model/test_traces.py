@@ -179,6 +179,19 @@ def test_a_trace_is_too_short_if_filling_the_cache_takes_much_of_it(path):
     assert says(note(10**7), snapshot("never fill the cache"))
 
 
+def test_the_verdict_warns_once_of_a_short_trace_for_the_largest_cache_that_it_proposes(tmp_path):
+    path = tmp_path / "keys.txt"
+    path.write_text("\n".join(map(str, Zipf(20_000, 0.9).sample(30_000))), encoding="utf-8")
+    answer = Plan.of(
+        workload={"rate": 60_000, "read_fraction": 0.99, "object_bytes": "1 kB", "trace": str(path)},
+        cluster={"nodes": 6, "zones": 3, "capacity": 8_000, "price": 9_000},
+        cache={"objects": 1_000},
+        targets={"utilisation": "70%"},
+    ).evaluate()
+    assert answer.options.recommended.change["cache.objects"] == 4_000
+    assert re.findall(r"too short for a cache of (\w+)", " ".join(str(answer).split())) == ["4k"]
+
+
 def test_a_comparison_and_the_json_keep_the_warning_of_a_short_trace(path):
     plan = plan_of(path, {"objects": 1000})
     (warning,) = (text for text in plan.evaluate().to_dict()["warnings"] if "too short" in text)

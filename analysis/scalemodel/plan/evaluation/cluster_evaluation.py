@@ -305,6 +305,17 @@ class Evaluation(Verdict[ClusterModel]):
         return texts_of(self._notes_to_know)
 
     @property
+    def _own_cache_note(self) -> Note:
+        return hit_ratio_note(self.model.design, self.model.workload, self.model.design.cache)
+
+    @property
+    def _notes_to_know(self) -> list[Note]:
+        """The note on the largest cache of all options replaces that on the plan's own."""
+        own_cache_note = self._own_cache_note
+        assumptions = self._assumptions(self._decision.estimates)
+        return [*(note for note in assumptions if note != own_cache_note), *self._result_notes]
+
+    @property
     def _model_notes(self) -> list[Note]:
         design = self.model.design
         placing = design.placing
@@ -316,16 +327,14 @@ class Evaluation(Verdict[ClusterModel]):
             notes.append(assumed_price(self.assumed))
         notes += availability_notes(self.model, self.asked.availability)
         notes += as_notes(timeout_warnings(self.planned), "warning")
-        notes.append(hit_ratio_note(design, self.model.workload, design.cache))
+        notes.append(self._own_cache_note)
         return notes + as_notes([node_price_note(design.node), trace_note(self.model.workload)])
 
     @property
     def _result_notes(self) -> list[Note]:
         design = self.model.design
-        notes = []
-        if not hit_ratio_note(design, self.model.workload, design.cache).text:  # else that note is enough
-            proposed_caches = (fix.model.design.cache for fix in self.search.options)
-            notes.append(hit_ratio_note(design, self.model.workload, *proposed_caches))
+        caches = design.cache, *(fix.model.design.cache for fix in self.search.options)
+        notes = [hit_ratio_note(design, self.model.workload, *caches)]
         notes.append(Note(self.chance, "other" if has_changes(self.options) else "warning"))  # the table has the chance
         miss = self._decision.largest_miss
         if miss is None or miss.target.metric.name != "disk":  # else the finding explains the disk
