@@ -115,6 +115,7 @@ def test_drift_fails_the_check_but_not_the_evaluation():
     assert result.exit_code == 1
     assert "line=6" in result.stdout
     assert says(result.stdout, snapshot("cluster.nodes is {} in the plan, but {} in plan.json"), 5, 4)
+    assert result.stdout.count("in the plan, but") == 1
     assert run("evaluate", PLAN).exit_code == 0
     assert read_plan(PLAN).design.nodes == 5
 

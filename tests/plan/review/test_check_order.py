@@ -84,6 +84,7 @@ def test_a_warning_and_a_doubt_are_shown_by_the_change_that_adds_them(form):
     set_base(risky)
     change(("70 %", "60 %"), text=risky)
     assert [caveat for caveat in caveats if caveat not in shown(form)] == []
+    assert shown(form).count("decimal point") == 1
     assert [caveat for caveat in caveats if caveat in changed(form)] == []
 
 
