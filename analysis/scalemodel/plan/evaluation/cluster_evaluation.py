@@ -305,13 +305,9 @@ class Evaluation(Verdict[ClusterModel]):
         return texts_of(self._notes_to_know)
 
     @property
-    def _own_cache_note(self) -> Note:
-        return hit_ratio_note(self.model.design, self.model.workload, self.model.design.cache)
-
-    @property
     def _notes_to_know(self) -> list[Note]:
         """The note on the largest cache of all options replaces that on the plan's own."""
-        own_cache_note = self._own_cache_note
+        own_cache_note = hit_ratio_note(self.model.design, self.model.workload, self.model.design.cache)
         assumptions = self._assumptions(self._decision.estimates)
         return [*(note for note in assumptions if note != own_cache_note), *self._result_notes]
 
@@ -327,7 +323,7 @@ class Evaluation(Verdict[ClusterModel]):
             notes.append(assumed_price(self.assumed))
         notes += availability_notes(self.model, self.asked.availability)
         notes += as_notes(timeout_warnings(self.planned), "warning")
-        notes.append(self._own_cache_note)
+        notes.append(hit_ratio_note(design, self.model.workload, design.cache))
         return notes + as_notes([node_price_note(design.node), trace_note(self.model.workload)])
 
     @property
