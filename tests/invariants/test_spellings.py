@@ -115,7 +115,6 @@ SYSTEMS = [
     RULED_STORE,
     SYSTEM | under("services.worker", calls=("db",), pool=4),
     SYSTEM | under("services.worker", calls=("db",), **{"pool.db": 4}),
-    SYSTEM | under("workload.history", file="bytes.csv", per=60.0, unit=1000.0),
     SYSTEM | under("workload.history", file="load.csv", per=60.0),
     RULED_STORE | under("workload.data_history", file="bytes.csv", unit=1000.0),
 ]
@@ -151,6 +150,7 @@ CLUSTER_KINDS = dict(keys_with_units((normalise.AllowedType(PlanTables, ()),)))
 CLUSTER_KINDS |= {"latency.read.p50": "seconds", "latency.read.p99": "seconds"}
 CLUSTER_KINDS |= {"observed.cache.bytes": "bytes", "observed.object_bytes": "bytes"}
 SYSTEM_KINDS = dict(keys_with_units((normalise.AllowedType(SystemTables, ()),)))
+del SYSTEM_KINDS["workload.history.unit"]  # the load of a system is never in bytes
 SYSTEM_KINDS |= under(
     "stores.db", disk="bytes", object_bytes="bytes", **under("observed", disk="bytes", object_bytes="bytes")
 )
