@@ -88,6 +88,13 @@ def test_a_region_that_clients_can_leave_adds_no_downtime_and_each_quorum_needs_
     assert list(both[:3]) == pytest.approx(local * [2, 1, 2] + [2e-4, 0, 2e-4], rel=0.01)
 
 
+@pytest.mark.parametrize("system", ["cassandra", "scylladb"])
+def test_a_region_without_replicas_adds_no_downtime(system):
+    placement = {"replicas": 1}
+    with_empty_region = downtimes(plan_of(system, 24, regions=REGIONS[:2], placement=placement))
+    assert with_empty_region[:3] == pytest.approx(downtimes(plan_of(system, 12, placement=placement))[:3], rel=0.05)
+
+
 def test_the_downtimes_are_unknown_until_the_partitions_are_stated():
     plan = plan_of("kafka", 6)
     assert plan.replicas_and_zones().some_key_unavailability is None

@@ -116,6 +116,8 @@ def _known_shards(design: Design, cluster: Cluster) -> Shards | None:
     tokens = num_tokens_of(placing) if placing.scheme == "cassandra" else int(placing.tokens)
     rings = []
     for region, copies in enumerate(design.held.values()):
+        if not copies:
+            continue
         (nodes,) = np.nonzero(cluster.nodes.region == region)
         zone = cluster.nodes.zone[nodes] if placing.apart else 0 * nodes
         ring = irregular_ring(placing, design.sizes[region], copies)
