@@ -17,6 +17,7 @@ from plan_variants import nodes_of
 from typical_plans import write_typical_plan
 
 from scalemodel.errors import InputError
+from scalemodel.plan import Plan
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.units import minutes, years
 
@@ -68,7 +69,8 @@ def _own_timers(plan):
 FIGURES = {
     "passes": lambda plan: not plan.evaluate().missed,
     "holds": lambda plan: plan.evaluate().holds,
-    "nodes": lambda plan: plan.evaluate().planned.node_count,
+    "nodes": lambda plan: plan.design.nodes if isinstance(plan, Plan) else sum(nodes_of(plan).values()),
+    "nodes and managed partitions": lambda plan: plan.evaluate().planned.node_count,
     "cost": lambda plan: plan.evaluate().cost,
     "headroom": _headroom,
     "months": lambda plan: plan.evaluate().months,
@@ -215,7 +217,7 @@ def step_rows(answer):
 
 def option_rows(result):
     for option in result.options:
-        figures = {"nodes": option.nodes, "cost": option.cost, "headroom": option.headroom}
+        figures = {"nodes and managed partitions": option.nodes, "cost": option.cost, "headroom": option.headroom}
         yield Row(option.label, option.change, figures)
 
 
