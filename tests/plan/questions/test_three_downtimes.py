@@ -89,10 +89,11 @@ def test_a_region_that_clients_can_leave_adds_no_downtime_and_each_quorum_needs_
 
 
 @pytest.mark.parametrize("system", ["cassandra", "scylladb"])
-def test_a_region_without_replicas_adds_no_downtime(system):
-    placement = {"replicas": 1}
-    with_empty_region = downtimes(plan_of(system, 24, regions=REGIONS[:2], placement=placement))
-    assert with_empty_region[:3] == pytest.approx(downtimes(plan_of(system, 12, placement=placement))[:3], rel=0.05)
+def test_a_region_without_replicas_adds_no_downtime_unless_its_clients_need_a_local_one(system):
+    plan = plan_of(system, 24, regions=REGIONS[:2], placement={"replicas": 1})
+    one_region = downtimes(plan_of(system, 12, placement={"replicas": 1}))
+    assert downtimes(plan.replace(consistency="QUORUM"))[:3] == pytest.approx(one_region[:3], rel=0.05)
+    assert downtimes(plan.replace(consistency="LOCAL_QUORUM"))[:3] == (1, 1, 1)
 
 
 def test_the_downtimes_are_unknown_until_the_partitions_are_stated():

@@ -317,7 +317,8 @@ def member_quorums(design: Design, loss: QuorumLoss, side: str) -> list[tuple[in
     route = getattr(cluster, f"{side}s")
     region = cluster.region[loss.shard]
     home = _home(design, cluster, loss.shard)
-    quorums = list(_required_quorums(cluster, route, range(len(region)), region, loss.client, home))
+    required = _required_quorums(cluster, route, range(len(region)), region, loss.client, home)
+    quorums = [(needed, members) for needed, members in required if members]  # a region may have no replica
     is_nested = sum(len(members) for _, members in quorums) > len(region)
     return [min(quorums, key=lambda quorum: len(quorum[1]) - quorum[0])] if is_nested else quorums
 
