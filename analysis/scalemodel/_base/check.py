@@ -98,9 +98,24 @@ def in_seconds(value: Any) -> Any:
     return value / datetime.timedelta(seconds=1) if isinstance(value, datetime.timedelta) else value
 
 
-def duration(value: Any, name: str, hint: str = " of seconds") -> float:
-    """Return a non-negative number of seconds or a duration as seconds."""
-    return number(in_seconds(value), name, hint=hint)
+def duration(
+    value: Any, name: str, hint: str = " of seconds", *, may_be_zero: bool = True, may_be_infinite: bool = False
+) -> float:
+    """Return a number of seconds or a duration as seconds. Callers keep the result, and not `value`."""
+    time = in_seconds(value)
+    if may_be_infinite and isinstance(time, Real) and time == math.inf:
+        return math.inf
+    return number(time, name, hint=hint) if may_be_zero else positive(time, name, hint)
+
+
+def duration_field(model: Any, field: str, name: str, hint: str = " of seconds", **allowed: bool) -> None:
+    """Check a field of a frozen model with `duration`, and keep it in seconds.
+
+    A number keeps its type, because stored sweeps identify a model by its repr.
+    """
+    time = in_seconds(getattr(model, field))
+    duration(time, name, hint, **allowed)
+    object.__setattr__(model, field, time)
 
 
 def positive(value: Any, name: str, hint: str = "") -> float:
