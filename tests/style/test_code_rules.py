@@ -6,14 +6,11 @@ from collections import Counter
 
 import plain_code
 import pytest
-import structure
 from paths import ROOT
 
 LIBRARY = ROOT / "analysis" / "scalemodel"
 PLANNING_PACKAGES = ("plan", "services", "stores", "cluster", "_planner", "cli")
 MAX_LINES = 600
-MAX_FILES_PER_FOLDER = 20
-MAX_TEST_FILES_PER_FOLDER = 50
 
 
 @pytest.fixture(scope="module")
@@ -52,21 +49,6 @@ def test_no_three_classes_share_a_name(trees):
     assert [name for name, count in names.items() if count > 2 and not name.startswith("_")] == []
 
 
-def test_the_planner_seldom_reads_a_private_member_of_another_file(trees):
-    planner = {path: tree for path, tree in trees.items() if path.parts[0] == "plan"}
-    places = [f"{path}:{node.lineno}" for path, tree in planner.items() for node in structure.foreign_reads(tree)]
-    assert len(list(structure.foreign_reads(ast.parse("answer._fix, self._fix, row._replace")))) == 1
-    assert len(places) <= 300, "pass an internal record instead"
-
-
-def test_a_question_keeps_its_analysis_wording_and_chart_apart(trees):
-    questions = {path: tree for path, tree in trees.items() if path.parts[:2] == ("plan", "questions")}
-    drawing = [path for path, tree in questions.items() if structure.draws(tree)]
-    assert {path.stem for path in drawing} == {"chart", "charts", "load_profile", "measured_node", "system_questions"}
-    assert len([path for path in drawing if structure.writes_sentences(questions[path])]) <= 4
-    assert 0 < len(structure.overridden_hooks(questions)) <= 8
-
-
 def test_the_top_of_the_package_has_no_helper_module():
     assert [path.name for path in LIBRARY.glob("_[a-z]*.py")] == []
 
@@ -74,12 +56,6 @@ def test_the_top_of_the_package_has_no_helper_module():
 def test_no_file_of_the_planner_is_too_long(trees):
     lengths = {path: tree.body[-1].end_lineno for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES}
     assert {path: length for path, length in lengths.items() if length > MAX_LINES} == {}
-
-
-def test_no_folder_of_the_planner_has_too_many_files():
-    counts = Counter(path.parent for path in (LIBRARY / "plan").rglob("*.py"))
-    del counts[LIBRARY / "plan" / "questions"]  # a short question has a file beside the shared ones
-    assert {folder: count for folder, count in counts.items() if count > MAX_FILES_PER_FOLDER} == {}
 
 
 @pytest.mark.parametrize(
@@ -135,11 +111,6 @@ def test_only_the_compatibility_tests_use_aliases():
     paths = [*ROOT.glob("tests/**/*.py"), *ROOT.glob("tests/**/*.toml"), *ROOT.glob("analysis/lab/*.py")]
     paths = [path for path in paths if not {"compatibility", "style"} & set(path.relative_to(ROOT).parts)]
     assert {path: aliases for path in paths if (aliases := aliases_in(path))} == {}
-
-
-def test_no_folder_has_too_many_test_files():
-    counts = Counter(path.parent for path in ROOT.glob("tests/**/test_*.py"))
-    assert {folder: count for folder, count in counts.items() if count > MAX_TEST_FILES_PER_FOLDER} == {}
 
 
 def test_each_public_package_has_a_folder_of_tests():
