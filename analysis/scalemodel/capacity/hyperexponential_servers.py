@@ -81,8 +81,14 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
     survival = service.sf(mean * times)
     areas = np.append(0.0, np.cumsum((np.diff(times) * (survival[1:] + survival[:-1]) / 2)[::-1]))[::-1]
     residual_tail = np.interp(fit_times, times, areas)  # survival function of the residual service time
-    fit_weights = 1 / np.sqrt(len(fit_times) * (residual_tail + 3e-4))
-    mean_residual = min((1 + service.var() / mean**2) / 2, _MAX_MEAN_RESIDUAL)  # in mean service times
+    fitted_area = float(np.diff(fit_times) @ residual_tail[:-1])  # at least the mean residual within the fitted times
+    mean_residual = min((1 + service.var() / mean**2) / 2, max(_MAX_MEAN_RESIDUAL, fitted_area))
+    # With this mean residual, a mixture falls no faster than one exponential. Where the true tail ends sooner, as
+    # after a narrow group of slow requests, its unavoidable error must not outweigh the mean and the variance.
+    reachable_tail = np.maximum(residual_tail, np.exp(-fit_times / mean_residual))
+    fit_weights = 1 / np.sqrt(len(fit_times) * (reachable_tail + 3e-4))
+    # A very rare phase that outlasts all requests would supply the variance, but cause none of the waits.
+    longest_mean = max(times[areas > _MIN_WEIGHT].max(initial=0.0), 2 * mean_residual)
     target_values = np.append(residual_tail * fit_weights, [_MOMENT_WEIGHT] * 3)
 
     def fit_mixture(shortest_mean: float, mean_ratio: float) -> tuple[float, Floats, Floats]:
@@ -91,9 +97,10 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
             weights = np.array([means[1] - mean_residual, mean_residual - means[0]]) / (means[1] - means[0])
             error = np.linalg.norm((np.exp(-fit_times[:, None] / means) @ weights - residual_tail) * fit_weights)
             return float(error), weights, np.asarray(means, np.float64)
+        means = means[means <= longest_mean]
         tail_rows = np.exp(-fit_times[:, None] / means) * fit_weights[:, None]
         moment_rows = _MOMENT_WEIGHT * np.stack(
-            [np.ones(k), 1 / means, means / mean_residual]
+            [np.ones(len(means)), 1 / means, means / mean_residual]
         )  # total, mean and variance
         weights, error = scipy.optimize.nnls(np.concatenate([tail_rows, moment_rows]), target_values)
         return float(error), np.asarray(weights), np.asarray(means, np.float64)
@@ -115,14 +122,17 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
             shortest_means = best_shortest * (shortest_means[1] / shortest_means[0]) ** exponents
             mean_ratios = np.maximum(best_ratio * (mean_ratios[1] / mean_ratios[0]) ** exponents, 1.01)
     _, weights, means = fit_mixture(best_shortest, best_ratio)
-    shares = (weights / means)[weights > 1e-9]
-    means = means[weights > 1e-9]
+    shares = (weights / means)[weights > _MIN_WEIGHT]
+    means = means[weights > _MIN_WEIGHT]
     shares /= shares.sum()
     return shares, means * mean / (shares @ means)
 
 
+_MIN_WEIGHT = 1e-9  # a smaller share of the residual service time is negligible
 _MOMENT_WEIGHT = 30.0  # weight of the mean and the variance in the fit, relative to the tail
-_MAX_MEAN_RESIDUAL = 50.0  # in mean service times; caps a very large or infinite variance
+_MAX_MEAN_RESIDUAL = (
+    50.0  # in mean service times; caps the variance from beyond the fitted times, which may be infinite
+)
 
 
 def _level_transitions(c: int, shares: Floats, means: Floats) -> tuple[Ints, list[Floats], list[Floats], list[Floats]]:

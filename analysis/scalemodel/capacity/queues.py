@@ -184,6 +184,10 @@ class GGc(Queue):
     The p99 is then up to 13% off and the median up to 38% (`arrival_cv2` 0.25 and 3), so simulate such arrivals
     instead.
 
+    With two narrow groups of requests, such as reads and writes, the p99 is within 10% for 2 to 16 servers if at least
+    2% of the requests are slow. With under 1%, the p99 is a wait behind these few, and is up to 25% off. It can be off
+    by a factor of 2 at the load at which it starts to rise.
+
     Examples
     --------
     A node that serves 2,000 requests per second at 4 ms each, and therefore 8 at a time:
