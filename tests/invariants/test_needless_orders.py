@@ -27,7 +27,7 @@ def test_a_year_on_demand_is_budgeted_on_demand():
 def test_a_machine_for_an_event_is_paid_for_one_month_on_demand():
     plan = case("postgresql-sale")
     extra_cost = 3 * plan.design.node.machine.on_demand / 12  # three machines are doubled
-    forecast = plan.forecast(on_demand=plan.evaluate().outlook.listed_on_demand)
+    forecast = plan.forecast()
     assert forecast.cost == pytest.approx(plan.evaluate().cost + extra_cost, rel=0.002)
 
 

@@ -259,6 +259,8 @@ class Part:
         Whether `workers` only follows from the capacity and the latency. Partitions are then dealt to nodes.
     _has_default_threads : bool
         Whether `threads` only says that a consumer waits for its calls.
+    _on_demand_ratio : float
+        The list price on demand over `price`.
     """
 
     name: str
@@ -291,6 +293,7 @@ class Part:
     delivery_delay: Latency | None = None
     has_derived_workers: bool = field(default=False, repr=False)
     _has_default_threads: bool = field(default=False, repr=False)
+    _on_demand_ratio: float = field(default=1.0, compare=False, repr=False)
 
     def __post_init__(self) -> None:
         if not isinstance(self.pools, FrozenMapping):

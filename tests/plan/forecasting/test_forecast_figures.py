@@ -243,7 +243,7 @@ def test_the_reservation_has_the_least_expected_cost():
     schedule = Schedule(outlook(UNDATED).model, chosen_paths((needed - 0.5) * PER_NODE / 10_000), 2)
     assert [(size.nodes, cases) for size, cases in schedule.needed()] == [(11, 5), (12, 2), (13, 2), (15, 1)]
     sizes = list(schedule.sizes(0.95))
-    reservation = best_reservation(schedule, sizes, list(schedule.sizes(0.2)), sizes, 2.5)
+    reservation = best_reservation(schedule, sizes, list(schedule.sizes(0.2)), sizes, sizes, 2.5)
     costs = {nodes: 200 * (nodes + 2.5 * np.maximum(needed - nodes, 0).mean()) for nodes in range(16)}
     assert reservation.nodes == min(costs, key=costs.get)
     assert (reservation.cost, reservation.on_demand) == pytest.approx((min(costs.values()), 500 * needed.mean()))

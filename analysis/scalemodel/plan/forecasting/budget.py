@@ -4,7 +4,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ..cluster_model.state.bill import ON_DEMAND, Bill, combined
-from .models import GrowingModel
+from .models import GrowingModel, on_demand_surcharges
 from .reservation import Reservation
 from .schedule import Size
 from .table import MonthTable
@@ -15,7 +15,7 @@ DEFAULT_ON_DEMAND_RATIO = 2.1
 
 @dataclass(frozen=True, eq=False, repr=False)
 class MonthlyBudget:
-    """The columns of costs: at the plan's pricing, or with a reservation and all other nodes on demand."""
+    """The columns of costs: at the plan's pricing, or with a reservation. Events and other nodes are on demand."""
 
     table: MonthTable
     reservation: Reservation | None = None
@@ -23,17 +23,23 @@ class MonthlyBudget:
     @cached_property
     def bills(self) -> list[Bill]:
         """The bill of each month with the orders. There are none without prices."""
-        return self._bills_of(self.table.designs)
+        return self._bills_of(self.table.designs, self.table.lasting)
 
     @cached_property
     def median_bills(self) -> list[Bill]:
         """The same for orders that are enough in half of the paths."""
-        return self._bills_of(self.table.median_designs)
+        return self._bills_of(self.table.median_designs, self.table.median_lasting)
 
     @property
     def has_reservation(self) -> bool:
         """Whether the reservation sets any price. It does not in a plan whose pricing is on demand."""
         return self.reservation is not None and any(map(self._is_reserved, self.table.projection.model.prices))
+
+    @property
+    def rents_for_events(self) -> bool:
+        """Whether the capacity for some event has a higher price than the plan's."""
+        sizes = zip(self.table.designs, self.table.lasting, strict=True)
+        return any(on_demand_surcharges(size.model, lasting.model) for size, lasting in sizes)
 
     def _is_reserved(self, name: str) -> bool:
         model = self.table.projection.model
@@ -45,14 +51,17 @@ class MonthlyBudget:
         months = months or self.table.projection.months
         return combined(bills[:months]) if len(bills) >= months else None
 
-    def _bills_of(self, sizes: list[Size]) -> list[Bill]:
+    def _bills_of(self, sizes: list[Size], lasting_sizes: list[Size]) -> list[Bill]:
         if self.table.projection.model.cost is None:
             return []
-        return [self._bill_of(size, month) for month, size in enumerate(sizes)]
+        return [self._bill_of(size, lasting_sizes[month], month) for month, size in enumerate(sizes)]
 
-    def _bill_of(self, size: Size, month: int) -> Bill:
-        bills = self.table.yearly_bills(size, month).items()
-        return combined(self._with_reservation(bill, name, size.model, month) for name, bill in bills).scaled(1 / 12)
+    def _bill_of(self, size: Size, lasting: Size, month: int) -> Bill:
+        bills = dict(self.table.yearly_bills(size, month))
+        for name, surcharge in on_demand_surcharges(size.model, lasting.model).items():
+            bills[name] = combined([bills[name], Bill({"nodes": surcharge}, basis=(ON_DEMAND,))])
+        yearly_bill = combined(self._with_reservation(bill, name, size.model, month) for name, bill in bills.items())
+        return yearly_bill.scaled(1 / 12)
 
     def _with_reservation(self, bill: Bill, name: str, model: GrowingModel, month: int) -> Bill:
         """Return a component's yearly bill with its reserved nodes, used or not, and any others on demand."""
@@ -69,6 +78,6 @@ class MonthlyBudget:
 
     def _lasting_price(self, name: str, month: int, price: float) -> float:
         """Return the price of the machine that stays after an event. The rest of a larger one is paid on demand."""
-        later_sizes = zip(self.table.designs[month:], self.table.ordered[month:], strict=True)
+        later_sizes = zip(self.table.lasting[month:], self.table.ordered[month:], strict=True)
         prices = [size.model.prices[name].reserved or price for size, ordered in later_sizes if size is not ordered]
         return min([price, *prices])

@@ -14,6 +14,7 @@ from ...units import GB, MB, TB
 from ...workload import Workload
 from ..cluster_model.checks.targets import MEASURES
 from ..cluster_model.design.design import Design
+from ..cluster_model.design.node import on_demand_ratio
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.state.bill import Bill
 from ..cluster_model.state.costs import currency_of
@@ -71,6 +72,10 @@ class GrowingModel(CapacityModel, Protocol):
         """The prices of a node, for each component whose nodes can be reserved."""
 
     @property
+    def on_demand_ratios(self) -> Mapping[str, float]:
+        """The price of a node on demand over its price in the plan. Only a listed reserved price has more than 1."""
+
+    @property
     def bills(self) -> Mapping[str, Bill]:
         """The bill of each component."""
 
@@ -116,6 +121,21 @@ class GrowingModel(CapacityModel, Protocol):
 
     def data_text(self, component: str, factor: float) -> str:
         """Write a multiple of a component's data as its plan measures it. Empty if the size is unknown."""
+
+
+def on_demand_surcharges(model: GrowingModel, lasting: GrowingModel) -> dict[str, float]:
+    """Return how much more each component costs per year, because what exceeds a lasting design is on demand.
+
+    The reservation of a smaller machine counts towards a larger one.
+    """
+    if model is lasting:
+        return {}
+    surcharges = {
+        name: (ratio - 1) * (model.bills[name].parts.get("nodes", 0.0) - lasting.bills[name].parts.get("nodes", 0.0))
+        for name, ratio in model.on_demand_ratios.items()
+        if ratio > 1
+    }
+    return {name: surcharge for name, surcharge in surcharges.items() if surcharge > 0}
 
 
 def stores_data(target: Target) -> bool:
@@ -166,6 +186,11 @@ class GrowingCluster(ClusterModel):
     def prices(self) -> Mapping[str, Prices]:
         """The prices of a node. Empty if the nodes cannot be reserved."""
         return {"": prices_of(self.design)} if can_reserve(self.design) else {}
+
+    @property
+    def on_demand_ratios(self) -> Mapping[str, float]:
+        """The price of a node on demand over its price in the plan."""
+        return {"": on_demand_ratio(self.design.node)}
 
     @property
     def budget(self) -> float | None:

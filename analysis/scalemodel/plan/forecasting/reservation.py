@@ -40,6 +40,7 @@ def best_reservation(
     sizes: Sequence[Size],
     median_sizes: Sequence[Size],
     billed_sizes: Sequence[Size],
+    lasting_sizes: Sequence[Size],
     price_ratio: float,
 ) -> Reservation:
     """Return the reservations with the least expected cost.
@@ -53,6 +54,8 @@ def best_reservation(
         What the median forecast needs. The sizes of the single paths are searched from these and from `sizes`.
     billed_sizes : sequence of Size
         `sizes`, without the capacity that is given back after an event.
+    lasting_sizes : sequence of Size
+        The same without that capacity in the month of the event too.
     price_ratio : float
     """
     by_month: list[dict[str, int]] = [{} for _ in sizes]
@@ -72,7 +75,9 @@ def best_reservation(
                 if billed_sizes[month] is not sizes[month]:
                     needed_nodes[:, column] = needed_nodes[:, column].clip(max=billed_sizes[month].model.nodes[name])
             earlier_nodes = by_month[start - 1].get(name, 0) if start else 0
-            billed_nodes = [billed_sizes[month].model.nodes[name] for month in months]
+            billed_nodes = [
+                min(billed_sizes[month].model.nodes[name], lasting_sizes[month].model.nodes[name]) for month in months
+            ]
             reserved_nodes = _nodes_to_reserve(needed_nodes, billed_nodes, earlier_nodes, price_ratio)
             for month, nodes, month_nodes in zip(months, reserved_nodes, needed_nodes.T, strict=True):
                 prices = billed_sizes[month].model.prices

@@ -12,6 +12,7 @@ from ...services.saturation import without_queueing_delay
 from ..cluster_model.state.bill import ON_DEMAND
 from ..cluster_model.state.resources import stored_bytes
 from ..cluster_model.wording.transient_warnings import rebuild_clause
+from ..system_model.bills import on_demand_ratio_of
 from ..system_model.measurements import UTILISATION
 from ..system_model.model import SystemModel
 from ..system_model.sizes import changed_sizes, with_sizes
@@ -91,6 +92,11 @@ class GrowingSystem(SystemModel):
             elif not part.hosted and part.price_basis != ON_DEMAND:
                 prices[name] = Prices(part.price)
         return prices
+
+    @property
+    def on_demand_ratios(self) -> Mapping[str, float]:
+        """The price of each component's node on demand over its price in the plan."""
+        return {name: on_demand_ratio_of(part) for name, part in self.system.parts.items()}
 
     @property
     def budget(self) -> float | None:

@@ -4,7 +4,7 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import pairwise
+from itertools import count, pairwise
 from typing import Any, cast
 
 import numpy as np
@@ -20,6 +20,7 @@ from ..cluster_model.state.bill import Bill
 from ..file.tables.timeline import MONTH
 from .adapters import growing
 from .causes import RunOutCause, cause_of
+from .models import on_demand_surcharges
 from .projection import DEFAULT_MONTHS, Projection
 from .route import Adviser, UpgradePath, leads_to
 from .run_out import MEDIAN_PROBABILITY, first_month_at
@@ -106,6 +107,38 @@ class MonthTable:
         return [self.projection.schedule.after_events(sizes, month, confidence) for month in range(len(sizes))]
 
     @cached_property
+    def lasting(self) -> list[Size]:
+        """`designs`, but the month of an event has the smaller design that remains after it."""
+        return self._without_events(self.ordered, self.designs, self.projection.confidence)
+
+    @cached_property
+    def median_lasting(self) -> list[Size]:
+        """The same for orders that are enough in half of the paths."""
+        if self.projection.is_certain:
+            return self.lasting
+        return self._without_events(self.median_ordered, self.median_designs, MEDIAN_PROBABILITY)
+
+    def _without_events(self, ordered: list[Size], designs: list[Size], confidence: float) -> list[Size]:
+        projection = self.projection
+        event_months = set(map(projection.calendar.row, projection.timeline.events.values()))
+        sizes = list(designs)
+        for month in event_months.intersection(range(len(designs))):
+            quiet_month = next(later for later in count(month) if later not in event_months)
+            if quiet_month >= len(designs):
+                sizes[month] = self._after_last_row(ordered, quiet_month, confidence)
+            elif designs[quiet_month] is not ordered[quiet_month]:
+                sizes[month] = designs[quiet_month]
+        return sizes
+
+    def _after_last_row(self, ordered: list[Size], month: int, confidence: float) -> Size:
+        """Return what remains of the last order in a month beyond the table."""
+        projection = self.projection
+        if month >= projection.paths.peak.shape[1]:
+            projection = replace(projection, asked_months=month + 1)
+        sizes = ordered + ordered[-1:] * (month + 1 - len(ordered))
+        return projection.schedule.after_events(sizes, month, confidence)
+
+    @cached_property
     def _route(self) -> UpgradePath:
         """The recommended options. The first period ends at the horizon, and each further one a year later."""
         projection = self.projection
@@ -190,6 +223,13 @@ class MonthTable:
             return None
         return math.fsum(bill.total for bill in self.yearly_bills(size, month).values())
 
+    def _step_cost(self, size: Size, month: int) -> float | None:
+        """Return the cost per year at the prices of a month, in which the capacity for an event is on demand."""
+        cost = self.yearly_cost(size, month)
+        if cost is None or size not in self.designs[month : month + 1]:
+            return cost
+        return cost + math.fsum(on_demand_surcharges(size.model, self.lasting[month].model).values())
+
     # ---- the steps
 
     @cached_property
@@ -216,7 +256,7 @@ class MonthTable:
             month=month,
             size=size,
             added=size.nodes - previous_size.nodes,
-            cost=self.yearly_cost(size, month),
+            cost=self._step_cost(size, month),
             order=self.projection.calendar.deadline(month, lead_time),
             cause=None if scales_down else self._cause_of_step(previous_size, size, month),
             previous=previous_size,

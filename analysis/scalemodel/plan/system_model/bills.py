@@ -15,7 +15,7 @@ from ...units import days
 from ...workload import Uniform, Workload
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.design import DEFAULT_NODE, Design
-from ..cluster_model.design.node import Node
+from ..cluster_model.design.node import Node, on_demand_ratio
 from ..cluster_model.moves.moves import with_node
 from ..cluster_model.moves.volumes import SPEED_KEYS, has_volumes, with_volumes_for
 from ..cluster_model.state.bill import STATED_PRICE, Bill, bill_of
@@ -146,6 +146,15 @@ def named_bill(name: str, bill: Bill) -> Bill:
     """Return a component's bill as a part of its system's: what is unpriced names the component."""
     unpriced = (name,) if "nodes" in bill.unpriced else tuple(f"{part} of {name}" for part in bill.unpriced)
     return replace(bill, unpriced=unpriced)
+
+
+def on_demand_ratio_of(part: Part) -> float:
+    """Return the price of a component's node on demand over its price in the plan."""
+    if isinstance(part.rules, StoreRules):
+        return on_demand_ratio(part.rules.design.node)
+    if isinstance(part.rules, PricedQueue):
+        return on_demand_ratio(part.rules.node)
+    return part._on_demand_ratio
 
 
 def _node_bill(part: Part) -> Bill:

@@ -275,3 +275,11 @@ def _through_link(stated_limit: float | None, link_limit: float | None, fastest_
 
 def _at_most(value: float | None, limit: float | None) -> float | None:
     return value if value is None or limit is None else min(value, limit)
+
+
+def on_demand_ratio(node: Node) -> float:
+    """Return a node's price on demand over its own price. A stated price applies for any length of time."""
+    if node.price is not None or node.machine is None:
+        return 1.0
+    price = node.machine.price(node.pricing)
+    return node.machine.on_demand / price if price else 1.0

@@ -11,7 +11,7 @@ from ...._base import check as _check
 from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
-from ...cluster_model.design.node import Node
+from ...cluster_model.design.node import Node, on_demand_ratio
 from ...values.managed_machines import component_system, system_machine
 from ...values.names import system_name
 from .amounts import YearlyPrice
@@ -151,6 +151,7 @@ class ComponentTable(CallersTable):
             has_derived_workers=self.workers is None,
             price=node.yearly_price,
             price_basis=node.price_kind if node.machine else "",
+            _on_demand_ratio=on_demand_ratio(node),
             down=self.down,
             hosted=self.down is not None,
             calls=steps_of(self.calls, stores),
