@@ -37,7 +37,7 @@ def test_the_verdict_and_the_forecast_name_the_short_history_and_what_to_state()
     forecast = plan.forecast()
     assert CAUSE in forecast.decision
     for text in (evaluation.finding, forecast.reasons[0]):
-        assert says(text, snapshot("state workload.growth instead if you know it (+{} per year so far)"), "40%")
+        assert says(text, snapshot("state workload.growth instead if you know it."))
 
 
 @pytest.mark.slow

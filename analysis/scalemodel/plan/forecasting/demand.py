@@ -1,5 +1,6 @@
 """The demand of the coming months as sample paths: from a history, or from the plan's growth."""
 
+import datetime
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
@@ -11,6 +12,7 @@ from ..._base.arrays import Floats
 from ..._planner.situations import Demand
 from ...units import years
 from ..file.tables.timeline import Timeline
+from ..history.months import month_of
 from ..history.trend import PATHS
 from ..values.quantity import Quantiles
 from .calendar import Calendar
@@ -72,7 +74,7 @@ def paths_of(
     growth_rates = np.array([demand.growth]) if growth is None else growth.quantile((np.arange(PATHS) + 0.5) / PATHS)
     if timeline.load is None:
         data = mean = (1 + growth_rates[:, None]) ** calendar.ends(months)
-        peak = demand.peak * mean
+        peak = np.maximum(demand.peak, kept_spikes(timeline, months)) * mean
     else:
         peak, mean = (part / timeline.load.history.recent for part in timeline.load.paths(calendar.first, months))
         data = np.ones((1, months))
@@ -117,6 +119,15 @@ def paths_of(
         )
     events = tuple(Events(load, names, sample) for load, _, names, sample in groups.values())
     return DemandPaths(mean=mean, peak=peak, data=data, events=events, dated=dated_loads)
+
+
+def kept_spikes(timeline: Timeline, months: int) -> Floats:
+    """Return the yearly spike of each month of a plan whose history was replaced, in times the mean, or else 0."""
+    calendar = Calendar.of(timeline)
+    spikes = np.array([timeline.kept_spikes.get((calendar.first + row) % 12, 0.0) for row in range(months)])
+    if calendar.start is not None and month_of(calendar.start + datetime.timedelta(days=1)) > calendar.first:
+        spikes[0] = 0.0  # that month is over
+    return spikes
 
 
 def _lasting_levels(timeline: Timeline, calendar: Calendar, months: int) -> tuple[Floats, Floats]:

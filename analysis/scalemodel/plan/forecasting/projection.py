@@ -16,7 +16,7 @@ from ..file.tables.timeline import MAX_MONTHS, MONTH, Timeline
 from ..values.quantity import Quantiles
 from .adapters import growing
 from .calendar import Calendar
-from .demand import DATA, PEAK, RETAINED, DemandPaths, event_loads, paths_of, quantile
+from .demand import DATA, PEAK, RETAINED, DemandPaths, event_loads, kept_spikes, paths_of, quantile
 from .models import GrowingModel
 from .run_out import MEDIAN_PROBABILITY, first_failing_month, first_month_at
 from .schedule import Schedule
@@ -125,7 +125,11 @@ class Projection:
 
     def in_month(self, model: M, month: int, share: float = MEDIAN_PROBABILITY) -> M:
         """Return a design of this plan under the highest demand until the end of a month, in a share of the paths."""
-        return cast(M, self.schedule.at(growing(model), self.schedule.levels(month, share), month))
+        levels = self.schedule.levels(month, share)
+        later_model = self.schedule.at(growing(model), levels, month)
+        if self.timeline.kept_spikes:  # a spike does not raise the mean load
+            later_model = later_model.billed_at(float(levels[RETAINED] * self.model.demand.peak / levels[PEAK]))
+        return cast(M, later_model)
 
     def months_lasting(self, model: CapacityModel) -> int | None:
         """Return the first month in which a design of this plan misses any target: `runs_out()` of the changed plan.
@@ -153,7 +157,7 @@ class Projection:
     @property
     def grows(self) -> bool:
         """Whether the load or the data can rise, events aside."""
-        has_trend = self.has_history or self.timeline.lasting or self.growth
+        has_trend = self.has_history or self.timeline.lasting or self.timeline.kept_spikes or self.growth
         return bool(self.model.demand.growth > 0 or has_trend or self.model.accumulation)
 
     def times(self, event: str) -> float:
@@ -168,6 +172,13 @@ class Projection:
         change_times = [change.seconds for change in timeline.lasting.values() if change.seconds <= seconds]
         times = [0.0, seconds, *change_times, *(math.nextafter(time, -math.inf) for time in change_times)]
         return max(max(1 + self.model.demand.growth, 1.0) ** (time / years) * timeline.level_at(time) for time in times)
+
+    def _highest_kept_spike(self, seconds: float) -> float:
+        """Return the highest yearly spike of a replaced history until some time, as a multiple of today's peak."""
+        months = self.calendar.row(seconds) + 1
+        peak = self.model.demand.peak
+        has_spike = kept_spikes(self.timeline, months) > peak
+        return float(self._paths(None, months).peak[0, has_spike].max()) / peak if has_spike.any() else 0.0
 
     def retained_until(self, seconds: float) -> float:
         """Return the most that is retained until some time or the last dated event, as a multiple of today's."""
@@ -205,6 +216,7 @@ class Projection:
         load = self._highest_mean(seconds)
         data = max(1 + demand.growth, 1.0) ** (last_time / years)
         events = {name: times * (1 if name in timeline.events else load) for name, times in demand.events.items()}
+        load = max(load, self._highest_kept_spike(seconds))
         if self.has_history:
             month = self._month_of(seconds)
             last_month = self._month_of(last_time)
@@ -225,6 +237,8 @@ class Projection:
         load, data, events = self.demand_until(seconds)
         retained = self.retained_until(seconds) if self.model.retained else None
         later_model = model.at(load, data, {name: level / load for name, level in events.items()}, retained)
+        if self.timeline.kept_spikes:
+            return later_model.billed_at(self._highest_mean(seconds) / load)
         if self.timeline.load is None:
             return later_model
         month = self._month_of(seconds)

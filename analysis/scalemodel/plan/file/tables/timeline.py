@@ -133,6 +133,8 @@ class Timeline:
         Warnings about events that may not mean what they were written for.
     size_warning : str
         Says that the history of the data contradicts its stated or observed size; empty if it does not.
+    kept_spikes : mapping of int to float
+        The `yearly_spikes` of a history that a stated rate, peak or growth has replaced.
     """
 
     start: datetime.date | None = None
@@ -147,6 +149,7 @@ class Timeline:
     lasting: Mapping[str, LastingChange] = FrozenMapping({})
     warnings: tuple[str, ...] = ()
     size_warning: str = field(default="", repr=False)
+    kept_spikes: Mapping[int, float] = field(default=FrozenMapping({}), repr=False)
 
     @classmethod
     def of(cls, workload: StrictTable | Mapping[str, Any] | None) -> "Timeline":
@@ -180,6 +183,15 @@ class Timeline:
         """For each history, the line on how it was read, and the warnings about what may be missing."""
         notes = [note for reading in self.readings for note in (reading.text, *reading.warnings)]
         return tuple(filter(None, [*notes, self.size_warning]))
+
+    @property
+    def yearly_spikes(self) -> Mapping[int, float]:
+        """The peak of each calendar month that has a spike every year, as a multiple of the mean. January is 0."""
+        trend = self.load
+        if trend is None:
+            return self.kept_spikes
+        excess = trend.yearly_excess - trend.yearly_excess[trend.history.first_month_ahead % 12]  # over today's peak
+        return {month: figures_of(trend)["peak"] * math.exp(excess[month]) for month in trend.spike_months}
 
     def level_at(self, seconds: float) -> float:
         """Return the factor by which the lasting events have changed the load at some time."""

@@ -1,0 +1,180 @@
+"""A season or a yearly sale returns, whatever the day of the export, and also under a stated growth."""
+
+import pickle
+
+import numpy as np
+import pandas as pd
+import pytest
+from even_plans import PER_NODE, simple
+from inline_snapshot import snapshot
+from wording import says
+
+from scalemodel import Plan
+from scalemodel.plan import read_plan
+
+PEAK = 30_000
+NODES = 25
+"""Their limit is 40,000 requests/s."""
+
+
+def usual(end, weeks=52):
+    times = pd.date_range(end=f"{end} 23:00", periods=168 * weeks, freq="h", name="time")
+    return pd.Series(20_000 + 10_000 * np.cos((times.hour - 14) / 12 * np.pi), times, name="rps")
+
+
+def scaled(load, is_changed, factor):
+    return load.mask(is_changed, factor * load)
+
+
+def with_sale(end, weeks=130):
+    """Return a load that doubles from 26 to 28 November."""
+    load = usual(end, weeks)
+    return scaled(load, (load.index.month == 11) & load.index.day.isin([26, 27, 28]), 2)
+
+
+def cluster(history, **targets):
+    return simple({"history": history}, NODES, targets)
+
+
+def system(history, **targets):
+    return Plan.of(
+        workload={"history": history},
+        requests={"page": {"rate": 1, "service": "web"}},
+        services={"web": {"nodes": NODES, "zones": 1, "capacity": 2000, "latency": "0.5 ms", "price": 1200}},
+        targets={"utilisation": 0.8, **targets},
+    )
+
+
+def todays_peak(history):
+    return cluster(history).workload.load.peak()
+
+
+def short_answers(plan):
+    return [" ".join(str(answer).split()) for answer in (plan.evaluate(), plan.forecast())]
+
+
+# ---- seasons
+
+
+def test_three_sales_a_month_apart_can_return():
+    days = pd.date_range(end="2026-06-30", periods=365)
+    peaks = pd.Series(10_000 * 1.5 ** np.linspace(-1, 0, 365), days, name="peak rps")
+    peaks = scaled(peaks, days.day_of_week == 6, 0.9)
+    sales = ["2025-10-28", "2025-11-28", "2025-12-26"]
+    forecast = simple({"history": scaled(peaks, days.isin(pd.to_datetime(sales)), 2.5)}, 14).forecast()
+    decembers_capacity = PER_NODE * forecast.to_frame().set_index("month")["nodes"]["2026-12"]
+    assert 0.95 < decembers_capacity / (25_000 * 1.5**0.5) < 1.3
+    assert all(day in " ".join(forecast.notes) for day in sales)
+
+
+@pytest.mark.parametrize(("first_day", "returns"), [("2025-10-01", True), ("2025-07-01", False)])
+def test_ended_saturdays_are_ordered_for_or_else_named(first_day, returns):
+    load = usual("2026-06-30")
+    plan = cluster(scaled(load, (load.index.day_of_week == 5) & (load.index >= first_day) & (load.index < "2026"), 2))
+    assert plan.workload.load.peak() == pytest.approx(PEAK, rel=0.03)
+    assert plan.forecast().to_frame()["nodes"].max() == (pytest.approx(40, abs=2) if returns else NODES)
+    for text in short_answers(plan):
+        assert ("If they are a season" in text) != returns
+        assert returns or "2025-12-06" in text
+
+
+# ---- the day of the export
+
+
+@pytest.mark.parametrize("day", [1, 9, 10, 12, 16, 20, 27, 31])
+def test_todays_peak_is_the_same_on_each_day_of_export(day):
+    load = usual(f"2026-08-{day:02}")
+    age = (load.index[-1] - load.index).days
+    peaks = {
+        "holiday": todays_peak(scaled(load, age < 14, 0.6)),
+        "past holiday": todays_peak(scaled(load, (age >= 10) & (age < 38), 0.6)),
+        "launch": todays_peak(scaled(load, age >= 14, 0.6)),
+        "busy start of each month": todays_peak(scaled(load, load.index.day > 5, 0.5)),
+    }
+    assert peaks == pytest.approx(dict.fromkeys(peaks, PEAK), rel=0.03)
+
+
+@pytest.mark.parametrize(("low_days", "is_lasting"), [(14, False), (28, True)])
+def test_a_cluster_that_fits_only_since_a_fall_fails_or_names_the_fall(low_days, is_lasting):
+    load = 1.5 * usual("2026-08-16")
+    plan = cluster(scaled(load, (load.index[-1] - load.index).days < low_days, 0.6))
+    assert plan.evaluate().holds == is_lasting
+    for text in short_answers(plan):
+        assert ("40% lower in the last month" in text) == is_lasting
+
+
+@pytest.mark.parametrize("day", [9, 12, 25])
+def test_a_yearly_sale_is_expected_just_before_it(day):
+    assert todays_peak(with_sale(f"2026-11-{day:02}")) == pytest.approx(2 * PEAK, rel=0.01)
+
+
+def test_a_whole_month_without_the_sale_refutes_it():
+    load = with_sale("2026-12-31")
+    assert cluster(load)._timeline.yearly_spikes == pytest.approx({10: 3}, rel=0.01)
+    assert not cluster(load.where(load.index < "2026", usual("2026-12-31", 130)))._timeline.yearly_spikes
+
+
+# ---- stated figures
+
+
+@pytest.mark.parametrize("build", [cluster, system])
+@pytest.mark.parametrize(("growth", "nodes"), [(0.1, 40), (0, 38)])
+def test_a_stated_growth_keeps_the_yearly_sale(build, growth, nodes):
+    plan = build(with_sale("2026-06-30"), lead_time="1 month").replace(growth=growth)
+    assert nodes == np.ceil(2 * PEAK * (1 + growth) ** (5 / 12) / PER_NODE)
+    evaluation = plan.evaluate()
+    assert evaluation.holds
+    assert list(evaluation.recommended.change.values()) == [nodes]
+    forecast = plan.forecast(24)
+    assert forecast.steps.loc[0, ["month", "nodes", "reason"]].tolist() == [
+        pd.Timestamp("2026-11-01"),
+        nodes,
+        "yearly spike in November",
+    ]
+    assert forecast.paths[0, 17] == pytest.approx((1 + growth) * forecast.paths[0, 5], rel=1e-3)
+    assert says(" ".join(str(forecast).split()), snapshot("spikes every year in November ({} times the mean)"), "3.0")
+
+
+@pytest.mark.parametrize("build", [cluster, system])
+@pytest.mark.parametrize(("end", "holds"), [("2026-09-20", True), ("2026-10-20", False), ("2026-11-30", True)])
+def test_the_sale_fails_a_plan_only_once_its_order_is_overdue(build, end, holds):
+    plan = build(with_sale(end), lead_time="1 month")
+    assert plan.evaluate().holds == plan.replace(growth=0.1).evaluate().holds == holds
+
+
+@pytest.mark.parametrize(
+    ("change", "highest_peak"),
+    [
+        ({"rate": 10_000}, 30_000),
+        ({"nodes": 30}, 60_000),
+        ({"peak": 2}, 60_000),
+        ({"peak": 4}, 80_000),
+        ({"history": None, "growth": 0}, 30_000),
+    ],
+)
+def test_the_sale_stays_a_multiple_of_the_mean_through_further_changes(change, highest_peak):
+    plan = cluster(with_sale("2026-06-30"))
+    for changed in (plan.replace(growth=0).replace(**change), plan.replace(**change).replace(growth=0)):
+        assert changed.forecast().paths.max() == pytest.approx(highest_peak, rel=0.01)
+
+
+def test_the_sale_survives_an_override_and_a_pickle(tmp_path):
+    with_sale("2026-06-30").to_csv(tmp_path / "load.csv")
+    path = tmp_path / "plan.toml"
+    path.write_text('[workload]\nhistory = "load.csv"\n[cluster]\nnodes = 24\ncapacity = 8000\n')
+    plan = read_plan(path, {"growth": 0})
+    assert pickle.loads(pickle.dumps(plan)).forecast().paths.max() == pytest.approx(2 * PEAK, rel=0.01)
+    assert plan != plan.replace(history=None)
+
+
+def test_a_kept_sale_does_not_raise_the_bill_for_traffic():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"history": with_sale("2026-06-30"), "read_fraction": 0.5, "object_bytes": 2000},
+        cluster={"nodes": 24, "zones": 3, "machine": "i4i.4xlarge"},
+    ).replace(growth=0)
+    cost = plan.evaluate().cost
+    assert plan.replace(rate=40_000).evaluate().cost > 1.02 * cost
+    evaluation = plan.with_values({"targets.cost": 1.01 * cost}).evaluate()
+    assert evaluation.months is None
+    assert evaluation.outlook.at_horizon(evaluation.outlook.model).cost == pytest.approx(cost)
