@@ -139,9 +139,9 @@ def test_a_managed_writer_gets_the_next_class_of_its_family():
 
 
 @pytest.mark.slow
-def test_a_tie_goes_to_fewer_nodes_and_a_small_saving_to_no_migration():
+def test_a_tie_goes_to_todays_machine_and_a_small_saving_to_no_migration():
     plan = planned("memcached", machines(6, "r7g.xlarge"), (15_000, 1.8, 0.97), (1_500_000, "50 kB", 0.7))
-    larger, more, migration = checked_options(plan)
+    more, larger, migration = checked_options(plan)
     assert (larger.label, more.label, migration.disruption) == ("r7g.2xlarge, 9 nodes", "18 nodes", "migrate")
     assert 0 < larger.cost - migration.cost < 10_000
 

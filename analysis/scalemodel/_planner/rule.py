@@ -10,6 +10,7 @@ from .moves import (
     HEDGE,
     HOT_KEY_CACHE,
     MACHINE_FAMILY,
+    MACHINE_SIZE,
     NODES,
     POOLER_MOVE,
     QUOTA,
@@ -31,10 +32,13 @@ MIN_CHANCE_TO_LEAD = 2 / 3
 Both thresholds are assumptions.
 """
 
+MACHINE_MOVE_NAMES = frozenset({MACHINE_SIZE.name, MACHINE_FAMILY.name, ARCHITECTURE.name})
+"""The moves that replace every machine of a cluster."""
+
 RECOMMENDED = "recommended"
 CHEAPEST = "cheapest"
 WEAKER = "cheaper, with weaker guarantees"
-"""Roles of a change. The others are the best of a class, by the name of the class, and the names of five moves."""
+"""Roles of a change. The others are the best of a class, by the name of the class, and the names of six moves."""
 
 
 class Rated(Protocol):
@@ -143,7 +147,10 @@ def _roles_by_class(candidates: Sequence[F]) -> dict[str, F]:
         roles[POOLER_MOVE.name] = best_of(pooled_candidates)
     if uneven_candidates and recommended.disruption != "migrate":
         roles[UNEVEN_ZONES.name] = uneven_candidates[0]
-    weaker = _best_in_family([one for one in candidates if _class_of(one) == _class_of(recommended)])
+    rivals = [candidate for candidate in candidates if _class_of(candidate) == _class_of(recommended)]
+    if recommended.moves and (larger_machine := tie_with_fewer_nodes(rivals, recommended)):
+        roles[MACHINE_SIZE.name] = larger_machine
+    weaker = _best_in_family(rivals)
     if weaker is not recommended and (_expense(weaker) < _expense(recommended) or weaker._write_safety_lost):
         roles[WEAKER] = weaker
     return {RECOMMENDED: recommended, **roles, CHEAPEST: min(candidates, key=_expense)}
@@ -190,19 +197,41 @@ def changes_architecture(candidate: Rated) -> bool:
 
 
 def best_tie(candidates: Sequence[R]) -> R:
-    """Return the cheapest change. A tie goes to the same CPU architecture, fewer nodes, fewer moves, a newer machine.
+    """Return the cheapest change. A tie goes to today's machine or CPU architecture, then to fewer nodes and moves.
 
-    The generation comes last, so that no machine is replaced only because a newer one exists.
+    Nodes are added as the load grows, whereas a larger machine is paid in full from the first shortage. The generation
+    comes last, so that no machine is replaced only because a newer one exists.
     """
+    return min(_ties(candidates), key=_tie_order)
+
+
+def tie_with_fewer_nodes(candidates: Sequence[R], best: Rated) -> R | None:
+    """Return the change that loses a tie only because it replaces the machines. It often lasts longer than the best."""
+    ties = [
+        candidate
+        for candidate in _ties(candidates)
+        if candidate.nodes < best.nodes
+        and _machine_changes(candidate) > _machine_changes(best)
+        and not changes_architecture(candidate)
+    ]
+    return min(ties, key=_tie_order, default=None)
+
+
+def _ties(candidates: Sequence[R]) -> list[R]:
     lowest_expense = min(map(_expense, candidates))
     has_prices = all(candidate.hardware_cost is not None for candidate in candidates)
     max_expense = TIE_COST_RATIO * lowest_expense if has_prices else lowest_expense
-    return min((candidate for candidate in candidates if _expense(candidate) <= max_expense), key=_tie_order)
+    return [candidate for candidate in candidates if _expense(candidate) <= max_expense]
 
 
-def _tie_order(candidate: Rated) -> tuple[bool, int, int, int, float]:
+def _machine_changes(candidate: Rated) -> int:
+    return sum(move.name in MACHINE_MOVE_NAMES for move in candidate.moves)
+
+
+def _tie_order(candidate: Rated) -> tuple[bool, int, int, int, int, float]:
     return (
         changes_architecture(candidate),
+        _machine_changes(candidate),
         candidate.nodes,
         len(candidate.moves),
         -candidate.generations,

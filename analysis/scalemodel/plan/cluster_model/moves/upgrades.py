@@ -23,7 +23,7 @@ from ...._planner.moves import (
     highest_disruption,
 )
 from ...._planner.repair import repair, with_remedies
-from ...._planner.rule import TIE_COST_RATIO, best_of, best_tie, changes_architecture
+from ...._planner.rule import TIE_COST_RATIO, best_of, best_tie, changes_architecture, tie_with_fewer_nodes
 from ...._planner.sizing import MAX_SIZES_SCANNED, resize
 from ....errors import InputError
 from ....workload import Workload
@@ -257,7 +257,8 @@ class HardwareSearch:
             max_class_cost = TIE_COST_RATIO * max_cost if disruption == "resize" else max_cost
             if class_upgrades := self._cheapest_ties(designs, max_class_cost, allowed_sizes):
                 cheapest = min(class_upgrades, key=lambda upgrade: upgrade.hardware_cost)
-                finalists = best_of(class_upgrades), best_tie(class_upgrades), cheapest
+                best = best_of(class_upgrades)
+                finalists = best, best_tie(class_upgrades), tie_with_fewer_nodes(class_upgrades, best) or best, cheapest
                 best_upgrades += {id(upgrade): upgrade for upgrade in finalists}.values()
                 max_cost = min(max_cost, cheapest.hardware_cost)
         return [upgrade for upgrade in best_upgrades if upgrade.remedies]

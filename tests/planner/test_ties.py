@@ -1,0 +1,61 @@
+"""Between options of nearly the same cost, today's machine stays."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from scalemodel import Plan
+from scalemodel._planner.moves import MACHINE_FAMILY, MACHINE_SIZE, NODES, VOLUME
+from scalemodel._planner.rule import best_of, tie_with_fewer_nodes
+
+
+def change(cost, nodes, *moves):
+    return SimpleNamespace(hardware_cost=cost, nodes=nodes, moves=moves, generations=0)
+
+
+def growing(system="cassandra", nodes=24, growth="100%"):
+    hardware = {"nodes": nodes, "machine": "m6i.2xlarge"}
+    return Plan.of(
+        system=system,
+        workload={"rate": 500 * nodes, "peak": 2, "read_fraction": 0.8, "growth": growth, "as_of": "2027-01-01"},
+        cluster=hardware | {"zones": 3},
+        observed=hardware | {"rate": 1000 * nodes, "cpu": "46%"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+
+
+@pytest.mark.parametrize("move", [MACHINE_SIZE, MACHINE_FAMILY])
+def test_another_machine_must_save_more_than_a_tie(move):
+    other = change(200, 6, move)
+    assert [best_of([other, change(cost, 12, NODES, VOLUME)]).nodes for cost in (219, 221)] == [12, 6]
+
+
+def test_another_family_has_no_advantage_over_another_size():
+    assert best_of([change(200, 9, MACHINE_FAMILY), change(200, 6, MACHINE_SIZE)]).nodes == 6
+
+
+@pytest.mark.parametrize(("cost", "nodes", "is_listed"), [(219, 6, True), (221, 6, False), (200, 12, False)])
+def test_the_loser_of_a_tie_is_listed_if_it_spares_nodes(cost, nodes, is_listed):
+    best = change(200, 12, NODES)
+    assert bool(tie_with_fewer_nodes([best, change(cost, nodes, MACHINE_SIZE)], best)) == is_listed
+
+
+def test_a_cluster_that_doubles_pays_for_its_nodes_as_they_arrive():
+    """A load that doubles has a mean of 1 / ln 2 = 1.44 times today's. Double machines would cost nearly twice."""
+    plan = growing()
+    evaluation = plan.evaluate()
+    assert [option.label for option in evaluation.options[:2]] == ["45 nodes", "m6i.4xlarge"]
+    assert plan.forecast().cost / evaluation.cost == pytest.approx(1.44, abs=0.05)
+
+
+def test_a_larger_machine_wins_where_nodes_do_not_help():
+    assert growing("postgresql", 3).evaluate().recommended.change == {"cluster.machine": "m6i.4xlarge"}
+
+
+@pytest.mark.slow
+def test_sized_cases_keep_their_machine():
+    options = growing().compare(growth=["5%", "30%"], sized=True).options
+    assert [(option.plan.design.nodes, option.plan.design.machine) for option in options] == [
+        (24, "m6i.2xlarge"),
+        (30, "m6i.2xlarge"),
+    ]
