@@ -101,7 +101,9 @@ class ConsistencyChoice(Result):
     def _short_verdict(self, level: ConsistencyOption) -> str:
         if level.missed:
             return "missed"
-        return "met, less safe" if self._analysis.gives_up_guarantee(level) else "met"
+        if self._analysis.durability_given_up(level) or self._analysis.is_too_stale(level):
+            return "met, less safe"
+        return "met, less available" if self._analysis.failures_given_up(level) else "met"
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the read and write p99 of each choice."""

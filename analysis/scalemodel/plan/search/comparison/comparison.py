@@ -206,9 +206,9 @@ class Comparison(Shown, Taught):
 
     @cached_property
     def _summary(self) -> tuple[list[str], list[str]]:
-        """The short reasons that fit above the table, and those that follow it."""
+        """The short reasons that fit above the table, and those that follow it. A what-if has all above."""
         if self._is_what_if:
-            return self._split(list(map(case_text, self._distinct)))
+            return list(map(case_text, self._distinct)), []
         failures = [short_failure_text(option) for option in self._distinct if not option.holds]
         for max_gains in range(MAX_GAINS_IN_SUMMARY, 0, -1):
             offers = offer_texts(self._passing, max_gains)
@@ -372,10 +372,14 @@ class Comparison(Shown, Taught):
             lines = padded_lines(zip(*texts, strict=True), left_aligned=[0])
             if max(map(len, lines)) <= WIDTH:
                 return "\n".join(lines)
-        return text_of(self._wrapped_rows(widest_label))
+        width = self._cell_width(widest_label)
+        return text_of([[label, *(_in_lines(cell, width) for cell in cells)] for label, *cells in self._shown_rows])
 
-    def _wrapped_rows(self, label_width: int, *, splits_names: bool = False) -> list[tuple[TableEntry, ...]]:
-        width = max((WIDTH - label_width) // len(self._distinct) - len(COLUMN_GAP), MIN_COLUMN_WIDTH)
+    def _cell_width(self, label_width: int) -> int:
+        return max((WIDTH - label_width) // len(self._distinct) - len(COLUMN_GAP), MIN_COLUMN_WIDTH)
+
+    def _wrapped_rows(self, label_width: int, *, splits_names: bool) -> list[tuple[TableEntry, ...]]:
+        width = self._cell_width(label_width)
         lines: list[tuple[TableEntry, ...]] = []
         for label, *entries in self._shown_rows:
             cells = [_wrapped(label, label_width, splits_names=splits_names)]
@@ -493,6 +497,10 @@ def _wrapped(entry: TableEntry, width: int, *, splits_names: bool) -> list[Table
     longest_word = max(map(len, text.split()), default=0)
     lines = textwrap.wrap(text, max(width, min(longest_word, WIDTH // 2 - 4)), break_on_hyphens=False)
     return [entry._replace(text=line) for line in lines]
+
+
+def _in_lines(entry: TableEntry, width: int) -> TableEntry:
+    return entry._replace(text="\n".join(line.text for line in _wrapped(entry, width, splits_names=False)))
 
 
 def _checks(option: EvaluatedOption) -> list[dict[str, Any]]:
