@@ -229,7 +229,7 @@ def test_result_has_a_title_table_and_plot():
             lambda: store(labels=range(40), holders=[[0]] * 40),
             r"there must be 1 to 32 combinations of operation and label \(got 40\)",
         ),
-        (lambda: store(timeout=-1), r"timeout must be above 0 seconds \(got -1\)"),
+        (lambda: store(timeout=-1), r"timeout must be a positive number of seconds \(got -1\)"),
         (lambda: store([[10_000]], node=Station(Constant(1.0), 100_000)), "10001 nodes of 100000 servers"),
         (lambda: store(speeds=[1]), r"speeds must have a value above 0 for every node up to node 1 \(got 1 values\)"),
     ],

@@ -37,7 +37,7 @@ class Source:
     def of(cls, arrivals: Arrivals, duration: float | None) -> "Source":
         """Validate the caller's arrivals and return their source."""
         if duration is not None:
-            duration = _check.positive(duration, "duration", " of seconds")
+            duration = _check.duration(duration, "duration", may_be_zero=False)
         if isinstance(arrivals, Load):
             default_duration = (
                 arrivals.period if 0 < arrivals.period < math.inf else DEFAULT_REQUESTS / max(arrivals.mean(), 1e-300)
@@ -54,7 +54,7 @@ class Source:
                 )
             arrivals = arrivals.times
         if np.ndim(arrivals):
-            times = np.array(arrivals, np.float64)
+            times = _check.seconds(arrivals, "arrivals", dates=True).copy()
             if len(times) < 2 or not np.isfinite(times).all() or not (np.diff(times) >= 0).all() or not np.ptp(times):
                 raise InputError("the arrival times are too few or out of order: give increasing times in seconds")
             times -= times[0]

@@ -56,8 +56,11 @@ class ScalingRules:
             kind, value, period = policy
             _check.one_of(kind, "the kind of a policy", ("pods", "percent"))
             _check.whole(value, f"the {kind} of a policy", 1)
-            _check.positive(period, "the period of a policy", " of seconds")
-        _check.number(self.window, "window")
+            _check.duration(period, "the period of a policy", may_be_zero=False)
+        if any(_check.in_seconds(period) is not period for _, _, period in self.policies):  # else the repr stays
+            policies = tuple((kind, value, _check.in_seconds(period)) for kind, value, period in self.policies)
+            object.__setattr__(self, "policies", policies)
+        _check.duration_field(self, "window", "window")
         _check.number(self.tolerance, "tolerance")
         _check.one_of(self.select, "select", ("max", "min", "disabled"))
 
@@ -83,9 +86,9 @@ class Autoscaler:
         the request rate relative to a replica's capacity. With the default tolerance of 10%, a utilisation target of
         91% never adds replicas.
     metric_lag : float
-        Seconds after which a measurement reaches the autoscaler.
+        Seconds after which a measurement reaches the autoscaler. A simulation rounds them up to whole polls.
     start_delay : float
-        Seconds until a new replica serves requests.
+        Seconds until a new replica serves requests, rounded up in the same way.
     sync : float
         Seconds between two polls of the metric.
 
@@ -112,9 +115,9 @@ class Autoscaler:
         _check.whole(self.min_replicas, "min_replicas", 1)
         _check.whole(self.max_replicas, "max_replicas", self.min_replicas)
         _check.one_of(self.metric, "metric", ("utilisation", "requests"))
-        _check.number(self.metric_lag, "metric_lag")
-        _check.number(self.start_delay, "start_delay")
-        _check.positive(self.sync, "sync", " of seconds")
+        _check.duration_field(self, "metric_lag", "metric_lag")
+        _check.duration_field(self, "start_delay", "start_delay")
+        _check.duration_field(self, "sync", "sync", may_be_zero=False)
 
     def desired(self, replicas: int, metric: float, starting: int = 0) -> int:
         """Return the desired number of replicas for a measurement, before any limits.

@@ -73,7 +73,7 @@ class Batching(Shown):
         _check.positive(self.rate, "rate", " of requests per second")
         object.__setattr__(self, "size", _check.whole(self.size, "size", 1, MAX_BATCH_SIZE))
         for name in ("linger", "per_batch", "per_request"):
-            _check.number(getattr(self, name), name, hint=" of seconds")
+            _check.duration_field(self, name, name)
 
     @cached_property
     def sizes(self) -> Floats:
@@ -265,7 +265,7 @@ def best_linger(batching: Batching, promise: float, p: float = 0.99) -> LingerCh
     >>> print(best_linger(batches, promise=0.025).title)
     Linger 18 ms: p99 25 ms is met at a utilisation of 36%
     """
-    _check.positive(promise, "promise", " of seconds")
+    promise = _check.duration(promise, "promise", may_be_zero=False)
     _check.share(p, "p", ends=False)
     if not batching.per_batch:
         raise InputError("per_batch is 0, so larger batches save nothing: do not linger, or set per_batch")

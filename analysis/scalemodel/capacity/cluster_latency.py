@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 import numpy as np
 
+from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.special import highest_passing, root
 from ..latency import Latency
@@ -334,6 +335,7 @@ class UnderLoad(Smooth):
 
     def room(self, within: float, late: float) -> float:
         """Return the multiple of the load at which more than a share `late` of requests exceeds the given time."""
+        within = _check.in_seconds(within)
 
         @cache
         def excess(load_factor: float) -> float:

@@ -207,6 +207,7 @@ def simulate_cluster(
         [node] * len(node_speeds), node_speeds, np.array([table_index(trip) for trip in round_trips])
     )
     latencies = [latency for latency in table_indices if latency is not None]
+    timeout = _check.duration(timeout, "timeout", may_be_zero=False, may_be_infinite=True)
     if source.steady and node.queue is None and not (abandon and timeout < math.inf):
         _refuse_overload(source.rate, requests, idle_nodes, np.array([latency.mean() for latency in latencies]))
     run = Run(

@@ -61,9 +61,9 @@ class LagScaler:
         _check.whole(self.min_replicas, "min_replicas", 1)
         _check.whole(self.max_replicas, "max_replicas", self.min_replicas)
         _check.positive(self.lag_threshold, "lag_threshold", " of messages")
-        _check.positive(self.polling_interval, "polling_interval", " of seconds")
-        _check.number(self.start_delay, "start_delay")
-        _check.number(self.window, "window")
+        _check.duration_field(self, "polling_interval", "polling_interval", may_be_zero=False)
+        _check.duration_field(self, "start_delay", "start_delay")
+        _check.duration_field(self, "window", "window")
 
     def desired(self, replicas: int, lag: float, partitions: int | None = None) -> int:
         """Return the desired number of consumers for a lag, before any limits.
@@ -252,7 +252,8 @@ def scale_on_lag(
     """
     rate = _check.positive(rate, "rate")
     capacity = _check.positive(capacity, "capacity")
-    end = _check.number(outage, "outage") + _check.positive(within, "within", " of seconds")
+    outage = _check.duration(outage, "outage")
+    end = outage + _check.duration(within, "within", may_be_zero=False)
     if end / scaler.polling_interval > MAX_POLLS:
         raise InputError(f"the autoscaler would poll more than {MAX_POLLS:,} times: give a shorter within=")
     needed_consumers = consumers_needed(rate if before is None else before, capacity, workers, partitions)

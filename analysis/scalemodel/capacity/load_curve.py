@@ -88,7 +88,7 @@ class LoadCurve(Shown, ArrayHolder):
     def sf(self, utilisation: ArrayLike, times: ArrayLike) -> Floats:
         """Return the shares of requests that take longer than each time, ``float64[u, t]``; 1 where overloaded."""
         utilisations = _check.amounts(utilisation, "utilisation")
-        seconds = _check.amounts(times, "times")
+        seconds = _check.amounts(_check.seconds(times, "times"), "times")
         log_tails = self._log_tail_curve(-np.log1p(-np.minimum(utilisations, _MAX_UTILISATION)))
         first, last = self._times[[0, -1]]
         late_shares = np.exp(_row_interpolator(np.log(self._times), log_tails)(np.log(np.clip(seconds, first, last))))
@@ -112,7 +112,7 @@ class LoadCurve(Shown, ArrayHolder):
         The result is 0 if even an idle node misses the target.
         """
         share = _check.share(p, "p", ends=False)
-        seconds = _check.positive(within, "within", " of seconds")
+        seconds = _check.duration(within, "within", may_be_zero=False)
         utilisations = np.linspace(0, _MAX_UTILISATION, 1000)
         late_shares = np.maximum.accumulate(self.sf(utilisations, [seconds])[:, 0])
         return 0.0 if late_shares[0] > 1 - share else float(np.interp(1 - share, late_shares, utilisations))

@@ -230,8 +230,8 @@ def overloaded(
 
 def modelled_period(load: Load, start: float, stop: float | None) -> tuple[float, float]:
     """Return the start and end of the modelled time. The default length is one period of the load, or an hour."""
-    begin = _check.number(start, "start", -math.inf)
-    end = begin + (load.period or hours) if stop is None else _check.number(stop, "stop", -math.inf)
+    begin = _check.number(_check.in_seconds(start), "start", -math.inf)
+    end = begin + (load.period or hours) if stop is None else _check.number(_check.in_seconds(stop), "stop", -math.inf)
     if not end > begin:
         raise InputError(f"stop must be later than start (got start={start!r}, stop={stop!r})")
     return begin, end
@@ -239,9 +239,9 @@ def modelled_period(load: Load, start: float, stop: float | None) -> tuple[float
 
 def checked_limits(queue: float, timeout: float, slow: float) -> tuple[float, float, float]:
     """Validate and return the queue limit, the timeout and the threshold for a slow wait."""
-    named_limits = (queue, "queue"), (timeout, "timeout")
-    max_queue, max_wait = (value if value == math.inf else _check.number(value, name) for value, name in named_limits)
-    return max_queue, max_wait, _check.number(slow, "slow")
+    max_queue = queue if queue == math.inf else _check.number(queue, "queue")
+    max_wait = _check.duration(timeout, "timeout", may_be_infinite=True)
+    return max_queue, max_wait, _check.duration(slow, "slow")
 
 
 def arrivals_per_cell(load: Load, times: Floats) -> tuple[Floats, Floats]:

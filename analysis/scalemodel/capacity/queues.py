@@ -121,7 +121,7 @@ class Queue(Shown):
         300.0
         """
         backlog = max(0.0, _check.positive(peak_rate, "peak_rate", _RATE_HINT) - self.capacity)
-        backlog *= _check.number(seconds, "seconds")
+        backlog *= _check.duration(seconds, "seconds")
         spare_capacity = self.capacity - self.arrival_rate
         if not backlog:
             return 0.0
@@ -381,6 +381,6 @@ def origin_load(miss_ratio: float, rate: float, capacity: float, service_time: f
         rate=_check.positive(rate, "rate", " of requests per second"),
         miss_ratio=_check.share(miss_ratio, "miss_ratio"),
         capacity=_check.positive(capacity, "capacity", " of requests per second"),
-        service_time=_check.positive(service_time, "service_time", " of seconds"),
+        service_time=_check.duration(service_time, "service_time", may_be_zero=False),
         cv2=_check.number(cv2, "cv2"),
     )

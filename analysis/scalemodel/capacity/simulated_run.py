@@ -123,13 +123,11 @@ class _RunState:
 def simulated(run: Any, name: str, seeds: int | Iterable[int], executor: Executor | None, progress: bool) -> Simulated:
     """Run a system with each seed and combine the counts.
 
-    The system is a `Run`, or another dataclass with the same source, timeout, groups and progress fields.
+    The system is a `Run`, or another dataclass with the same source, groups and progress fields.
     """
     run_seeds = list(range(_check.whole(seeds, "seeds", 1))) if isinstance(seeds, int | float) else list(seeds)
     if not run_seeds:
         raise InputError("seeds is empty: give a number of runs or a list of seeds")
-    if not run.timeout > 0:
-        raise InputError(f"timeout must be above 0 seconds (got {_check.quoted(run.timeout)})")
     run = replace(run, progress=progress and executor is None)
     runs = executor.map(run, run_seeds) if executor else map(run, run_seeds)
     batches: list[Tally] = []

@@ -4,6 +4,7 @@ import math
 from collections.abc import Iterable, Sequence
 from concurrent.futures import Executor
 
+from .._base import check as _check
 from ..display import format_count
 from ..errors import InputError, InputTypeError
 from ..latency.draws import quantile_tables
@@ -67,6 +68,7 @@ def simulate(
     station_series = (stations,) if isinstance(stations, Station) else tuple(stations)
     if not station_series or not all(isinstance(station, Station) for station in station_series):
         raise InputTypeError("stations must be a Station(service, servers) or a non-empty list of them")
+    timeout = _check.duration(timeout, "timeout", may_be_zero=False, may_be_infinite=True)
     source = Source.of(arrivals, duration)
     for position, station in enumerate(station_series, 1):
         is_queue_bounded = station.queue is not None or (abandon and timeout < math.inf)

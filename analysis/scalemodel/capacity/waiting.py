@@ -60,7 +60,7 @@ def waiting_tail(
     service = latency_of(service, "service")
     c = _check.positive(c, "c", " of servers")
     utilisations = _check.amounts(utilisation, "utilisation")
-    seconds = _check.amounts(times, "times")
+    seconds = _check.amounts(_check.seconds(times, "times"), "times")
     tails = np.zeros((len(utilisations), len(seconds)))
     tails[utilisations >= 1] = 1.0
     is_steady = (utilisations > 0) & (utilisations < 1)

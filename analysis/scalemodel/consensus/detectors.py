@@ -96,8 +96,8 @@ class FixedTimeout(FailureDetector):
         self, interval: float = 1.0, timeout: float = 3.0, network: float | LatencyLike = 0.25 * ms, loss: float = 0.0
     ) -> None:
         vars(self).update(
-            interval=_check.positive(interval, "the heartbeat interval"),
-            timeout=_check.positive(timeout, "the timeout"),
+            interval=_check.duration(interval, "the heartbeat interval", may_be_zero=False),
+            timeout=_check.duration(timeout, "the timeout", may_be_zero=False),
             network=as_latency(network, "the network delay"),
             loss=_checked_loss(loss),
         )
@@ -203,13 +203,13 @@ class PhiAccrual(FixedTimeout):
     ) -> None:
         _check.one_of(law, "law", ("normal", "akka", "exponential"))
         vars(self).update(
-            interval=_check.positive(interval, "the heartbeat interval"),
+            interval=_check.duration(interval, "the heartbeat interval", may_be_zero=False),
             threshold=_check.positive(threshold, "the threshold"),
             network=as_latency(network, "the network delay"),
             loss=_checked_loss(loss),
             law=law,
-            pause=_check.number(pause, "the pause"),
-            least_deviation=_check.number(least_deviation, "the minimum standard deviation"),
+            pause=_check.duration(pause, "the pause"),
+            least_deviation=_check.duration(least_deviation, "the minimum standard deviation"),
         )
         vars(self)["timeout"] = self._threshold_silence()
         if self.timeout < self.interval:
@@ -301,8 +301,8 @@ class Swim(FailureDetector):
         members = _check.whole(members, "members", 2, 10**6)
         vars(self).update(
             members=members,
-            period=_check.positive(period, "the protocol period"),
-            timeout=_check.positive(timeout, "the timeout"),
+            period=_check.duration(period, "the protocol period", may_be_zero=False),
+            timeout=_check.duration(timeout, "the timeout", may_be_zero=False),
             helpers=_check.whole(helpers, "helpers", 0, members - 2),
             network=as_latency(network, "the network delay"),
             loss=_checked_loss(loss),

@@ -44,6 +44,8 @@ class ElectionTuning(Shown):
 
     def downtime(self, heartbeat: float, timeout: float) -> float:
         """Return the seconds per year without a leader, for timers that were evaluated."""
+        heartbeat = _check.duration(heartbeat, "heartbeat")
+        timeout = _check.duration(timeout, "timeout")
         timers = self.rows[["heartbeat_ms", "timeout_low_ms"]].to_numpy()
         is_match = np.isclose(timers, [1e3 * heartbeat, 1e3 * timeout]).all(axis=1)
         if not is_match.any():
@@ -141,15 +143,15 @@ def tune_election(
     failure_rate = _check.number(losses_per_year, "the number of leader failures per year")
     stall_rate = _check.number(stalls_per_day, "the number of stalls per day")
     spread = _check.number(spread, "the spread of the timeouts", 1.0)
-    disruption = _check.number(disruption, "the disruption of a spurious election")
+    disruption = _check.duration(disruption, "the disruption of a spurious election")
     if stall_rate and stall is None:
         raise InputError("stalls need a duration: give stall= as a latency")
     if election.tick:
         raise InputError("the group counts its timeouts in heartbeat ticks: give a group with timeouts in seconds")
     rows = []
     follower_count = len(election.voters)
-    for heartbeat in _check.amounts(heartbeats, "the heartbeats"):
-        for min_timeout in _check.amounts(timeouts, "the timeouts"):
+    for heartbeat in _check.amounts(_check.seconds(heartbeats, "the heartbeats"), "the heartbeats"):
+        for min_timeout in _check.amounts(_check.seconds(timeouts, "the timeouts"), "the timeouts"):
             if min_timeout < heartbeat or min_timeout <= election.round_trip() or heartbeat <= 0:
                 continue
             group = _with_timers(election, float(heartbeat), (float(min_timeout), spread * float(min_timeout)))

@@ -118,7 +118,7 @@ class Election(Shown):
                 raise InputError(f"the leader {leader!r} is already down: remove it from `down`")
         vars(self).update(
             members=members,
-            heartbeat=_check.number(heartbeat, "the heartbeat interval"),
+            heartbeat=_check.duration(heartbeat, "the heartbeat interval"),
             network=as_latency(network, "the network delay"),
             disk=as_latency(disk, "the disk latency"),
             down=down_members,
@@ -247,15 +247,16 @@ class RaftElection(Election):
         n = len(self.members)
         vars(self).update(
             timeout=_timeout_ranges(timeout, n),
-            tick=_check.number(tick, "the tick"),
-            timer_slack=_check.number(timer_slack, "the timer slack"),
+            tick=_check.duration(tick, "the tick"),
+            timer_slack=_check.duration(timer_slack, "the timer slack"),
             pre_vote=bool(pre_vote),
             check_quorum=bool(check_quorum),
             priorities=_member_integers(priorities, n, "priorities"),
             logs=_member_integers(logs, n, "logs"),
             reset=reset,
         )
-        if self.tick and (np.mod(self.timeout, 1).any() or min(self.low) < 1):
+        has_durations = self.tick and _check.typed(timeout, "the timeout").dtype.kind == "m"
+        if self.tick and (has_durations or np.mod(self.timeout, 1).any() or min(self.low) < 1):
             raise InputError(
                 "with tick set, the timeout must be whole numbers of 1 or more ticks, such as (10, 19) (got "
                 f"{timeout!r})"
@@ -294,8 +295,9 @@ class RaftElection(Election):
         ----------
         etcd raft, ``raft.go``: ``pastElectionTimeout``, ``resetRandomizedElectionTimeout``.
         """
-        tick = _check.positive(heartbeat, "the heartbeat interval")
-        ticks = int(_check.positive(election, "the election timeout") / tick * (1 + 1e-12))
+        tick = _check.duration(heartbeat, "the heartbeat interval", may_be_zero=False)
+        election = _check.duration(election, "the election timeout", may_be_zero=False)
+        ticks = int(election / tick * (1 + 1e-12))
         if ticks < 1:
             raise InputError(
                 f"the election timeout of {format_time(election)} is below the heartbeat interval of "
@@ -411,7 +413,7 @@ class LeaseElection(Election):
     ) -> None:
         self._set_group(members, heartbeat, network, disk, down, leader, start, until)
         vars(self).update(
-            lease=_check.positive(lease, "the lease"),
+            lease=_check.duration(lease, "the lease", may_be_zero=False),
             backoff=_timeout_ranges(backoff, 1)[0],
             drift=_check.share(drift, "the clock drift"),
         )
@@ -461,7 +463,7 @@ def _down_members(down: Any, members: Topology, leader: str | None) -> tuple[str
 def _timeout_ranges(timeout: Any, n: int) -> tuple[tuple[float, float], ...]:
     """Return the shortest and the longest timeout of each member."""
     try:
-        pairs = np.array(timeout, dtype=np.float64)
+        pairs = np.array(_nested_in_seconds(timeout), dtype=np.float64)
     except (TypeError, ValueError):
         pairs = np.empty(0)
     if pairs.shape not in ((2,), (n, 2)) or not np.isfinite(pairs).all():
@@ -473,6 +475,13 @@ def _timeout_ranges(timeout: Any, n: int) -> tuple[tuple[float, float], ...]:
     if (pairs < 0).any() or (pairs[:, 1] < pairs[:, 0]).any():
         raise InputError(f"the timeout must be (low, high) with 0 <= low <= high (got {_check.quoted(timeout)})")
     return tuple((low, high) for low, high in pairs.tolist())
+
+
+def _nested_in_seconds(times: Any) -> Any:
+    """Convert the durations in nested lists, which may also hold numbers, as in ``(0, timedelta(seconds=1))``."""
+    if isinstance(times, list | tuple):
+        return [_nested_in_seconds(time) for time in times]
+    return _check.seconds(times, "the timeout")
 
 
 def _member_integers(values: Any, n: int, name: str) -> tuple[int, ...]:

@@ -149,6 +149,6 @@ def failover_budget(
         unavailability=allowed_unavailability,
         other=other,
         losses_per_year=_check.number(losses_per_year, "the number of leader failures per year"),
-        period=_check.positive(period, "the period"),
+        period=_check.duration(period, "the period", may_be_zero=False),
         risk=_check.share(risk, "the risk", ends=False),
     )

@@ -37,7 +37,7 @@ class Batch:
     rate: float
 
     def __post_init__(self) -> None:
-        _check.positive(self.window, "the window of a batch", hint=" of seconds")
+        _check.duration_field(self, "window", "the window of a batch", may_be_zero=False)
         _check.positive(self.rate, "the request rate", hint=" of requests per second")
 
     @property

@@ -232,10 +232,11 @@ def expected_downtime(
     ----------
     D. Ongaro, "Consensus: Bridging Theory and Practice", section 9.2.
     """
-    low, high = _check.positive(low, "low"), _check.positive(high, "high")
+    low = _check.duration(low, "low", may_be_zero=False)
+    high = _check.duration(high, "high", may_be_zero=False)
     if high <= low:
         raise InputError(f"the timeouts range from {low} to {high}: give a wider range, or every vote is split")
-    delay = _check.number(delay, "the delay")
+    delay = _check.duration(delay, "the delay")
     split_probability = split_vote_probability(voters, members, min(1.0, delay / (high - low)))
     if split_probability == 1:
         raise InputError(f"a delay of {delay} splits every vote: give a delay below the range of timeouts")
@@ -245,6 +246,6 @@ def expected_downtime(
     return (
         term_length / (1 - split_probability)
         + delay
-        + _check.number(disk, "the disk latency")
-        - _check.number(heartbeat, "the heartbeat interval") / 2
+        + _check.duration(disk, "the disk latency")
+        - _check.duration(heartbeat, "the heartbeat interval") / 2
     )

@@ -48,9 +48,9 @@ class TrueTime:
     poll: float = 30.0
 
     def __post_init__(self) -> None:
-        _check.number(self.delay, "the delay of the time masters", hint=" of seconds")
+        _check.duration_field(self, "delay", "the delay of the time masters")
         _check.number(self.drift, "the drift", 0.0, 0.5, hint=" seconds per second")
-        _check.positive(self.poll, "the poll interval", hint=" of seconds")
+        _check.duration_field(self, "poll", "the poll interval", may_be_zero=False)
 
     @property
     def uncertainty(self) -> Latency:
@@ -191,7 +191,7 @@ class TwoPhaseCommit(Protocol):
             )
         if self.parallel and isinstance(self.participants[0], Spanner):
             raise InputError("Spanner cannot coordinate a parallel commit: omit `parallel`, or use Raft")
-        _check.number(self.per_participant, "the work per participant", hint=" of seconds")
+        _check.duration_field(self, "per_participant", "the work per participant")
         object.__setattr__(self, "deployment", self.participants[0].deployment)
         super().__post_init__()
 
@@ -333,7 +333,8 @@ def fit_two_phase_commit(
     """
     participant_counts = _check.integers(participants, "participants", 10**9)
     measured_means = _check.amounts(_check.seconds(means, "means"), "the mean latencies")
-    deviations = _check.amounts(np.full(measured_means.shape, 1 * ms) if errors is None else errors, "the errors")
+    errors = np.full(measured_means.shape, 1 * ms) if errors is None else _check.seconds(errors, "the errors")
+    deviations = _check.amounts(errors, "the errors")
     if not participant_counts.shape == measured_means.shape == deviations.shape:
         raise InputError(
             f"participants, means and errors must have the same length (got {participant_counts.size}, "
@@ -343,7 +344,7 @@ def fit_two_phase_commit(
         raise InputError("the fit needs at least two different numbers of participants, each 1 or more")
     if not deviations.all():
         raise InputError("errors must be standard deviations above 0 seconds (got 0)")
-    known_commit = 0.0 if commit is None else _check.number(commit, "the commit time", hint=" of seconds")
+    known_commit = 0.0 if commit is None else _check.duration(commit, "the commit time")
     design_matrix = np.column_stack(
         [
             participant_counts > 1,

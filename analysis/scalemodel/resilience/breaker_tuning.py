@@ -149,7 +149,7 @@ def tune(
     candidates = tuple(_default_breakers() if breakers is None else breakers)
     if not candidates or not all(isinstance(breaker, Breaker) for breaker in candidates):
         raise InputTypeError("there is no breaker to try: give a list of Resilience4j, Hystrix or Consecutive, or None")
-    cost = _check.number(false_opening_costs, "the cost of a false opening", hint=" of seconds")
+    cost = _check.duration(false_opening_costs, "the cost of a false opening")
     outage_spans = [_checked_outage(outage) for outage in outages]
     is_healthy = np.ones(time.size, bool)
     for start, end in outage_spans:

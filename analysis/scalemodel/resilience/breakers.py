@@ -65,12 +65,16 @@ class Resilience4j:
 
     def __post_init__(self) -> None:
         _check.one_of(self.window, "the window of a breaker", ("count", "time"))
+        if self.window == "time":
+            _check.duration_field(self, "size", "the size of a breaker's window")
         size = _check.whole(self.size, "the size of a breaker's window", 1, MAX_WINDOW)
+        if isinstance(self.size, float):
+            object.__setattr__(self, "size", size)
         _check.whole(self.minimum_calls, "the minimum number of calls in a breaker's window", 1)
         _check_percentage(self.failure_rate, "the failure rate of a breaker")
         _check_percentage(self.slow_rate, "the slow call rate of a breaker")
-        _check.positive(self.slow_call, "the duration of a slow call", " of seconds")
-        _check_wait(self.wait)
+        _check.duration_field(self, "slow_call", "the duration of a slow call", may_be_zero=False)
+        _check_timer(self, "wait", "the wait of a breaker")
         permitted = _check.whole(self.permitted, "the number of calls permitted when half open", 1, MAX_WINDOW)
         if self.window == "count" and permitted > max(size, DEFAULT_TRIAL_CALLS):
             raise InputError(
@@ -85,7 +89,7 @@ class Resilience4j:
         minimum_calls = self.minimum_calls if by_time else min(self.minimum_calls, self.size)
         return _fresh_state(
             kernels.RESILIENCE4J,
-            buckets=max(self.size, self.permitted),
+            buckets=max(self.size, int(self.permitted)),
             settings={
                 kernels.SIZE: self.size,
                 kernels.WIDTH: 1e6 if by_time else 0,
@@ -141,17 +145,17 @@ class Hystrix:
     snapshot: float = 0.5
 
     def __post_init__(self) -> None:
-        size = _check.positive(self.size, "the size of a breaker's window", " of seconds")
+        _check.duration_field(self, "size", "the size of a breaker's window", may_be_zero=False)
         _check.whole(self.minimum_calls, "the minimum number of calls in a breaker's window", 1)
         _check_percentage(self.failure_rate, "the failure rate of a breaker")
-        _check_wait(self.wait)
-        _check.positive(self.timeout, "the timeout of a call", " of seconds")
-        snapshot = _check.number(self.snapshot, "the snapshot interval of a breaker", 1e-3, hint=" seconds")
-        snapshots, remainder = divmod(_milliseconds(size), _milliseconds(snapshot))
+        _check_timer(self, "wait", "the wait of a breaker")
+        _check.duration_field(self, "timeout", "the timeout of a call", may_be_zero=False)
+        _check_timer(self, "snapshot", "the snapshot interval of a breaker")
+        snapshots, remainder = divmod(_milliseconds(self.size), _milliseconds(self.snapshot))
         if remainder or not 1 <= snapshots <= MAX_WINDOW:
             raise InputError(
-                f"a breaker's window must be a multiple of its snapshot interval of {snapshot:g} s, at most a million "
-                f"times as long (got {size:g} s)"
+                f"a breaker's window must be a multiple of its snapshot interval of {self.snapshot:g} s, at most a "
+                f"million times as long (got {self.size:g} s)"
             )
 
     def fresh_state(self) -> Floats:
@@ -207,7 +211,7 @@ class Consecutive:
 
     def __post_init__(self) -> None:
         _check.whole(self.failures, "the number of consecutive failures that open a breaker", 1)
-        _check_wait(self.wait)
+        _check_timer(self, "wait", "the wait of a breaker")
         _check.whole(self.successes, "the number of consecutive successes that close a breaker", 1)
 
     def fresh_state(self) -> Floats:
@@ -244,8 +248,10 @@ def _check_percentage(value: float, name: str) -> None:
         raise InputError(f"{name} must be a percentage above 0 and at most 100 (got {_check.quoted(value)})")
 
 
-def _check_wait(seconds: float) -> None:
-    _check.number(seconds, "the wait of a breaker", 1e-3, hint=" seconds")
+def _check_timer(breaker: Breaker, field: str, name: str) -> None:
+    """Keep a time in seconds. It must be at least a millisecond, which is the resolution of the libraries."""
+    _check.duration_field(breaker, field, name)
+    _check.number(getattr(breaker, field), name, 1e-3, hint=" seconds")
 
 
 def _milliseconds(seconds: float) -> int:

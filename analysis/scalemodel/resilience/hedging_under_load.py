@@ -96,7 +96,7 @@ def learned_hedge(
     backup = None if backup is None else latency_of(backup, "backup")
     p = Percentile(percentile).p
     max_updates = _check.whole(updates, "the number of updates", 1, 10**6)
-    latencies = [hedged(part, _check.number(start, "the first delay of a hedge", hint=" of seconds"), backup, cancel)]
+    latencies = [hedged(part, _check.duration(start, "the first delay of a hedge"), backup, cancel)]
     settled = False
     while not settled and len(latencies) <= max_updates:
         delay = latencies[-1].quantile(p)

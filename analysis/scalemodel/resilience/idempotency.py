@@ -124,6 +124,6 @@ def key_lifetime(timeout: float, waits: Sequence[float], travel: float = 0.0) ->
     >>> round(key_lifetime(timeout=1.0, waits=[0.1, 0.2, 0.4, 0.8, 1.6], travel=60.0), 3)
     68.1
     """
-    attempt_timeout = _check.number(timeout, "the timeout of a call", hint=" of seconds")
-    pauses = [_check.number(wait, "the backoff before a retry", hint=" of seconds") for wait in waits]
-    return sum(pauses) + attempt_timeout * len(pauses) + _check.number(travel, "the transit time", hint=" of seconds")
+    attempt_timeout = _check.duration(timeout, "the timeout of a call")
+    pauses = [_check.duration(wait, "the backoff before a retry") for wait in waits]
+    return sum(pauses) + attempt_timeout * len(pauses) + _check.duration(travel, "the transit time")

@@ -55,9 +55,8 @@ class IdempotencyStore:
     _keys: "SQLiteKeys | RedisKeys" = field(init=False, repr=False, compare=False)
 
     def __post_init__(self) -> None:
-        _check.positive(self.keep, "the retention time of responses", " of seconds")
-        if self.lease != float("inf"):
-            _check.positive(self.lease, "the lease of a key", " of seconds")
+        _check.duration_field(self, "keep", "the retention time of responses", may_be_zero=False)
+        _check.duration_field(self, "lease", "the lease of a key", may_be_zero=False, may_be_infinite=True)
         if not isinstance(self.place, str | Path) and not hasattr(self.place, "transaction"):
             raise InputTypeError(f"place must be a path or a Redis client (got {_check.quoted(self.place)})")
         keys = SQLiteKeys(self.place) if isinstance(self.place, str | Path) else RedisKeys(self.place)
@@ -81,7 +80,7 @@ class IdempotencyStore:
             If the work is still in progress elsewhere.
         """
         owner = uuid.uuid4().hex
-        deadline = time.monotonic() + _check.number(patience, "patience", hint=" of seconds")
+        deadline = time.monotonic() + _check.duration(patience, "patience")
         is_owner, response = self._keys.claim(key, owner, self.lease)
         while not is_owner and response is None:
             if time.monotonic() >= deadline:

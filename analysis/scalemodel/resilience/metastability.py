@@ -156,8 +156,11 @@ def metastability_map(
     L. Huang et al., "Metastable Failures in the Wild", OSDI (2022).
     """
     capacity = _check.positive(capacity, "the capacity", " of calls per second")
+    within = _check.duration(within, "the time allowed for recovery", may_be_zero=False)
     load_grid = _increasing_grid(loads, "loads", 0.98)
-    stall_grid = _increasing_grid(stalls, "stalls", 20.0)
+    stall_grid = _increasing_grid(
+        _check.seconds(stalls, "stalls").tolist() if np.ndim(stalls) else stalls, "stalls", 20.0
+    )
     if not 0 < load_grid[0] <= load_grid[-1] < 1:
         raise InputError("loads must be fractions of the capacity, above 0 and below 1")
     recovery = np.full((len(load_grid), len(stall_grid)), math.inf)

@@ -52,7 +52,8 @@ class Retries:
     def __post_init__(self) -> None:
         _check.whole(self.attempts, "the number of attempts", 1, 1000)
         _check.one_of(self.pause, "the backoff strategy", get_args(Pause))
-        _check.number(self.base, "the initial backoff", hint=" of seconds")
+        _check.duration_field(self, "base", "the initial backoff")
+        _check.duration_field(self, "longest", "the maximum backoff")
         hint = " seconds, no less than the initial backoff"
         _check.number(self.longest, "the maximum backoff", self.base, hint=hint)
 
@@ -117,7 +118,7 @@ class WindowBudget:
     def __post_init__(self) -> None:
         _check.number(self.share, "the number of retries per request")
         _check.number(self.reserve, "the reserve of retries per second")
-        _check.positive(self.window, "the window of a budget", " of seconds")
+        _check.duration_field(self, "window", "the window of a budget", may_be_zero=False)
 
     def _kernel_budget(self) -> Budget:
         return Budget(_check.MAX_QUANTITY, self.share, 0.0, 0.0, self.reserve * self.window, self.window)
@@ -169,7 +170,8 @@ class CoDel:
     interval: float = 0.1
 
     def __post_init__(self) -> None:
-        _check.positive(self.target, "the target of CoDel", " of seconds")
+        _check.duration_field(self, "target", "the target of CoDel", may_be_zero=False)
+        _check.duration_field(self, "interval", "the interval of CoDel")
         _check.number(self.interval, "the interval of CoDel", self.target, hint=" seconds, no less than the target")
 
 
@@ -213,9 +215,9 @@ class Policy:
     codel: CoDel | None = None
 
     def __post_init__(self) -> None:
-        _check.positive(self.timeout, "the timeout of a call", " of seconds")
+        _check.duration_field(self, "timeout", "the timeout of a call", may_be_zero=False)
         if self.hedge is not None:
-            _check.positive(self.hedge, "the delay of a hedge", " of seconds")
+            _check.duration_field(self, "hedge", "the delay of a hedge", may_be_zero=False)
         if self.at_once is not None and not isinstance(self.at_once, AdaptiveLimit):
             _check.whole(self.at_once, "the number of concurrent calls", 1)
         _check.one_of(self.late, "the handling of late calls", get_args(Late))

@@ -277,8 +277,8 @@ def after_stall(
     """
     capacity = _check.positive(capacity, "the capacity", " of calls per second")
     rate = _check.positive(rate, "the rate", " of requests per second")
-    stall = _check.number(stall, "the outage duration", hint=" of seconds")
-    within = _check.positive(within, "the time allowed for recovery", " of seconds")
+    stall = _check.duration(stall, "the outage duration")
+    within = _check.duration(within, "the time allowed for recovery", may_be_zero=False)
     policy = policy or Policy()
     processes = _process_count(capacity, policy)
     process_policy = policy
