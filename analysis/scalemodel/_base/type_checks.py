@@ -93,7 +93,10 @@ def _check_argument_types(
     kinds_by_parameter = _parameter_kinds(function)
     for name, value in (*zip(parameter_names, args, strict=False), *kwargs.items()):
         problem = _type_problem(value, *kinds_by_parameter[name]) if name in kinds_by_parameter else ""
-        if problem and (attributes is None or _type_problem(attributes.get(name, value), *kinds_by_parameter[name])):
+        if not problem:
+            continue
+        kept_value = value if attributes is None else attributes.get(name, attributes.get(f"_{name}", value))
+        if _type_problem(kept_value, *kinds_by_parameter[name]):
             raise InputTypeError(f"{name} {problem}") from None
 
 
