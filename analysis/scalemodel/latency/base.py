@@ -3,6 +3,7 @@
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from functools import cached_property
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, overload
@@ -14,9 +15,11 @@ from .. import streams
 from .._base import check as _check
 from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import Axes, pd
+from .._base.same_time import SAME_TIME
 from ..display import Shown
 from ..errors import InputError, InputTypeError
 from ._kernels import roots
+from ._kernels.panels import SAME_SHARE
 from .figures import tail_plot
 
 if TYPE_CHECKING:
@@ -26,10 +29,14 @@ Many = Sequence[float] | NDArray[np.floating] | NDArray[np.integer]
 DEFAULT_PERCENTILES = (0.5, 0.9, 0.99, 0.999, 0.9999)
 """The percentiles that tables and plots show."""
 
+JUMP_MARGIN = SAME_TIME / 10
+"""A distribution jumps within this share of the time that it lists: (a + b) - a need not be exactly b."""
+
 _MAX_KNOTS_AT_ONCE = 64  # larger numbers of knots are searched by bisection
 _BRACKET_GRID = 2.0 ** np.arange(-8, 15)
 _MAX_TIME = 1e300
 _MAX_LISTED_ATOMS = 4096
+_MAX_SMOOTH_MASS = 1e-9  # a larger probability within the margin of a jump does not come from a density
 _PROBABILITY_TOLERANCE = 4e-16  # allows for rounding: 1 - 0.9 is not exactly 0.1
 
 
@@ -68,7 +75,7 @@ class Latency(Shown):
     def cdf(self, t: Many) -> Floats: ...
     def cdf(self, t: Any) -> Any:
         """Probability that the latency is at most `t` seconds."""
-        return pointwise(lambda flat: self._tails(flat)[0], _times(t))
+        return pointwise(lambda flat: tails_at(self, flat)[0], _times(t))
 
     @overload
     def sf(self, t: float) -> float: ...
@@ -76,7 +83,7 @@ class Latency(Shown):
     def sf(self, t: Many) -> Floats: ...
     def sf(self, t: Any) -> Any:
         """Probability that the latency exceeds `t` seconds; accurate even for very small probabilities."""
-        return pointwise(lambda flat: self._tails(flat)[1], _times(t))
+        return pointwise(lambda flat: tails_at(self, flat)[1], _times(t))
 
     @overload
     def pdf(self, t: float) -> float: ...
@@ -135,7 +142,7 @@ class Latency(Shown):
         """The shortest and the longest latency in seconds; the longest may be infinite."""
         knots = self._knots
         last = knots[-1]
-        return float(knots[0]), float(last) if self._tails(knots[-1:])[1][0] == 0 else math.inf
+        return float(knots[0]), float(last) if self._tails(knots[-1:] * (1 + JUMP_MARGIN))[1][0] == 0 else math.inf
 
     @property
     def atoms(self) -> tuple[Floats, Floats]:
@@ -143,9 +150,18 @@ class Latency(Shown):
         jumps = self._jumps
         if not len(jumps):
             return jumps, jumps
-        mass = self._tails(jumps, left=True)[1] - self._tails(jumps)[1]
-        has_mass = mass > 1e-14 * self._tails(jumps, left=True)[1]
-        return jumps[has_mass], mass[has_mass]
+        first, last = same_time_groups(jumps)
+        before, mass = self._mass_between(first, last, JUMP_MARGIN)
+        has_mass = mass > 1e-14 * before
+        if (is_tiny := has_mass & (mass < _MAX_SMOOTH_MASS)).any():  # a point mass does not grow with the margin
+            _, wider_mass = self._mass_between(first[is_tiny], last[is_tiny], 4 * JUMP_MARGIN)
+            has_mass[is_tiny] = wider_mass < 2 * mass[is_tiny]
+        return first[has_mass], mass[has_mass]
+
+    def _mass_between(self, first: Floats, last: Floats, margin: float) -> tuple[Floats, Floats]:
+        """Return P(X >= first) and P(first <= X <= last), with each range widened by a share of its times."""
+        before = self._tails(first * (1 - margin), left=True)[1]
+        return before, before - self._tails(last * (1 + margin))[1]
 
     def on_grid(self) -> "Tabulated":
         """Return a piecewise polynomial approximation of the latency that is fast to evaluate.
@@ -193,6 +209,8 @@ class Latency(Shown):
         return tail_plot(self, ax, label, deepest)
 
     # ---- the algebra
+
+    __array_priority__ = -1.0  # above numpy's scalars, which would turn a duration in nanoseconds into an integer
 
     def __add__(self, other: Any) -> "Latency":
         from .sums import add  # imported here because `sums` imports this module
@@ -244,6 +262,11 @@ class Latency(Shown):
         return len(self._jumps) > _MAX_LISTED_ATOMS
 
     @property
+    def _coarse(self) -> "Latency":
+        """The same expression, with narrow bins in place of each long sample that is added to a smooth latency."""
+        return self
+
+    @property
     def _rows(self) -> Floats | None:
         """The distribution as weighted components of `_kernels.families`, if it is such a mixture."""
         return None
@@ -291,9 +314,38 @@ def stacked(blocks: Iterable[Floats]) -> Floats:
 
 
 def union(times: Iterable[Floats]) -> Floats:
-    """Return the distinct times in increasing order; times that differ by a rounding error count as one."""
-    merged = np.unique(np.concatenate([np.empty(0), *times]))
-    return merged[np.concatenate([[True], np.diff(merged) > 4e-16 * merged[1:]])] if len(merged) else merged
+    """Return the distinct floats in increasing order."""
+    return np.unique(np.concatenate([np.empty(0), *times]))
+
+
+def same_time_groups(times: Floats) -> tuple[Floats, Floats]:
+    """Return the first and the last float of each run of increasing times that differ only by rounding.
+
+    Examples
+    --------
+    >>> [ends.tolist() for ends in same_time_groups(np.array([0.1, 0.3, 0.1 + 0.2]))]
+    [[0.1, 0.3], [0.1, 0.30000000000000004]]
+    """
+    is_boundary = np.ones(len(times) + 1, np.bool_)
+    is_boundary[1:-1] = times[1:] > times[:-1] * (1 + SAME_TIME)
+    return times[is_boundary[:-1]], times[is_boundary[1:]]
+
+
+def tails_at(distribution: Latency, t: Floats, left: bool = False) -> tuple[Floats, Floats]:
+    """Return `Latency._tails`, but count a point mass as at `t` if its time differs only by rounding."""
+    step = -SAME_TIME if left else SAME_TIME
+    if distribution._has_unlisted_knots:
+        t = t + step * np.clip(t, 0.0, _MAX_TIME)
+    elif len(jumps := distribution._jumps):
+        is_at_jump = (jumps * (1 + SAME_TIME)).searchsorted(t) < (jumps * (1 - SAME_TIME)).searchsorted(t)
+        t = t * (1 + step * is_at_jump)
+    return distribution._tails(t, left)
+
+
+def with_coarse_part(expression: Any) -> Latency:
+    """Return `Latency._coarse` of a dataclass with the field `part`."""
+    part = expression.part._coarse
+    return expression if part is expression.part else replace(expression, part=part)
 
 
 class Compound(Latency):
@@ -309,7 +361,7 @@ class Compound(Latency):
 
     @cached_property
     def _has_unlisted_knots(self) -> bool:
-        return super()._has_unlisted_knots or any(part._has_unlisted_knots for part in self.parts)
+        return any(part._has_unlisted_knots for part in self.parts) or super()._has_unlisted_knots
 
     @cached_property
     def _variables(self) -> frozenset[Variable]:
@@ -327,6 +379,8 @@ class Delegating(Latency):
     mean = same_as("_distribution.mean")
     var = same_as("_distribution.var")
     atoms = same_as("_distribution.atoms")
+    support = same_as("_distribution.support")
+    _coarse = same_as("_distribution._coarse")
     _tails = same_as("_distribution._tails")
     _conditional_tails = same_as("_distribution._conditional_tails")
     _pdf = same_as("_distribution._pdf")
@@ -346,10 +400,12 @@ def invert(distribution: Latency, p: Floats, q: Floats) -> Floats:
     """Return quantiles of any distribution: find the interval between its knots, then the root within it."""
     knots = distribution._knots
     low, high = distribution.support
+    has_jumps = len(distribution._jumps) > 0
+    margin = JUMP_MARGIN if has_jumps else 0.0
     in_upper_tail = q < 0.5
     target_probability = np.where(in_upper_tail, q, p)
     threshold = target_probability + np.where(in_upper_tail, 1, -1) * np.where(
-        target_probability > 1e-9, _PROBABILITY_TOLERANCE, 0.0
+        target_probability > 1e-9, _PROBABILITY_TOLERANCE + SAME_SHARE * target_probability, 0.0
     )
 
     def reached(below: Floats, above: Floats) -> Bools:
@@ -359,12 +415,12 @@ def invert(distribution: Latency, p: Floats, q: Floats) -> Floats:
         return roots.gaps(*distribution._tails(t, left), in_upper_tail, target_probability)
 
     if len(knots) > _MAX_KNOTS_AT_ONCE:
-        end_index = _first_knot_reached(knots, lambda t: reached(*distribution._tails(t)), len(p))
+        end_index = _first_knot_reached(knots, lambda t: reached(*distribution._tails(t * (1 + margin))), len(p))
         times = knots
     else:
         times = np.union1d(knots, low + distribution._spread * _BRACKET_GRID)
         times = times[times <= high]
-        below, above = distribution._tails(times)
+        below, above = distribution._tails(times * (1 + margin))
         is_reached = reached(below[:, None], above[:, None])
         is_reached[-1] |= math.isfinite(high)
         end_index = np.where(is_reached.any(axis=0), is_reached.argmax(axis=0), len(times))
@@ -375,7 +431,7 @@ def invert(distribution: Latency, p: Floats, q: Floats) -> Floats:
         start = np.where(unbracketed, end, start)
         end = np.where(unbracketed, np.minimum(low + 4 * np.maximum(end - low, distribution._spread), _MAX_TIME), end)
         unbracketed &= ~reached(*distribution._tails(end)) & (end < _MAX_TIME)
-    end_gap = np.minimum(gap(end, left=len(distribution._jumps) > 0), 0.0)  # 0 if only a jump there reaches the target
+    end_gap = np.minimum(gap(end * (1 - margin), left=has_jumps), 0.0)  # 0 if only a jump there reaches the target
     brackets = roots.new_brackets(start, gap(start), end, np.where(end_index == 0, 0.0, end_gap))
     trials = np.empty(len(p))
     while roots.choose_trials(brackets, trials):

@@ -1,7 +1,7 @@
 """Timeouts, retries and truncated latencies."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -9,9 +9,10 @@ import numpy as np
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.same_time import SAME_TIME
 from ..display import format_time
 from ..errors import InputError
-from .base import Delegating, Latency, same_as, union
+from .base import Delegating, Latency, same_as, tails_at, union, with_coarse_part
 from .data import LatencyLike, latencies
 from .families import Constant
 from .order import fastest
@@ -30,7 +31,7 @@ def timeout(part: LatencyLike, after: float) -> "Capped":
     (0.05, 0.006738)
     """
     (part,) = latencies([part], "timeout")
-    return Capped(part, _check.positive(_check.in_seconds(after), "the timeout", " of seconds"))
+    return Capped(part, _check.duration(after, "the timeout", may_be_zero=False))
 
 
 def retry(part: LatencyLike, timeout: float, attempts: int = 2, backoff: float | Sequence[float] = 0.0) -> "Retried":
@@ -67,13 +68,13 @@ def retry(part: LatencyLike, timeout: float, attempts: int = 2, backoff: float |
     if part._variables:
         raise InputError("cannot retry a latency that contains a shared latency: add the shared part after the retries")
     attempts = _check.whole(attempts, "the number of attempts", 1, 1000)
-    pauses = [backoff] * (attempts - 1) if isinstance(backoff, int | float | np.number) else list(backoff)
+    pauses = list(backoff) if isinstance(backoff, Iterable) else [backoff] * (attempts - 1)
     if len(pauses) != attempts - 1:
         raise InputError(
             f"backoff must be one number, or {attempts - 1} numbers for {attempts} attempts (got {len(pauses)})"
         )
     checked_pauses = tuple(_check.duration(pause, "the backoff") for pause in pauses)
-    return Retried(part, _check.positive(_check.in_seconds(timeout), "the timeout", " of seconds"), checked_pauses)
+    return Retried(part, _check.duration(timeout, "the timeout", may_be_zero=False), checked_pauses)
 
 
 def truncated(part: LatencyLike, low: float = 0.0, high: float = math.inf) -> "Truncated":
@@ -91,7 +92,7 @@ def truncated(part: LatencyLike, low: float = 0.0, high: float = math.inf) -> "T
     if part._variables:
         raise InputError("cannot truncate a latency that contains a shared latency: truncate its unshared parts")
     start = _check.duration(low, "low")
-    end = high if high == math.inf else _check.duration(high, "high")
+    end = _check.duration(high, "high", may_be_infinite=True)
     if not start < end:
         raise InputError(f"`high` must be above `low` (got a range from {low!r} to {high!r} s)")
     distribution = Truncated(part, start, end)
@@ -141,6 +142,8 @@ class Retried(Latency):
     pauses: tuple[float, ...]
     """The backoff before each retry, in seconds."""
 
+    _coarse = property(with_coarse_part)
+
     @property
     def attempts(self) -> int:
         """The maximum number of attempts."""
@@ -186,12 +189,14 @@ class Retried(Latency):
 
     @cached_property
     def _knots(self) -> Floats:
+        if self.part._knots[0] > self.timeout * (1 + SAME_TIME):  # every attempt times out
+            return self._jumps
         attempt_knots = np.minimum([*self.part._knots, self.part.support[1]], self.timeout)
         return union([(self._starts[:, None] + attempt_knots).ravel()])
 
     @cached_property
     def _jumps(self) -> Floats:
-        attempt_jumps = self.part._jumps[self.part._jumps <= self.timeout]
+        attempt_jumps = _times_within(self.part._jumps, 0.0, self.timeout)
         end = self._starts[-1:] + self.timeout
         return union([(self._starts[:, None] + attempt_jumps).ravel(), end if self._p_timeout > 0 else end[:0]])
 
@@ -223,8 +228,8 @@ class Truncated(Latency):
     @cached_property
     def _tails_at_limits(self) -> tuple[Floats, Floats]:
         """P(X < low) and P(X >= low) of the part, and its P(X <= high) and P(X > high)."""
-        tails_at_low = self.part._tails(np.array([self.low]), left=True)
-        tails_at_high = self.part._tails(np.array([self.high]))
+        tails_at_low = tails_at(self.part, np.array([self.low]), left=True)
+        tails_at_high = tails_at(self.part, np.array([self.high]))
         return np.concatenate(tails_at_low), np.concatenate(tails_at_high)
 
     @cached_property
@@ -264,19 +269,24 @@ class Truncated(Latency):
     def support(self) -> tuple[float, float]:
         """The shortest and the longest latency in seconds."""
         low, high = self.part.support
-        return max(low, self.low), min(high, self.high)
+        return min(max(low, self.low), self.high), max(min(high, self.high), self.low)
 
     @cached_property
     def _knots(self) -> Floats:
         low, high = self.support
-        inner_knots = self.part._knots[(self.part._knots >= low) & (self.part._knots <= high)]
+        inner_knots = _times_within(self.part._knots, low, high)
         return union([inner_knots, np.array([low, high] if high < math.inf else [low])])
 
     @cached_property
     def _jumps(self) -> Floats:
-        return self.part._jumps[(self.part._jumps >= self.low) & (self.part._jumps <= self.high)]
+        return _times_within(self.part._jumps, self.low, self.high)
 
     @property
     def _spread(self) -> float:
         low, high = self.support
         return min(self.part._spread, high - low) or 1e-300
+
+
+def _times_within(times: Floats, low: float, high: float) -> Floats:
+    """Return the times from `low` to `high`. One that misses a limit only by rounding becomes that limit."""
+    return np.clip(times[(times >= low * (1 - SAME_TIME)) & (times <= high * (1 + SAME_TIME))], low, high)

@@ -17,6 +17,7 @@ from .._base.progress import Stage
 from .._base.special import ndtr, ndtri
 from ..display import format_time
 from ..errors import InputError, InputTypeError
+from ._kernels.panels import SAME_SHARE
 from .base import _PROBABILITY_TOLERANCE, Latency, Many, pointwise, same_as
 
 _COUNT_NAMES = ("count", "proportion")
@@ -73,8 +74,10 @@ class Discrete(Latency):
 
     def _quantile(self, p: Floats, q: Floats) -> Floats:
         below, above = self._shares
-        index_by_p = np.searchsorted(below[1:], p - _PROBABILITY_TOLERANCE)
-        index_by_q = len(self.times) - np.searchsorted(above[:0:-1], q + _PROBABILITY_TOLERANCE, "right")
+        index_by_p = np.searchsorted(below[1:], p * (1 - SAME_SHARE) - _PROBABILITY_TOLERANCE)
+        index_by_q = len(self.times) - np.searchsorted(
+            above[:0:-1], q * (1 + SAME_SHARE) + _PROBABILITY_TOLERANCE, "right"
+        )
         return self.times[np.minimum(np.where(q < 0.5, index_by_q, index_by_p), len(self.times) - 1)]
 
     @property
@@ -609,6 +612,11 @@ def latencies(parts: Any, expression: str) -> tuple[Latency, ...]:
     """Validate the parts of an expression and return them as a tuple. A frame has a part in each column."""
     if isinstance(parts, Latency) or not isinstance(parts, Iterable):
         raise InputTypeError(f"the parts of {expression} must be a list of latencies (got {type(parts).__name__})")
+    if isinstance(parts, np.ndarray) and parts.ndim == 2 and len(parts) > parts.shape[1]:
+        _check.warn(
+            f"{expression} reads each of the {len(parts):,} rows of the array as a part: "
+            "pass x.T for a part in each column, or list(x) for one in each row"
+        )
     part_tuple = tuple(column for _, column in parts.items()) if _check.is_frame(parts) else tuple(parts)
     if not part_tuple:
         raise InputError(f"{expression} has no parts: give at least one latency")

@@ -16,7 +16,7 @@ from .._base.arrays import Floats
 from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels.panels import GAUSS, GAUSS_WEIGHTS
-from .base import Delegating, Latency, Values, Variable, same_as, stacked
+from .base import Delegating, Latency, Values, Variable, same_as, stacked, with_coarse_part
 from .data import LatencyLike, latencies
 from .families import Constant, Mixture
 
@@ -31,6 +31,7 @@ class Shared(Variable, Delegating):
 
     _distribution = same_as("part")
     _rows = None
+    _coarse = Latency._coarse  # a copy would be another variable
 
     @property
     def description(self) -> str:
@@ -85,6 +86,7 @@ class Correlated(Delegating):
 
     _distribution = same_as("part")
     _rows = None
+    _coarse = property(with_coarse_part)
 
     @property
     def description(self) -> str:
@@ -210,6 +212,13 @@ def correlated(parts: Iterable[LatencyLike], correlation: float | Sequence[float
             )
     factor = Factor(max(correlations))
     return [Correlated(part, float(r), factor) for part, r in zip(checked_parts, correlations, strict=True)]
+
+
+def warn_if_dependent(parts: Iterable[Latency], assumption: str) -> None:
+    """Warn that a model drops the dependence between its parts, if they have any."""
+    variables = [variable for part in parts for variable in part._variables]
+    if len(set(variables)) < len(variables):
+        _check.warn(f"the dependence from correlated, shared or common_shock is ignored: {assumption}")
 
 
 def response_count_probabilities(

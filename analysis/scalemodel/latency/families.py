@@ -5,6 +5,7 @@ from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields
 from functools import cached_property
+from numbers import Real
 from typing import Any
 
 import numpy as np
@@ -18,7 +19,6 @@ from .base import Compound, Latency, Values, same_as, union
 from .data import LatencyLike, is_measured, latencies, latency_of
 
 _SINGLE_ROW_STARTS = np.array([0, 1], np.int64)
-_IN_SECONDS = " of seconds"
 _OR_A_LATENCY = " of seconds, or a Latency"
 
 
@@ -161,7 +161,7 @@ class Exponential(Family):
     _mean: float
 
     def __init__(self, mean: float) -> None:
-        self._set(_mean=_check.positive(_check.in_seconds(mean), "the mean", _IN_SECONDS))
+        self._set(_mean=_check.duration(mean, "the mean", may_be_zero=False))
 
     @property
     def _moments(self) -> tuple[float, float]:
@@ -206,7 +206,7 @@ class Gamma(Family):
     def __init__(self, shape: float, mean: float) -> None:
         self._set(
             shape=_check.positive(shape, "the shape"),
-            _mean=_check.positive(_check.in_seconds(mean), "the mean", _IN_SECONDS),
+            _mean=_check.duration(mean, "the mean", may_be_zero=False),
         )
 
     @property
@@ -264,7 +264,7 @@ class Scaled(Family):
 
     def __init__(self, scale: float, shape: float) -> None:
         self._set(
-            scale=_check.positive(_check.in_seconds(scale), "the scale", _IN_SECONDS),
+            scale=_check.duration(scale, "the scale", may_be_zero=False),
             shape=_check.positive(shape, "the shape"),
         )
 
@@ -365,7 +365,7 @@ class LogNormal(Family):
 
     def __init__(self, median: float, sigma: float) -> None:
         self._set(
-            median=_check.positive(_check.in_seconds(median), "the median", _IN_SECONDS),
+            median=_check.duration(median, "the median", may_be_zero=False),
             sigma=_check.positive(sigma, "sigma"),
         )
         if self.sigma > 20:
@@ -410,6 +410,7 @@ class Mixture(Compound):
 
     def __init__(self, parts: Iterable[LatencyLike], weights: Sequence[float] | None = None) -> None:
         checked_parts = latencies(parts, "a mixture")
+        warn_about_mapped_weights(parts, weights)
         raw_weights = _check.amounts(
             [1.0] * len(checked_parts) if weights is None else weights, "the weights of a mixture"
         )
@@ -477,6 +478,11 @@ class Mixture(Compound):
     def _jumps(self) -> Floats:
         return union(part._jumps for part in self.parts)
 
+    @property
+    def _coarse(self) -> Latency:
+        parts = tuple(part._coarse for part in self.parts)
+        return self if parts == self.parts else Mixture(parts, self.weights)
+
     @cached_property
     def _spread(self) -> float:
         weighted_parts = zip(self.parts, self.weights, strict=True)
@@ -501,8 +507,16 @@ class Hyperexponential(Mixture):
     (0.00199, 0.2303)
     """
 
-    def __init__(self, means: Sequence[float], weights: Sequence[float] | None = None) -> None:
+    def __init__(self, means: Sequence[Any], weights: Sequence[float] | None = None) -> None:
         super().__init__([Exponential(mean) for mean in means], weights)
+
+
+def warn_about_mapped_weights(parts: Any, weights: Any) -> None:
+    """Warn if the parts of a mixture are the keys of a mapping whose values look like their weights."""
+    if weights is None and isinstance(parts, Mapping):
+        numbers = {value for value in parts.values() if isinstance(value, Real)}
+        if len(numbers) > 1:
+            _check.warn("the values of the mapping are not used: pass weights=list(parts.values())")
 
 
 def as_latency(value: float | LatencyLike, name: str) -> Latency:

@@ -363,9 +363,11 @@ def _checked_delay(after: Any) -> Delay | float:
     """Validate a delay, and parse it if it is a string."""
     if isinstance(after, str):
         return delay(after)
-    if isinstance(after, Delay) or after == math.inf:
+    if isinstance(after, Delay):
         return after
-    return _check.duration(after, "the delay of a hedge", hint=" of seconds, or a percentile such as p99")
+    return _check.duration(
+        after, "the delay of a hedge", hint=" of seconds, or a percentile such as p99", may_be_infinite=True
+    )
 
 
 def _delay_seconds(after: Delay | float, part: Latency) -> float:

@@ -1,8 +1,9 @@
 """The k-th fastest of several responses, computed exactly without a grid or sampling."""
 
+import math
 from collections import Counter
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 import numpy as np
@@ -10,6 +11,7 @@ import numpy as np
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.lazy import scipy
+from .._base.same_time import SAME_TIME
 from ..errors import InputError
 from ._kernels import families, order
 from .base import Compound, Latency, Values, Variable, union
@@ -190,12 +192,26 @@ class KthOf(Compound):
     @cached_property
     def _knots(self) -> Floats:
         knots = union(part._knots for part in self.parts)
-        support_starts = np.array([part._knots[0] for part in self.parts])
-        start_order = np.argsort(support_starts, kind="stable")
-        earliest_time = support_starts[
-            start_order[np.searchsorted(np.cumsum(np.array(self.counts)[start_order]), self.k)]
-        ]
-        return knots[knots >= earliest_time * (1 - 1e-15)]  # fewer than k parts can respond earlier
+        earliest_time = self._kth_time([part._knots[0] for part in self.parts])
+        return knots[knots >= earliest_time * (1 - SAME_TIME)]  # fewer than k parts can respond earlier
+
+    def _kth_time(self, part_times: list[float]) -> float:
+        """Return the time of the k-th response, if each part takes the given time."""
+        time_order = np.argsort(part_times, kind="stable")
+        return float(part_times[time_order[np.searchsorted(np.cumsum(np.array(self.counts)[time_order]), self.k)]])
+
+    @cached_property
+    def support(self) -> tuple[float, float]:
+        """The shortest and the longest latency in seconds; the longest may be infinite."""
+        low, high = super().support
+        if high == math.inf:
+            return low, high
+        return low, min(high, self._kth_time([part.support[1] for part in self.parts]))
+
+    @property
+    def _coarse(self) -> Latency:
+        parts = tuple(part._coarse for part in self.parts)
+        return self if parts == self.parts else replace(self, parts=parts)
 
     @cached_property
     def _jumps(self) -> Floats:

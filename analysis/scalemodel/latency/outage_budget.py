@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .._base.check import number, positive, share
+from .._base.check import duration, number, share
 from .._base.lazy import scipy
 from ..errors import InputError
 from .base import Latency
@@ -66,6 +66,7 @@ def overrun_probability(outage: LatencyLike, expected: ArrayLike, budget: float)
     0.1429
     """
     outage = latency_of(outage, "outage")
+    budget = duration(budget, "the budget", may_be_zero=False)
     overrun = _overrun_function(outage, budget)
     expected_counts = expected if isinstance(expected, Iterable) else [expected]
     probabilities = [
@@ -93,6 +94,7 @@ def outages_within_budget(outage: LatencyLike, budget: float, risk: float) -> fl
     """
     outage = latency_of(outage, "outage")
     share(risk, "the risk", ends=False)
+    budget = duration(budget, "the budget", may_be_zero=False)
     overrun = _overrun_function(outage, budget)
     high = 2 * budget / outage.mean() + 10
     while overrun(high) < risk:
@@ -102,7 +104,6 @@ def outages_within_budget(outage: LatencyLike, budget: float, risk: float) -> fl
 
 def _overrun_function(outage: Latency, budget: float) -> Callable[[float], float]:
     """Return the probability of an overrun as a function of the expected number of outages."""
-    positive(budget, "the budget", " of seconds")
     mean = float(outage.mean())
     if not mean > 0:
         raise InputError(f"the mean outage duration must be above 0 (got {mean:g} s)")
@@ -137,7 +138,7 @@ def _overrun_of_sums(outage: Latency, mean: float, budget: float) -> Callable[[f
         total = 0.0
         for n in range(1, MAX_DIRECT_OUTAGES + 1):
             if n > len(overrun_by_count):
-                overrun_by_count.append(float(total_duration.sf(budget * (1 + 1e-12))))
+                overrun_by_count.append(float(total_duration.sf(budget)))
                 total_duration = total_duration + outage
             probability *= expected / n
             total += probability * overrun_by_count[n - 1]

@@ -16,7 +16,7 @@ from .._base.arrays import Floats
 from ..display import format_time
 from ..errors import InputError, InputTypeError
 from ._kernels import panels as kernels
-from .base import Latency, Values, Variable, same_as, stacked, union
+from .base import Latency, Values, Variable, same_as, same_time_groups, stacked, tails_at, union, with_coarse_part
 from .data import Discrete, merged_discrete
 from .dependence import Shared, expected_tails, tails_of_sum_given
 from .families import Constant, Erlang, Exponential, Gamma
@@ -35,9 +35,9 @@ _BINS = 1024  # on each of a linear and a logarithmic grid
 
 
 def add(a: Latency, b: Any) -> Latency:
-    """Return the sum of two independent latencies, or of a latency and a number of seconds."""
-    if isinstance(b, Real):
-        seconds = _check.number(b, "a constant added to a latency", hint=" of seconds")
+    """Return the sum of two independent latencies, or of a latency and a fixed time."""
+    if isinstance(_check.in_seconds(b), Real):
+        seconds = _check.duration(b, "a constant added to a latency")
         return a if seconds == 0 else Affine.of(a, 1.0, seconds)
     if not isinstance(b, Latency):
         raise InputTypeError(
@@ -68,6 +68,7 @@ class Affine(Latency):
 
     _has_unlisted_knots = same_as("part._has_unlisted_knots")
     _variables = same_as("part._variables")
+    _coarse = property(with_coarse_part)
 
     @classmethod
     def of(cls, part: Latency, factor: float, shift: float) -> Latency:
@@ -92,6 +93,12 @@ class Affine(Latency):
     def var(self) -> float:
         """Variance in seconds squared."""
         return self.factor**2 * self.part.var()
+
+    @property
+    def support(self) -> tuple[float, float]:
+        """The shortest and the longest latency in seconds; the longest may be infinite."""
+        low, high = self.part.support
+        return self.factor * low + self.shift, self.factor * high + self.shift
 
     def _part_times(self, t: Floats) -> Floats:
         part_times = (t - self.shift) / self.factor
@@ -285,11 +292,22 @@ class Sum(Latency):
     def _knots(self) -> Floats:
         if not self._coupling_variables:
             return self._distribution._knots
-        return np.array([sum(part._knots[0] for part in self.parts)])
+        return union([np.array([sum(part._knots[0] for part in self.parts)]), self._jumps])
+
+    @cached_property
+    def _jumps(self) -> Floats:
+        if not self._coupling_variables:
+            return self._distribution._jumps
+        jumps = np.zeros(1)
+        for part in self.parts:
+            if len(jumps) * len(part._jumps) > MAX_ATOMS:
+                return np.empty(0)
+            jumps = np.unique(_pairwise_sums(jumps, part._jumps))
+        return jumps
 
     @property
-    def _jumps(self) -> Floats:
-        return np.empty(0) if self._coupling_variables else self._distribution._jumps
+    def _coarse(self) -> Latency:
+        return self._distribution._coarse if self._has_unlisted_knots and not self._variables else self
 
     @property
     def _has_unlisted_knots(self) -> bool:
@@ -334,10 +352,13 @@ class DiscretePlusTable(Latency):
     def _spread(self) -> float:
         return self.steps._spread + self.rest._spread
 
+    @property
+    def _coarse(self) -> Latency:
+        return DiscretePlusTable(self._binned_steps, self.rest) if self.steps._has_unlisted_knots else self
+
     @cached_property
-    def _table(self) -> Tabulated:
-        has_many_steps = self.steps._has_unlisted_knots
-        return tabulate(DiscretePlusTable(_binned(self.steps), self.rest) if has_many_steps else self)
+    def _binned_steps(self) -> Discrete:
+        return _binned(self.steps)
 
 
 @dataclass(frozen=True, eq=False)
@@ -374,7 +395,7 @@ def _sum_distribution(parts: tuple[Latency, ...]) -> Latency:
     discrete_parts.sort(key=lambda distribution: len(distribution.times))
     while len(discrete_parts) > 1 and len(discrete_parts[0].times) * len(discrete_parts[1].times) <= MAX_ATOMS:
         a, b = discrete_parts[:2]
-        pair_sum = merged_discrete(_pairwise_sums(a.times, b.times), np.outer(a.masses, b.masses).ravel())
+        pair_sum = _discrete_sum(a, b)
         discrete_parts = sorted([pair_sum, *discrete_parts[2:]], key=lambda distribution: len(distribution.times))
     if len(discrete_parts) == 1 and tables and len(discrete_parts[0].times) <= MAX_TABULATED_ATOMS:
         tables.append(discrete_parts.pop()._table)
@@ -388,6 +409,15 @@ def _sum_distribution(parts: tuple[Latency, ...]) -> Latency:
         return table
     total = DiscretePlusTable(discrete_parts[0], table)
     return total._table if table._has_unlisted_knots else total  # such a table is an approximation anyway
+
+
+def _discrete_sum(a: Discrete, b: Discrete) -> Discrete:
+    """Return the sum of two discrete latencies, with one point mass for times that differ only by rounding."""
+    sums = merged_discrete(_pairwise_sums(a.times, b.times), np.outer(a.masses, b.masses).ravel())
+    times, _ = same_time_groups(sums.times)
+    if len(times) == len(sums.times):
+        return sums
+    return Discrete(times, np.add.reduceat(sums.weights, np.searchsorted(sums.times, times)))
 
 
 def convolve(a: Tabulated, b: Tabulated) -> Tabulated:
@@ -411,7 +441,7 @@ def convolve(a: Tabulated, b: Tabulated) -> Tabulated:
 def _binned(distribution: Latency) -> Discrete:
     """Return the distribution with the probability of each narrow bin at its middle."""
     edges = spanning_times(distribution, _BINS)
-    masses = -np.diff(distribution._tails(edges)[1], prepend=1.0)
+    masses = -np.diff(tails_at(distribution, edges)[1], prepend=1.0)
     return merged_discrete(np.append(edges[0], (edges[:-1] + edges[1:]) / 2), masses)
 
 

@@ -7,13 +7,14 @@ starts at every point mass and kink.
 
 import math
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 import numpy as np
 
 from .._base.array_cache import ArrayHolder
 from .._base.arrays import Floats
+from .._base.same_time import SAME_TIME
 from ._kernels import panels as kernels
 from ._kernels.panels import (
     CURVED,
@@ -31,7 +32,7 @@ from ._kernels.panels import (
     VALUE,
     WIDTH,
 )
-from .base import Latency, same_as, stacked, union
+from .base import JUMP_MARGIN, Latency, same_as, same_time_groups, stacked, tails_at
 
 TOLERANCE = 1e-12
 """Maximum relative error of P(X > t) in a segment."""
@@ -189,14 +190,15 @@ class Tabulated(Latency, ArrayHolder):
 
 def tabulate(distribution: Latency) -> Tabulated:
     """Return the table of any distribution."""
-    bounded = distribution.support[1] < math.inf
     if distribution._has_unlisted_knots:
-        return piecewise_linear_table(distribution)
+        return replace(piecewise_linear_table(distribution._coarse), name=distribution.description)
+    knots = distribution._knots
+    end = distribution.support[1]
     return build(
         distribution._tails,
-        distribution._knots,
+        knots[knots <= end * (1 + SAME_TIME)],
         distribution.atoms,
-        bounded,
+        end < math.inf,
         distribution._spread,
         distribution.description,
     )
@@ -227,12 +229,16 @@ def build(
     error : float
         The relative error of `tails`.
     """
-    knots = union([knots])
+    knots, knot_ends = same_time_groups(np.unique(knots))
+    atom_knots = np.maximum(np.searchsorted(knots, atoms[0] * (1 + JUMP_MARGIN), "right") - 1, 0)
+    margins = np.zeros(len(knots))
+    margins[atom_knots] = JUMP_MARGIN
+    smooth_ranges = zip(knot_ends * (1 + margins), [*(knots * (1 - margins))[1:], math.inf], strict=True)
     builder = _TableBuilder(tails, spread, TOLERANCE if error < 1e-8 else error / 10)
-    for start, stop in zip(knots, [*knots[1:], math.inf], strict=True):
+    for start, stop, smooth_range in zip(knots, [*knots[1:], math.inf], smooth_ranges, strict=True):
         if not (stop == math.inf and bounded):
-            builder.cover(start, stop)
-    return builder.finish(knots, atoms, bounded, name, error)
+            builder.cover(start, stop, *smooth_range)
+    return builder.finish(knots, (knots[atom_knots], atoms[1]), bounded, name, error)
 
 
 def spanning_times(distribution: Latency, count: int) -> Floats:
@@ -248,7 +254,7 @@ def piecewise_linear_table(distribution: Latency) -> Tabulated:
     """Return straight lines between close times, for a chart or for a distribution with too many atoms to list."""
     coarse_times = spanning_times(distribution, _LINEAR_TABLE_POINTS)
     times = np.union1d(coarse_times, (coarse_times[1:] + coarse_times[:-1]) / 2)
-    below, above = distribution._tails(times)
+    below, above = tails_at(distribution, times)
     in_upper_tail = above[1:] < 0.3
     start_values, end_values = (
         np.where(in_upper_tail, above[:-1], below[:-1]),
@@ -275,8 +281,11 @@ class _TableBuilder:
         self.end = 0.0
         self.error = 0.0
 
-    def cover(self, start: float, stop: float) -> None:
-        """Cover the interval between two knots, or until the remaining probability is negligible."""
+    def cover(self, start: float, stop: float, earliest: float, latest: float) -> None:
+        """Cover the interval between two knots, or until the remaining probability is negligible.
+
+        The tails are read only from `earliest` to `latest`, so that no polynomial repeats the point mass of a knot.
+        """
         a = start
         step = self.next_length if start + self.next_length > start else start  # constants have no spread
         halvings = 1
@@ -294,7 +303,7 @@ class _TableBuilder:
                 if is_curved
                 else a + (b - a) * fractions
             )
-            below, above = self.tails(t)
+            below, above = self.tails(t if earliest <= t[0] and t[-1] <= latest else np.clip(t, earliest, latest))
             is_upper_tail = bool(above[-1] < 0.3)
             values = above if is_upper_tail else below
             coefficients = _VALUES_TO_COEFFICIENTS @ values
@@ -368,7 +377,7 @@ class _TableBuilder:
             panels[:m, PER] = np.where(
                 panels[:m, CURVED], 2 / np.log((edges[1:] - origins) / middle), 2 / np.diff(edges)
             )
-        np.add.at(panels[:, MASS], np.clip(np.searchsorted(edges, atoms[0] * (1 - 1e-15)), 0, m), atoms[1])
+        np.add.at(panels[:, MASS], np.clip(np.searchsorted(edges, atoms[0]), 0, m), atoms[1])
         panels[:m, SLOPE:] = panels[:m, VALUE:SLOPE] @ _DERIVATIVE_MATRIX
         panels[m, POWER] = math.inf
         if not bounded:

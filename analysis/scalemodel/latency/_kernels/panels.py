@@ -22,6 +22,9 @@ NODES = 12
 RATIO = 3.0
 """The largest ratio between the end and the start of an interval in a curved panel, both measured from its origin."""
 
+SAME_SHARE = 1e-12
+"""A computed probability within this share of a percentile reaches it, and does not pass the gap after it."""
+
 EDGE, MASS, ORIGIN, MIDDLE, PER, CURVED, DEEP = range(7)
 """MIDDLE is the centre of a linear panel, or the distance from a curved panel's origin to its first edge. PER is the
 change of the variable per second or per unit of the logarithm."""
@@ -188,7 +191,7 @@ def quantiles(law, p, q):
     for k in range(len(p)):
         deep = q[k] < 0.5
         goal = q[k] if deep else p[k]
-        slack = max(4e-16, 4e-14 * goal) if goal > 1e-9 else 0.0  # as exactly as a table has the share before a gap
+        slack = 4e-16 + SAME_SHARE * goal if goal > 1e-9 else 0.0
         low, high = 0, last  # the first panel at whose end, an atom there left out, the goal is reached
         while low < high:
             i = (low + high) // 2
