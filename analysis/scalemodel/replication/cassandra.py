@@ -14,6 +14,7 @@ from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.lazy import pd, scipy
 from .._base.mapping import FrozenMapping
+from .._base.same_time import SAME_TIME
 from ..errors import InputError
 from ..latency import Latency, hedged, kth_of, slowest
 from ..latency._kernels.draws import draw
@@ -23,8 +24,8 @@ from ..latency.hedging import Delay
 from ..topology import Topology
 from .replicated import percentiles
 from .replication import legs_of
-from .simulation import DEFAULT_SAMPLES, check_resolution
-from .staleness import Legs, is_integrable, stale_answer
+from .simulation import DEFAULT_SAMPLES, at_common_wait, check_resolution
+from .staleness import Legs, is_integrable, read_steps, stale_answer, warn_about_dependent_legs
 from .store import Side, Store, Wait
 
 Level = Literal["ONE", "TWO", "THREE", "QUORUM", "LOCAL_ONE", "LOCAL_QUORUM", "EACH_QUORUM", "ALL"]
@@ -117,6 +118,7 @@ class Cassandra(Store):
 
     def __post_init__(self) -> None:
         convert_latencies(self, "write", "ack", "read", "response")
+        object.__setattr__(self, "speculative_retry", _check.in_seconds(self.speculative_retry))
         if self.place not in self.topology.places:
             level_names = ", ".join(map(repr, self.topology.places)) or "no level"
             raise InputError(f"place must be a level of the topology, which has {level_names} (got {self.place!r})")
@@ -254,16 +256,20 @@ class Cassandra(Store):
         replicas. If all of them are stale, none has acknowledged the write, so the commit came from the others. The
         result is one integral over the commit time. Latencies with too many steps or buckets are simulated.
         """
-        t = _check.number(t, "t")
+        t = _check.duration(t, "t")
         read_replicas = self._read_replicas
         commit_time = self._commit_time(without=read_replicas)
         if commit_time is None:
             return 0.0
+        warn_about_dependent_legs([legs for _, legs in self._replica_sites])
         if self._simulated_waits is not None:
-            return float(np.mean(self._simulated_waits > t))
-        times, weights = commit_time.on_grid().quadrature()
-        for legs, count in Counter(self._replica_sites[i][1] for i in read_replicas).items():
-            weights = weights * stale_answer(legs, times + t) ** count
+            return float(np.mean(self._simulated_waits > t * (1 + SAME_TIME)))
+        counts = Counter(self._replica_sites[i][1] for i in read_replicas)
+        deadlines = np.concatenate([(legs.arrival._jumps[:, None] - legs.read._knots - t).ravel() for legs in counts])
+        commits = commit_time.on_grid()
+        times, weights = map(np.ravel, commits._quadrature(deadlines[:, None]))
+        for legs, count in counts.items():
+            weights = weights * stale_answer(legs, times + t, steps=read_steps(legs, commits.atoms[0] + t)) ** count
         return float(min(weights.sum(), 1.0))
 
     @cached_property
@@ -298,7 +304,8 @@ class Cassandra(Store):
         high = float(max(legs.arrival.isf(p_stale) for _, legs in self._replica_sites))
         while self.staleness(high) > p_stale:
             high *= 2
-        return float(scipy.optimize.brentq(lambda t: self.staleness(t) - p_stale, 0.0, high, rtol=1e-9, xtol=1e-12))
+        time = float(scipy.optimize.brentq(lambda t: self.staleness(t) - p_stale, 0.0, high, rtol=1e-9, xtol=1e-12))
+        return at_common_wait(time, [legs for _, legs in self._replica_sites])
 
     @property
     def answers_alone(self) -> bool:
@@ -328,6 +335,7 @@ class Cassandra(Store):
             One row per level, weakest first: percentiles, the p99 penalty over the weakest level, staleness, and
             tolerance of replica and inter-data-centre link failures.
         """
+        t = _check.duration(t, "t")
         rows: list[dict[str, Any]] = []
         for level in self.levels if levels is None else levels:
             store = self.at(level, level)

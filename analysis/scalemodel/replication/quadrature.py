@@ -8,7 +8,9 @@ import numpy as np
 
 from .._base.array_cache import ArrayHolder, array_cache
 from .._base.arrays import Bools, Floats, Ints
+from .._base.same_time import SAME_TIME
 from ..latency import Latency
+from ..latency.base import same_time_groups, tails_at, union
 
 MIN_TAIL_PROBABILITY = 1e-13
 """Times that are exceeded with a smaller probability are left out of the integrals."""
@@ -46,8 +48,8 @@ class Grid(ArrayHolder):
 
     def event(self, distribution: Latency) -> Event:
         """Return the probabilities of an event that happens after a random time."""
-        p_by, p_after = distribution._tails(self.times)
-        p_before, p_not_before = distribution._tails(self.times, left=True)
+        p_by, p_after = tails_at(distribution, self.times)
+        p_before, p_not_before = tails_at(distribution, self.times, left=True)
         masses = np.where(
             self.atoms, np.maximum(p_not_before - p_after, 0.0), distribution._pdf(self.times) * self.weights
         )
@@ -56,24 +58,29 @@ class Grid(ArrayHolder):
 
 @array_cache(maxsize=256)
 def grid_of(
-    distributions: tuple[Latency, ...], node_count: int, deadlines: tuple[tuple[float, Latency], ...] = ()
+    distributions: tuple[Latency, ...],
+    node_count: int,
+    deadlines: tuple[tuple[float, Latency], ...] = (),
+    steps: tuple[float, ...] = (),
 ) -> Grid:
     """Return Gauss-Legendre nodes between the edges of the tables of the distributions, and their atoms.
 
     Each of `deadlines` is a deadline and a latency. The grid gets an edge at the deadline minus each edge of the
-    latency, which keeps the integrand smooth.
+    latency, which keeps the integrand smooth. So do the edges at `steps`.
     """
-    edges = _edges(distributions, deadlines)
+    edges = _edges(distributions, deadlines, steps)
     unit_nodes, weights = _GAUSS_RULES[node_count]
     half_widths = np.diff(edges) / 2
     x = ((edges[:-1] + half_widths)[:, None] + half_widths[:, None] * unit_nodes).ravel()
     w = (half_widths[:, None] * weights).ravel()
-    jumps = np.unique(np.concatenate([distribution.atoms[0] for distribution in distributions]))
+    jumps, _ = same_time_groups(union(distribution.atoms[0] for distribution in distributions))
     is_atom = np.arange(len(x) + len(jumps)) >= len(x)
     return Grid(np.append(x, jumps), np.append(w, np.ones(len(jumps))), is_atom)
 
 
-def _edges(distributions: tuple[Latency, ...], deadlines: tuple[tuple[float, Latency], ...] = ()) -> Floats:
+def _edges(
+    distributions: tuple[Latency, ...], deadlines: tuple[tuple[float, Latency], ...] = (), steps: tuple[float, ...] = ()
+) -> Floats:
     """Return times between which the distributions are smooth, up to the last that matters."""
     edges = [distribution.on_grid().edges for distribution in distributions]
     edges = [
@@ -86,7 +93,8 @@ def _edges(distributions: tuple[Latency, ...], deadlines: tuple[tuple[float, Lat
         shifted_edges = deadline - _edges((distribution,))[::-1]
         edges.append(shifted_edges[shifted_edges > first_edge])
         knots.append(deadline - distribution._knots)
-    return _merged_edges([edge_set for edge_set in edges if len(edge_set)], np.unique(np.concatenate(knots)))
+    times = _merged_edges([edge_set for edge_set in edges if len(edge_set)], np.unique(np.concatenate(knots)))
+    return np.union1d(times, np.clip(steps, times[0], times[-1])) if steps else times
 
 
 def _merged_edges(edges: Sequence[Floats], knots: Floats) -> Floats:
@@ -124,12 +132,17 @@ class ReadWeights(ArrayHolder):
 
 
 @array_cache(maxsize=256)
-def read_weights(read: Latency, response: Latency, response_grid: Grid, node_count: int) -> ReadWeights:
-    """Return the weights for integrating over the request and response legs of a read."""
-    grid = grid_of((read,), node_count)
+def read_weights(
+    read: Latency, response: Latency, response_grid: Grid, node_count: int, steps: tuple[float, ...] = ()
+) -> ReadWeights:
+    """Return the weights for integrating over the request and response legs of a read.
+
+    The function may jump at the read delays `steps`.
+    """
+    grid = grid_of((read,), node_count, (), steps)
     unit_nodes, weights = _GAUSS_RULES[GAUSS_NODES]
     m = len(response_grid.times)
-    edges = _edges((read,))
+    edges = _edges((read,), (), steps)
     read_cuts = np.broadcast_to(edges[:, None], (len(edges), m))
     response_cuts = response_grid.times - _edges((response,))[:, None]
     upper_limits = np.minimum(edges[-1], np.maximum(response_grid.times, edges[0]))
@@ -160,8 +173,10 @@ def read_weights(read: Latency, response: Latency, response_grid: Grid, node_cou
     before_weights = by_weights
     times, masses = read.atoms
     if len(times):
-        response_times = _snapped_to_atoms(response_grid.times - times[:, None], response).ravel()
-        (response_cdf, response_cdf_before) = (response._tails(response_times, left)[0] for left in (False, True))
+        response_times = (response_grid.times - times[:, None]).ravel()
+        margins = np.tile(SAME_TIME * response_grid.times * response_grid.atoms, len(times))
+        response_cdf = response._tails(response_times + margins)[0]
+        response_cdf_before = response._tails(response_times - margins, left=True)[0]
         density = response._pdf(response_times)
         response_cdf, response_cdf_before, density = (
             array.reshape(len(times), m) * masses[:, None] for array in (response_cdf, response_cdf_before, density)
@@ -175,18 +190,6 @@ def read_weights(read: Latency, response: Latency, response_grid: Grid, node_cou
         before_weights = np.concatenate([by_weights, response_cdf_before])
         by_weights = np.concatenate([by_weights, response_cdf])
     return ReadWeights(read_delays=grid.times, at=at_weights, by=by_weights, before=before_weights)
-
-
-def _snapped_to_atoms(times: Floats, distribution: Latency) -> Floats:
-    """Return the times, snapping those within a rounding error of an atom to it."""
-    if not len(distribution._jumps):
-        return times
-    jumps = distribution._jumps
-    index = np.searchsorted((jumps[1:] + jumps[:-1]) / 2, times)
-    nearest_jumps = jumps[index]
-    return np.where(
-        np.abs(times - nearest_jumps) <= 1e-14 * (np.abs(times) + nearest_jumps.max()), nearest_jumps, times
-    )
 
 
 def _distribute_to_nodes(

@@ -69,7 +69,7 @@ class QuorumSizes(Shown):
         n = _check.whole(self.replicas, "replicas", 1, 15)
         for name in ("read_fraction", "stale"):
             _check.share(getattr(self, name), name)
-        _check.number(self.after, "after", hint=" of seconds")
+        _check.duration_field(self, "after", "after")
         max_lost = (n - 1) // 2
         if _check.whole(self.lost, "lost", 0) > max_lost:
             raise InputError(

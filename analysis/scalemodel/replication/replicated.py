@@ -19,8 +19,8 @@ from ..errors import InputError
 from ..latency import Constant, Latency, Mixture, kth_of
 from ..latency.base import Many, pointwise
 from .quadrature import COARSE_GAUSS_NODES, GAUSS_NODES
-from .simulation import DEFAULT_SAMPLES, Simulated, check_resolution, simulate, simulate_staleness
-from .staleness import Setting, is_integrable
+from .simulation import DEFAULT_SAMPLES, Simulated, at_common_wait, check_resolution, simulate, simulate_staleness
+from .staleness import Setting, is_integrable, warn_about_dependent_legs
 from .store import Store
 
 Method = Literal["exact", "monte_carlo"]
@@ -43,6 +43,10 @@ class Replicated(Shown):
     @cached_property
     def _needs_simulation(self) -> bool:
         return not all(is_integrable(setting.up) for _, setting in self._settings)
+
+    def _warn_about_dependence(self) -> None:
+        for _, setting in self._settings:
+            warn_about_dependent_legs(setting.up)
 
     # ---- latency
 
@@ -114,6 +118,7 @@ class Replicated(Shown):
             return self.simulate(samples, seed).staleness(times)
         if self.strict:
             return pointwise(np.zeros_like, times)
+        self._warn_about_dependence()
         if self._needs_simulation:
             return simulate_staleness(self._settings, samples, seed).staleness(times)
         return pointwise(lambda flat: np.array([self._exact_staleness(float(time)) for time in flat]), times)
@@ -132,7 +137,7 @@ class Replicated(Shown):
         >>> f"{store.disagreement(0.0):.3f} {store.disagreement(0.050):.4f}"
         '0.474 0.0032'
         """
-        t = _check.number(t, "t")
+        t = _check.duration(t, "t")
         return math.fsum(weight * _disagreement(setting, t) for weight, setting in self._settings)
 
     def repaired_read_latency(self, t: float) -> Latency:
@@ -150,7 +155,7 @@ class Replicated(Shown):
         >>> f"{1e3 * once:.2f} {1e3 * twice:.2f}"
         '6.05 21.62'
         """
-        t = _check.number(t, "t")
+        t = _check.duration(t, "t")
         parts = []
         for weight, setting in self._settings:
             p_repair = _disagreement(setting, t)
@@ -164,7 +169,8 @@ class Replicated(Shown):
     def t_visibility(self, p: float, method: Method = "exact", samples: int = DEFAULT_SAMPLES, seed: int = 0) -> float:
         """Return how long after the commit a read must start to see the write with probability `p`, in seconds.
 
-        The other parameters are those of `staleness`.
+        The other parameters are those of `staleness`. For a `p` of 1, the result is an upper bound: the longest time
+        that a write takes to reach a replica.
 
         Examples
         --------
@@ -185,6 +191,7 @@ class Replicated(Shown):
         p_stale = 1 - p
         if self.strict:
             return 0.0
+        self._warn_about_dependence()
         arrivals = {legs.arrival for _, setting in self._settings for legs in setting.up}
         if self._needs_simulation:
             if p < 1:
@@ -195,11 +202,9 @@ class Replicated(Shown):
             return 0.0
         if p_stale == 0:
             return max(arrival.support[1] for arrival in arrivals)
-        return math.exp(
-            self._log_visibility_time(
-                math.log(p_stale), math.log(max(float(arrival.isf(p_stale)) for arrival in arrivals))
-            )
-        )
+        time_guess = max(float(arrival.isf(p_stale)) for arrival in arrivals)
+        time = math.exp(self._log_visibility_time(math.log(p_stale), math.log(time_guess)))
+        return at_common_wait(time, [legs for _, setting in self._settings for legs in setting.up])
 
     def _log_visibility_time(self, log_target: float, log_time_guess: float) -> float:
         """Return the logarithm of the time at which the logarithm of the staleness falls to the goal.
@@ -257,11 +262,13 @@ class Replicated(Shown):
         seed : int
             Zero or greater. The results are identical for any number of threads.
         """
+        self._warn_about_dependence()
         return simulate(self._settings, samples, seed)
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row: percentiles, and how stale reads are. Simulated figures have 95% intervals."""
         if not self.strict and self._needs_simulation:
+            self._warn_about_dependence()
             columns = simulate_staleness(self._settings, DEFAULT_SAMPLES, 0)._staleness_columns()
         else:
             columns = {"stale_at_0": self.staleness(0.0), "t_visibility_99.9_ms": 1e3 * self.t_visibility(0.999)}
@@ -333,6 +340,8 @@ def _kth_response(k: int, latencies: Sequence[Latency]) -> Latency:
 
 def _disagreement(setting: Setting, t: float) -> float:
     """Return the probability that the responses to a read differ, simulated if the legs are not integrable."""
+    if setting.r > 1:
+        warn_about_dependent_legs(setting.up)
     if is_integrable(setting.up):
         return setting.disagreement(t)
     p_any_stale = simulate([(1.0, setting)], DEFAULT_SAMPLES, 0, by_all=True).staleness(t)
@@ -344,16 +353,11 @@ def _write_latency(setting: Setting) -> Latency:
 
 
 def _read_latency(setting: Setting) -> Latency:
-    response_times = [legs.answered for legs in setting.up]
     if setting.read_targets is None:
-        return _kth_response(setting.r, response_times)
-    if isinstance(setting.read_targets, tuple):
-        return _kth_response(
-            setting.r, [legs.answered for i in setting.read_targets if (legs := setting.legs[i]) is not None]
-        )
-    return _mixture(
-        [(weight, _kth_response(setting.r, latencies)) for weight, latencies in _subsets(response_times, setting.r)]
-    )
+        return _kth_response(setting.r, [legs.answered for legs in setting.up])
+    certain, candidates = ([legs.answered for legs in replicas.values()] for replicas in setting.read_choice)
+    choices = _subsets(candidates, setting.r - len(certain))
+    return _mixture([(weight, _kth_response(setting.r, [*certain, *chosen])) for weight, chosen in choices])
 
 
 def _subsets(latencies: Sequence[Latency], r: int) -> list[tuple[float, tuple[Latency, ...]]]:
@@ -363,7 +367,8 @@ def _subsets(latencies: Sequence[Latency], r: int) -> list[tuple[float, tuple[La
         return [(1.0, tuple(latencies[:r]))]
     if (subset_count := scipy.special.comb(len(latencies), r)) > MAX_SUBSETS:
         raise InputError(
-            f"{subset_count:.3g} possible replica sets per read are too many: use send_to='all' or 'closest'"
+            f"{subset_count:.3g} possible replica sets per read are too many: use send_to='all' or 'closest', "
+            "with fewer replicas that are equally close"
         )
     distinct_latencies = list(counts)
     kind_indices = {latency: i for i, latency in enumerate(distinct_latencies)}

@@ -16,6 +16,7 @@ from .._base.lazy import pd, scipy
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency
 from ..latency.data import LatencyLike, are_percentiles, convert_latencies, is_measured, latency_of
+from ..latency.families import warn_about_mapped_weights
 from .replicated import Replicated
 from .staleness import Legs, Setting
 from .store import Side, Store, Wait
@@ -43,9 +44,9 @@ class Replication(Replicated, Store):
         The same two legs for a read. `read` defaults to `ack`, and `response` to `read`.
     send_to : {"all", "r", "closest"}
         The replicas that a read is sent to: all, of which the fastest r count; r chosen at random; or the r with the
-        shortest median round trip. A write is always sent to all.
+        shortest median round trip. Ties are broken at random. A write is always sent to all.
     coordinator : int, optional
-        The replica that coordinates reads and writes. Its own legs take no time.
+        The replica that coordinates reads and writes. Its own legs take no time, and its response is the first.
     down : sequence of int
         The replicas that are down.
     handoff : Latency, optional
@@ -134,23 +135,16 @@ class Replication(Replicated, Store):
 
     @cached_property
     def _settings(self) -> tuple[tuple[float, Setting]]:
-        legs = self.legs
-        read_targets: tuple[int, ...] | int | None = None
-        if self.send_to == "r":
-            read_targets = self.r
-        elif self.send_to == "closest":
-            median_times = [
-                (float(replica.answered.quantile(0.5)), i) for i, replica in enumerate(legs) if replica is not None
-            ]
-            read_targets = tuple(i for _, i in sorted(median_times)[: self.r])
-        return ((1.0, Setting(legs, w=self.w, r=self.r, read_targets=read_targets)),)
+        read_targets: Any = {"all": None, "r": self.r, "closest": "closest"}[self.send_to]
+        return ((1.0, Setting(self.legs, w=self.w, r=self.r, read_targets=read_targets, preferred=self.coordinator)),)
 
     # ---- versions
 
     def k_staleness(self, k: int) -> float:
         """Return the probability that a read misses the last `k` versions, if writes reach only their w replicas.
 
-        The w replicas of a write and the r replicas of a read are chosen independently at random.
+        The w replicas of a write and the r replicas of a read are chosen independently at random, from those that
+        are up. With `handoff`, all replicas count as up.
 
         Examples
         --------
@@ -163,7 +157,9 @@ class Replication(Replicated, Store):
         Bailis et al., VLDB 2012, section 3.1, equation 2.
         """
         k = _check.whole(k, "k, the number of versions,", 1, 2**31)
-        return float((scipy.special.comb(self.n - self.w, self.r) / scipy.special.comb(self.n, self.r)) ** k)
+        ((_, setting),) = self._settings
+        n = len(setting.up)
+        return float((scipy.special.comb(n - self.w, self.r) / scipy.special.comb(n, self.r)) ** k)
 
     def kt_staleness(self, k: int, t: float) -> float:
         """Return an upper bound of the probability that a read `t` seconds after a commit misses the last `k` versions.
@@ -193,6 +189,8 @@ class Replication(Replicated, Store):
         Bailis et al., VLDB 2012, section 3.2, equation 3.
         """
         writes_per_read = _check.number(writes, "writes per second") / _check.positive(reads, "reads per second")
+        if self.strict:
+            return 0.0
         return float(self.k_staleness(1) ** (writes_per_read if strict else 1 + writes_per_read))
 
     def read_your_writes(self, t: float = 0.0) -> float:
@@ -253,6 +251,7 @@ class ReplicationMixture(Replicated):
     weights: tuple[float, ...]
 
     def __init__(self, parts: Iterable[Replicated], weights: Sequence[float] | None = None) -> None:
+        warn_about_mapped_weights(parts, weights)
         part_tuple = tuple(parts)
         if not part_tuple:
             raise InputError("there are no parts: give at least one Replication")
@@ -363,7 +362,8 @@ class DynamoDB(Replicated, Store):
         follower = legs_of(self.write, self.ack, self.read, self.response)
         no_delay = Constant(0.0)
         leader = Legs(no_delay, no_delay, follower.read, follower.response)
-        return ((1.0, Setting((leader, follower, follower), w=2, r=1, read_targets=(0,) if self.consistent else 1)),)
+        replicas = (leader, follower, follower)
+        return ((1.0, Setting(replicas, w=2, r=1, read_targets="closest" if self.consistent else 1, preferred=0)),)
 
     @property
     def strict(self) -> bool:

@@ -2,26 +2,27 @@
 
 import math
 import os
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from functools import reduce
-from typing import Any, overload
+from typing import Any, NamedTuple, overload
 
 import numpy as np
 
 from .. import streams
 from .._base import check as _check
-from .._base.arrays import Floats, Ints
+from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count
 from ..errors import InputError
 from ..latency import Latency
 from ..latency._kernels.draws import BINS
 from ..latency.base import Many, pointwise
+from ..latency.data import Discrete, merged_discrete
 from ..latency.draws import EDGES, quantile_tables
 from ._kernels import simulation as kernels
-from .staleness import Setting
+from .staleness import Legs, Setting
 
 DEFAULT_SAMPLES = 1_000_000
 
@@ -30,6 +31,27 @@ MIN_STALE_SAMPLES = 10
 
 MAX_REPLICAS_FOR_ALL_PAIRS = 16
 """Up to this many replicas, every r and w is kept."""
+
+MIN_WAIT_PROBABILITY = 1e-4
+MAX_COMMON_WAITS = 512
+"""Rarer or further point masses of the wait for a fresh read are only counted in their bins."""
+
+
+class _CountedWaits(NamedTuple):
+    """How often a read had to wait exactly each of some times to be fresh. The bins also hold these reads."""
+
+    times: Floats
+    counts: Ints
+    """``int64[pairs, times]``."""
+
+    def in_bins(self, pair: int) -> Ints:
+        """Return the counts of one pair of r and w as a histogram."""
+        return np.bincount(np.searchsorted(EDGES, self.times, "right") - 1, self.counts[pair], BINS).astype(np.int64)
+
+    def above(self, t: Floats, pair: int) -> Ints:
+        """Return how many of these reads are still stale at t."""
+        counts_from = np.append(np.cumsum(self.counts[pair, ::-1])[::-1], 0)
+        return counts_from[np.searchsorted(self.times, t + kernels.RESOLUTION)]
 
 
 @dataclass(frozen=True, eq=False)
@@ -56,6 +78,7 @@ class Simulated(Shown):
     """A histogram of the write latency for each w."""
     stale: Ints = field(repr=False)
     """For each pair, a histogram of the time after the commit until a read sees the write."""
+    _waits: _CountedWaits | None = field(default=None, repr=False)
 
     @property
     def title(self) -> str:
@@ -68,13 +91,13 @@ class Simulated(Shown):
     def staleness(self, t: Many, r: int | None = None, w: int | None = None) -> Floats: ...
     def staleness(self, t: Any, r: int | None = None, w: int | None = None) -> Any:
         """Share of reads, `t` seconds after the commit, that missed it."""
-        return pointwise(lambda flat: self._stale_count(flat, r, w) / self.samples, np.asarray(t, np.float64))
+        return pointwise(lambda flat: self._stale_count(flat, r, w) / self.samples, _check.seconds(t, "t"))
 
     def staleness_interval(
         self, t: Any, r: int | None = None, w: int | None = None, level: float = 0.95
     ) -> tuple[Any, Any]:
         """The Clopper-Pearson interval for the probability of a stale read, at the given confidence."""
-        count = self._stale_count(np.asarray(t, np.float64), r, w)
+        count = self._stale_count(_check.seconds(t, "t"), r, w)
         tail_probability = (1 - _check.share(level, "level")) / 2
         with np.errstate(invalid="ignore"):
             low = np.where(count > 0, scipy.special.betaincinv(count, self.samples - count + 1, tail_probability), 0.0)
@@ -85,7 +108,7 @@ class Simulated(Shown):
     def t_visibility(self, p: float, r: int | None = None, w: int | None = None) -> float:
         """Seconds after the commit at which a share `p` of reads sees the write."""
         stale_samples = (1 - _check.share(p, "p")) * self.samples
-        return _time_exceeded_by(self.stale[self._pair_index(r, w)], stale_samples)
+        return self._wait_exceeded_by(stale_samples, r, w)
 
     def t_visibility_interval(
         self, p: float, r: int | None = None, w: int | None = None, level: float = 0.95
@@ -95,10 +118,8 @@ class Simulated(Shown):
         sigmas = float(scipy.special.ndtri((1 + _check.share(level, "level")) / 2))
         spread = sigmas * np.sqrt(self.samples * p * (1 - p))
         stale_samples = (1 - p) * self.samples
-        bin_counts = self.stale[self._pair_index(r, w)]
-        return _time_exceeded_by(bin_counts, stale_samples + spread), _time_exceeded_by(
-            bin_counts, max(stale_samples - spread, 0.0)
-        )
+        earliest = self._wait_exceeded_by(stale_samples + spread, r, w)
+        return earliest, self._wait_exceeded_by(max(stale_samples - spread, 0.0), r, w)
 
     def read_quantile(self, p: float, r: int | None = None) -> float:
         """Seconds within which a share `p` of the reads had r responses."""
@@ -147,14 +168,24 @@ class Simulated(Shown):
         return ax
 
     def _stale_count(self, t: Floats, r: int | None, w: int | None) -> Floats:
-        """Return the number of samples that are stale at t, interpolated linearly within a bin."""
-        bin_counts = self.stale[self._pair_index(r, w)]
-        counts_above = np.append(np.cumsum(bin_counts[::-1])[::-1][1:], 0)
-        bin_index = np.clip(np.searchsorted(EDGES, t, side="right") - 1, 0, BINS - 2)
-        bin_fraction = np.clip(
-            (t - EDGES[bin_index]) / (np.append(EDGES[1:], 2 * EDGES[-1])[bin_index] - EDGES[bin_index]), 0, 1
-        )
-        return counts_above[bin_index] + bin_counts[bin_index] * (1 - bin_fraction)
+        """Return the number of samples that are stale at t."""
+        pair = self._pair_index(r, w)
+        if self._waits is None:
+            return _count_above(self.stale[pair], t)
+        return _count_above(self.stale[pair] - self._waits.in_bins(pair), t) + self._waits.above(t, pair)
+
+    def _wait_exceeded_by(self, max_samples: float, r: int | None, w: int | None) -> float:
+        """Return the first time at which at most a given number of samples are stale."""
+        pair = self._pair_index(r, w)
+        if self._waits is None:
+            return _time_exceeded_by(self.stale[pair], max_samples)
+        times, counts = self._waits
+        passed = np.count_nonzero(self._stale_count(times, r, w) > max_samples)
+        next_time = float(np.append(times, math.inf)[passed])
+        max_other_samples = max_samples - counts[pair, passed:].sum()
+        if max_other_samples < 0:
+            return next_time
+        return min(_time_exceeded_by(self.stale[pair] - self._waits.in_bins(pair), max_other_samples), next_time)
 
     def _pair_index(self, r: int | None, w: int | None) -> int:
         pair = (self.r if r is None else r, self.w if w is None else w)
@@ -175,6 +206,44 @@ def check_resolution(p: float, samples: int) -> None:
         )
 
 
+def common_waits(replicas: Collection[Legs]) -> Floats:
+    """Return the times after a commit at which the staleness can fall in a step, such as whole milliseconds.
+
+    Such a time is the arrival of a write, less the way of a read, less the two ways of the write that commits.
+    """
+    times = np.zeros(1)
+    masses = np.ones(1)
+    for message, sign in (("arrival", 1), ("read", -1), ("write", -1), ("ack", -1)):
+        atoms = [_listed_atoms(leg) for leg in dict.fromkeys(getattr(legs, message) for legs in replicas)]
+        leg_times, leg_masses = _most_likely(*map(np.concatenate, zip(*atoms, strict=True)))
+        sums = np.round(times[:, None] + sign * leg_times, 13).ravel()
+        waits = merged_discrete(sums, np.outer(masses, leg_masses).ravel() * (sums > 2 * kernels.RESOLUTION))
+        times, masses = _most_likely(waits.times, waits.weights)
+        if not len(times):
+            break
+    return times
+
+
+def _listed_atoms(leg: Latency) -> tuple[Floats, Floats]:
+    """Return the point masses of a leg, unless they are too many to measure."""
+    if leg._has_unlisted_knots and not isinstance(leg, Discrete):
+        return np.empty(0), np.empty(0)
+    times, masses = leg.atoms
+    is_likely = masses >= MIN_WAIT_PROBABILITY
+    return times[is_likely], masses[is_likely]
+
+
+def _most_likely(times: Floats, masses: Floats) -> tuple[Floats, Floats]:
+    likely = np.flatnonzero(masses >= MIN_WAIT_PROBABILITY)
+    kept = np.sort(likely[np.argsort(-masses[likely], kind="stable")[:MAX_COMMON_WAITS]])
+    return times[kept], masses[kept]
+
+
+def at_common_wait(time: float, replicas: Collection[Legs]) -> float:
+    """Return the step of the staleness that a search has closed in on, from either side, or else the time itself."""
+    return next((wait for wait in common_waits(replicas).tolist() if math.isclose(wait, time, rel_tol=1e-6)), time)
+
+
 def simulate_staleness(settings: Sequence[tuple[float, Setting]], samples: int, seed: int) -> Simulated:
     """Simulate settings that may differ in their quorums. Only the staleness of the result covers all of them."""
     samples = _check.whole(samples, "samples", 1, 2**31)
@@ -185,7 +254,22 @@ def simulate_staleness(settings: Sequence[tuple[float, Setting]], samples: int, 
     ]
     stale_counts = np.sum([part.stale[[part._pair_index(None, None)]] for part in parts], axis=0)
     first = parts[0]
-    return replace(first, samples=sum(part.samples for part in parts), pairs=((first.r, first.w),), stale=stale_counts)
+    return replace(
+        first,
+        samples=sum(part.samples for part in parts),
+        pairs=((first.r, first.w),),
+        stale=stale_counts,
+        _waits=_merged_waits(parts),
+    )
+
+
+def _merged_waits(parts: Sequence[Simulated]) -> _CountedWaits | None:
+    """Return the counted waits of several simulations together, each for its own r and w."""
+    rows = [(part._waits.times, part._waits.counts[part._pair_index(None, None)]) for part in parts if part._waits]
+    if not rows:
+        return None
+    waits = merged_discrete(*map(np.concatenate, zip(*rows, strict=True)))
+    return _CountedWaits(waits.times, waits.weights[None].astype(np.int64))
 
 
 def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int, by_all: bool = False) -> Simulated:
@@ -194,7 +278,7 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int,
     target_types = {type(setting.read_targets) for _, setting in settings}
     if len(target_types) > 1:
         raise InputError("the parts of the mixture differ in send_to: simulate them separately")
-    read_mode = {type(None): kernels.BY_TIME, int: kernels.SHUFFLED, tuple: kernels.AS_GIVEN}[target_types.pop()]
+    read_mode = {type(None): kernels.BY_TIME, int: kernels.SHUFFLED}.get(target_types.pop(), kernels.AS_GIVEN)
     live_replicas = [setting.up for _, setting in settings]
     n = min(map(len, live_replicas))
     r = settings[0][1].r
@@ -204,12 +288,8 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int,
     table_indices: dict[Latency, int] = {}
     max_replicas = max(map(len, live_replicas))
     leg_table_indices = np.full((len(live_replicas), max_replicas, 5), -1)
-    read_orders = np.zeros((len(live_replicas), max_replicas), np.int64)
+    read_orders = _read_orders([setting for _, setting in settings], max_replicas, read_mode)
     for k, live_legs in enumerate(live_replicas):
-        median_times = [
-            float(replica.answered.quantile(0.5)) if read_mode == kernels.AS_GIVEN else 0.0 for replica in live_legs
-        ]
-        read_orders[k, : len(live_legs)] = sorted(range(len(live_legs)), key=lambda i: (median_times[i], i))
         for i, replica in enumerate(live_legs):
             for j, latency in enumerate((replica.write, replica.ack, replica.read, replica.response, replica.handoff)):
                 if latency is not None:
@@ -229,11 +309,14 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int,
     quantile_cells = quantile_tables(tuple(table_indices))
     replica_counts = np.array([len(live_legs) for live_legs in live_replicas])
     cumulative_weights = np.cumsum([weight for weight, _ in settings])
+    waits = common_waits([replica for live_legs in live_replicas for replica in live_legs])
+    first_waits = np.searchsorted(waits, np.append(EDGES, EDGES[-1]) - kernels.RESOLUTION)
 
     def simulate_chunk(chunk: tuple[int, slice]) -> tuple[Ints, ...]:
         chunk_index, sample_slice = chunk
         random_state = streams.stream(seed, chunk_index).integers(0, 2**64, dtype=np.uint64)
         histograms = tuple(np.zeros((rows, BINS), np.int64) for rows in (max_replicas, max_replicas, len(read_sizes)))
+        histograms += (np.zeros((len(read_sizes), len(waits)), np.int64),)
         kernels.simulate(
             random_state,
             sample_slice.stop - sample_slice.start,
@@ -241,23 +324,29 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int,
             leg_table_indices,
             replica_counts,
             cumulative_weights,
-            read_orders,
+            *read_orders,
             read_mode,
             by_all,
             read_sizes,
             write_sizes,
+            np.append(waits, math.inf),
+            first_waits,
             *histograms,
         )
         return histograms
 
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         chunk_histograms = pool.map(simulate_chunk, streams.chunks(samples))
-        read_counts, write_counts, stale_counts = reduce(
+        read_counts, write_counts, stale_counts, wait_counts = reduce(
             lambda total, part: tuple(map(np.add, total, part)), chunk_histograms
         )
     stale_counts_by_pair = np.zeros((len(pairs), BINS), np.int64)
     stale_counts_by_pair[stale_pairs] = stale_counts
     stale_counts_by_pair[:, 0] = 0  # these reads are fresh immediately
+    counted_waits = _CountedWaits(waits, np.zeros((len(pairs), len(waits)), np.int64))
+    counted_waits.counts[stale_pairs] = wait_counts
+    for pair in stale_pairs:
+        stale_counts_by_pair[pair] += counted_waits.in_bins(pair)
     return Simulated(
         samples=samples,
         n=n,
@@ -267,7 +356,36 @@ def simulate(settings: Sequence[tuple[float, Setting]], samples: int, seed: int,
         reads=read_counts[:n],
         writes=write_counts[:n],
         stale=stale_counts_by_pair,
+        _waits=counted_waits if len(waits) else None,
     )
+
+
+def _read_orders(settings: Sequence[Setting], max_replicas: int, read_mode: int) -> tuple[Ints, Ints, Bools]:
+    """Return the kernel's `orders`, `group_starts` and `can_tie`, which number only the replicas that are up."""
+    orders, group_starts = np.zeros((2, len(settings), max_replicas), np.int64)
+    can_tie = np.zeros(orders.shape, np.bool_)
+    for k, setting in enumerate(settings):
+        positions = np.cumsum([legs is not None for legs in setting.legs]) - 1
+        start = 0
+        for group in setting.read_groups:
+            is_shuffled = read_mode == kernels.SHUFFLED or len(set(group.values())) > 1
+            for place, (i, legs) in enumerate(group.items(), start):
+                orders[k, place] = positions[i]
+                group_starts[k, place] = start if is_shuffled else place
+                has_atoms = all(len(_listed_atoms(leg)[0]) for leg in (legs.read, legs.response))
+                can_tie[k, positions[i]] = has_atoms and i != setting.preferred
+            start += len(group)
+    return orders, group_starts, can_tie
+
+
+def _count_above(bin_counts: Ints, t: Floats) -> Floats:
+    """Return the number of samples that exceed t, interpolated linearly within a bin."""
+    counts_above = np.append(np.cumsum(bin_counts[::-1])[::-1][1:], 0)
+    bin_index = np.clip(np.searchsorted(EDGES, t, side="right") - 1, 0, BINS - 2)
+    bin_fraction = np.clip(
+        (t - EDGES[bin_index]) / (np.append(EDGES[1:], 2 * EDGES[-1])[bin_index] - EDGES[bin_index]), 0, 1
+    )
+    return counts_above[bin_index] + bin_counts[bin_index] * (1 - bin_fraction)
 
 
 def _time_exceeded_by(bin_counts: Ints, max_samples: float) -> float:

@@ -19,15 +19,17 @@ quorums", VLDB 2012: the WARS model, which the paper evaluates by sampling.
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import numpy as np
 
 from .._base.arrays import Floats
 from .._base.lazy import scipy
 from ..latency import Constant, Latency
+from ..latency.base import same_time_groups, tails_at
+from ..latency.dependence import warn_if_dependent
 from .quadrature import GAUSS_NODES, Grid, grid_of, read_weights
-from .unequal_replicas import Events, agreeing
+from .unequal_replicas import AT, Events, agreeing, with_random_ties
 
 MAX_ATOMS = 64
 """Maximum number of point masses of a round trip in the exact integrals."""
@@ -83,17 +85,25 @@ def is_integrable(replicas: Collection[Legs]) -> bool:
     return all(len(trip._jumps) <= MAX_ATOMS for legs in replicas for trip in (legs.acknowledged, legs.answered))
 
 
+def warn_about_dependent_legs(replicas: Collection[Legs]) -> None:
+    """Warn if the latencies of some messages depend on each other."""
+    messages = (leg for legs in replicas for leg in (legs.write, legs.ack, legs.read, legs.response, legs.handoff))
+    warn_if_dependent(filter(None, messages), "only read_latency and write_latency allow for it")
+
+
 @dataclass(frozen=True)
 class Setting:
     """The replicas that take part in a write and in the read after it; None stands for a replica that is down.
 
-    A read is sent to `read_targets`: None for all replicas, a list of replicas, or a number chosen at random.
+    A read is sent to `read_targets`: None for all replicas, the closest r, or a number chosen at random. Replicas that
+    are equally close, or that respond at the same time, are in random order, but `preferred` is the first of them.
     """
 
     legs: tuple[Legs | None, ...]
     w: int
     r: int
-    read_targets: tuple[int, ...] | int | None = None
+    read_targets: Literal["closest"] | int | None = None
+    preferred: int | None = None
 
     @property
     def up(self) -> tuple[Legs, ...]:
@@ -104,6 +114,30 @@ class Setting:
     def strict(self) -> bool:
         """Whether every read quorum overlaps every write quorum."""
         return self.r + self.w > len(self.up) and not any(legs.handoff for legs in self.up)
+
+    @cached_property
+    def read_groups(self) -> list[dict[int, Legs]]:
+        """The replicas that are up, in the order in which a read chooses them. Within a group, it chooses at random."""
+        replicas = {i: legs for i, legs in enumerate(self.legs) if legs is not None}
+        if self.read_targets is None or isinstance(self.read_targets, int):
+            return [replicas]
+        median_by_trip = {trip: trip.quantile(0.5) for trip in self._response_times}
+        _, medians = same_time_groups(np.sort(list(median_by_trip.values())))
+        groups: dict[tuple[int, bool], dict[int, Legs]] = {}
+        for i, legs in replicas.items():
+            rank = int(np.searchsorted(medians, median_by_trip[legs.answered]))
+            groups.setdefault((rank, i != self.preferred), {})[i] = legs
+        return [groups[key] for key in sorted(groups)]
+
+    @property
+    def read_choice(self) -> tuple[dict[int, Legs], dict[int, Legs]]:
+        """The replicas that every read of r replicas is sent to, and those from which it chooses the others."""
+        certain: dict[int, Legs] = {}
+        for group in self.read_groups:
+            if len(certain) + len(group) >= self.r:
+                break
+            certain |= group
+        return certain, group
 
     def staleness(self, t: float, node_count: int = GAUSS_NODES) -> float:
         """Return the probability that a read that starts `t` seconds after the commit misses the write."""
@@ -164,7 +198,11 @@ class Setting:
     def _events(self, t: float, node_count: int) -> Events:
         """Return each replica's event probabilities for a write, and for a read `t` seconds after its commit."""
         commit_grid = commit_times(self.up, t, node_count)
-        response_grid = grid_of(self._response_times, node_count) if self.read_targets is None else None
+        steps = {legs: read_steps(legs, commit_grid.times[commit_grid.atoms] + t) for legs in set(self.up)}
+        response_steps = {step + jump for legs in steps for step in steps[legs] for jump in legs.response._jumps}
+        response_grid = None
+        if self.read_targets is None:
+            response_grid = grid_of(self._response_times, node_count, (), tuple(sorted(response_steps)))
         n = len(self.legs)
         commit_count = len(commit_grid.times)
         response_count = 1 if response_grid is None else len(response_grid.times)
@@ -175,26 +213,34 @@ class Setting:
         @cache
         def stale_probabilities(legs: Legs) -> tuple[Floats, ...]:
             if response_grid is not None:
-                return stale_answer_by(legs, commit_grid.times + t, response_grid, node_count)
-            return (stale_answer(legs, commit_grid.times + t, node_count)[:, None],) * 3
+                return stale_answer_by(legs, commit_grid.times + t, response_grid, node_count, steps[legs])
+            return (stale_answer(legs, commit_grid.times + t, node_count, steps[legs])[:, None],) * 3
 
+        certain, candidates = self.read_choice
         for i, legs in enumerate(self.legs):
             acks[i] = NOT_READ if legs is None else commit_grid.event(legs.acknowledged)
-            if legs is None or (isinstance(self.read_targets, tuple) and i not in self.read_targets):
+            if legs is None or not (i in certain or i in candidates):
                 answers[i] = NOT_READ
                 continue
             stale_answers[i] = stale_probabilities(legs)
             if response_grid is not None:
                 answers[i] = response_grid.event(legs.answered)
             else:
-                answers[i] = MAYBE_READ if isinstance(self.read_targets, int) else ALWAYS_READ
+                answers[i] = MAYBE_READ if i in candidates else ALWAYS_READ
         handed_over = np.array([legs is not None and legs.handoff is not None for legs in self.legs])
-        return Events(acks=acks, answers=answers, stale=stale_answers, handed_over=handed_over)
+        events = Events(acks=acks, answers=answers, stale=stale_answers, handed_over=handed_over)
+        if response_grid is None or len(set(self.up)) == 1:  # the order of equal replicas does not matter
+            return events
+        can_tie = response_grid.atoms & (np.count_nonzero(answers[:, AT], axis=0) > 1)
+        return with_random_ties(events, can_tie, self.preferred) if can_tie.any() else events
 
     def _agreement_probability(self, events: Events, fresh: bool) -> float:
         """Return the probability that the first r responses are all fresh or all stale."""
         total = agreeing(events, self.w, self.r, fresh=fresh, timed=self.read_targets is None)
-        return float(total / scipy.special.comb(len(self.up), self.r) if isinstance(self.read_targets, int) else total)
+        if self.read_targets is None:
+            return total
+        certain, candidates = self.read_choice
+        return float(total / scipy.special.comb(len(candidates), self.r - len(certain)))
 
 
 class StaleAnswer(NamedTuple):
@@ -218,12 +264,25 @@ def commit_times(replicas: Sequence[Legs], t: float, node_count: int) -> Grid:
     return grid_of(tuple(dict.fromkeys(legs.acknowledged for legs in replicas)), node_count, tuple(deadlines))
 
 
+def read_steps(legs: Legs, starts: Floats) -> tuple[float, ...]:
+    """Return the delays with which reads that begin at `starts` meet a point mass of the write's arrival.
+
+    The integrand jumps there. That matters only if the delay of a read has a density.
+    """
+    delays = (legs.arrival._jumps[:, None] - starts).ravel()
+    delays = np.sort(delays[delays > 0])
+    return tuple(same_time_groups(delays[legs.read._pdf(delays) > 0])[0].tolist()) if len(delays) else ()
+
+
 def not_arrived_probability(legs: Legs, starts: Floats, read_delays: Floats) -> Floats:
     """Return the probability that the write has not arrived when a read does: ``P(W > start + read_delays)``."""
-    return legs.arrival._tails((starts[:, None] + read_delays).ravel())[1].reshape(len(starts), len(read_delays))
+    read_arrivals = starts[:, None] + read_delays
+    return tails_at(legs.arrival, read_arrivals.ravel())[1].reshape(read_arrivals.shape)
 
 
-def stale_answer_by(legs: Legs, starts: Floats, v: Grid, node_count: int = GAUSS_NODES) -> StaleAnswer:
+def stale_answer_by(
+    legs: Legs, starts: Floats, v: Grid, node_count: int = GAUSS_NODES, steps: tuple[float, ...] = ()
+) -> StaleAnswer:
     """Return H, the probability that a replica has responded with the old version by each grid time.
 
     Parameters
@@ -234,8 +293,10 @@ def stale_answer_by(legs: Legs, starts: Floats, v: Grid, node_count: int = GAUSS
         When the read starts, in seconds after the start of the write.
     v : Grid
         Times after the start of the read.
+    steps : tuple of float
+        The `read_steps` of those starts that are point masses.
     """
-    read_leg_weights = read_weights(legs.read, legs.response, v, node_count)
+    read_leg_weights = read_weights(legs.read, legs.response, v, node_count, steps)
     p_not_arrived = not_arrived_probability(legs, starts, read_leg_weights.read_delays)
     weights_at = p_not_arrived @ read_leg_weights.at
     p_by = p_not_arrived @ read_leg_weights.by
@@ -246,7 +307,7 @@ def stale_answer_by(legs: Legs, starts: Floats, v: Grid, node_count: int = GAUSS
     )
 
 
-def stale_answer(legs: Legs, starts: Floats, node_count: int = GAUSS_NODES) -> Floats:
+def stale_answer(legs: Legs, starts: Floats, node_count: int = GAUSS_NODES, steps: tuple[float, ...] = ()) -> Floats:
     """Return the probability that a replica responds with the old version at any time, for each start."""
-    grid = grid_of((legs.read,), node_count)
+    grid = grid_of((legs.read,), node_count, (), steps)
     return not_arrived_probability(legs, starts, grid.times) @ grid.event(legs.read).at

@@ -15,7 +15,7 @@ from .quadrature import TABLE_GAUSS_NODES, grid_of
 from .replicated import QUANTILES
 from .replication import MAX_REPLICAS, legs_of
 from .simulation import DEFAULT_SAMPLES, MAX_REPLICAS_FOR_ALL_PAIRS, check_resolution, simulate
-from .staleness import Legs, Setting, commit_times, is_integrable, stale_answer_by
+from .staleness import Legs, Setting, commit_times, is_integrable, stale_answer_by, warn_about_dependent_legs
 
 MAX_ROWS = 1_000_000
 """Maximum number of rows in a table."""
@@ -91,6 +91,7 @@ def replication_table(
     if p == 1:
         raise InputError("p must be a probability below 1 (got 1)")
     legs = legs_of(write, ack, read, response)
+    warn_about_dependent_legs([legs] * max(replica_counts))
     is_smooth = is_integrable([legs]) and not (len(legs.acknowledged._jumps) or len(legs.answered._jumps))
     ns, rs, ws = (np.array(column, np.int64) for column in zip(*triples, strict=True))
     columns: dict[str, Any] = {"n": ns, "r": rs, "w": ws, "strict": rs + ws > ns}

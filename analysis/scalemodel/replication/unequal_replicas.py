@@ -29,6 +29,34 @@ class Events(NamedTuple):
     """Whether another node acknowledges in its place."""
 
 
+def with_random_ties(events: Events, is_atom: Bools, preferred: int | None) -> Events:
+    """Return the events with simultaneous responses in random order, except that the `preferred` replica is first.
+
+    Each point mass is spread evenly over an instant. Within it, the probabilities of n replicas multiply to a
+    polynomial of degree n - 1, which Gauss-Legendre nodes integrate exactly.
+    """
+    replica_count = len(events.answers)
+    nodes, weights = np.polynomial.legendre.leggauss((replica_count + 1) // 2)
+    shares = np.zeros((replica_count, 3, 1 + len(nodes)))  # of a point mass: at, by and before each part of the instant
+    shares[:, AT, 1:] = weights / 2
+    shares[:, [BY, BEFORE], 1:] = (1 + nodes) / 2
+    if preferred is not None:
+        shares[preferred, :, 0] = 1, 1, 0
+        shares[preferred, :, 1:] = [[0], [1], [1]]
+
+    def spread(rows: Floats) -> Floats:
+        """Spread ``[replicas, rows, commit times, read times]``."""
+        atoms = rows[..., is_atom, None]
+        parts = atoms[:, [AT]] * shares[:, :, None, None]
+        parts[:, BY:] += atoms[:, [BEFORE]]
+        if rows.shape[1] > AFTER:
+            later_parts = atoms[:, [AFTER]] + atoms[:, [AT]] * (1 - shares[:, BY:, None, None])
+            parts = np.concatenate([parts, later_parts], axis=1)
+        return np.concatenate([rows[..., ~is_atom], parts.reshape(*rows.shape[:3], -1)], axis=3)
+
+    return events._replace(answers=spread(events.answers[:, :, None])[:, :, 0], stale=spread(events.stale))
+
+
 class Tally(NamedTuple):
     """The replicas so far that belong to a quorum, and whether the one that completes it is among them."""
 
