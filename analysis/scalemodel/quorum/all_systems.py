@@ -11,7 +11,6 @@ from typing import Any, TypeAlias
 import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints, Words
-from .._base.check import number
 from ..errors import InputError
 from ..topology import Topology
 from ._kernels import tables as kernels
@@ -45,7 +44,7 @@ class AllSystems:
                 "over groups of nodes"
             )
         self.nodes = nodes
-        self.deadline = clock.perf_counter() + (math.inf if time_limit is None else number(time_limit, "time_limit"))
+        self.deadline = clock.perf_counter() + (math.inf if time_limit is None else time_limit)
         indices_by_definition: dict[Any, list[int]] = {}
         for i, node in enumerate(nodes):
             definition = (node.read_capacity, node.write_capacity, node.latency, node.place, node.cost)

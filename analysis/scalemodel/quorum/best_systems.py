@@ -13,12 +13,12 @@ from typing import Literal, TypeAlias, get_args
 import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints
-from .._base.check import nearest, share, whole
+from .._base.check import duration, nearest, share, warn, whole
 from .._base.progress import Stage
 from ..display import format_time
 from ..errors import InputError
 from ..failures import chance
-from ..topology import TopologyLike, placed_nodes
+from ..topology import Topology, TopologyLike, placed_nodes
 from .all_systems import AllSystems, Chunk, QuorumTables, chance_of_sets
 from .builders import Nodes, nodes_of
 from .optimise import GOALS, Goal, Task
@@ -88,7 +88,8 @@ def search(
     ----------
     Whittaker et al., "Read-Write Quorum Systems Made Practical", PaPoC 2021, section 4.3.
     """
-    topology = None if topology is None else placed_nodes(topology)
+    topology = _checked_topology(topology, p)
+    time_limit = None if time_limit is None else duration(time_limit, "time_limit")
     node_list = nodes_of(nodes)
     systems = AllSystems(node_list, time_limit)  # refuses too many nodes before anything lists their sets
     limits = {"load": load_limit, "network": network_limit, "latency": latency_limit, "cost": cost_limit}
@@ -170,7 +171,8 @@ def pareto(
     >>> front.to_frame().round(4).values.tolist()
     [['n0 + n1 + n2', 0.3333, 0], ['choose(2, n0, n1, n2)', 0.6667, 1]]
     """
-    topology = None if topology is None else placed_nodes(topology)
+    topology = _checked_topology(topology, p)
+    time_limit = None if time_limit is None else duration(time_limit, "time_limit")
     objective_names: list[str] = list(objectives)
     for name in objective_names:
         if name not in OBJECTIVES:
@@ -199,6 +201,14 @@ def pareto(
             else f"no system was found in {format_time(time_limit or 0.0)}; increase time_limit"
         )
     return ParetoFront(points=front.points(), objectives=tuple(objective_names), complete=complete, examined=examined)
+
+
+def _checked_topology(topology: TopologyLike | None, p: Down | None) -> Topology | None:
+    if topology is None:
+        return None
+    if p is None:
+        warn('topology is not used without p: pass how often each level is down, such as p={"zone": 1e-4}')
+    return placed_nodes(topology)
 
 
 def _explore(systems: AllSystems, collector: "_Ranking | _Front", f: int, progress: bool) -> tuple[int, bool]:

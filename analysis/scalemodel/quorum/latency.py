@@ -10,6 +10,7 @@ import numpy as np
 from .._base.arrays import Bools, Floats
 from ..errors import InputError
 from ..latency import Constant, Latency, slowest
+from ..latency.dependence import warn_if_dependent
 from .expression import Expression, Node
 from .flows import Picks
 from .read_fraction import Mix
@@ -31,6 +32,12 @@ def latency_of(node: Node) -> Latency:
     """Return a node's latency as a distribution."""
     constant_seconds = node.constant_latency
     return node.latency if constant_seconds is None else Constant(constant_seconds)
+
+
+def warn_about_dependent_nodes(nodes: Sequence[Node]) -> None:
+    """Warn if the latencies of some nodes depend on each other."""
+    distributions = (node.latency for node in nodes if isinstance(node.latency, Latency))
+    warn_if_dependent(distributions, "a quorum system assumes independent nodes, unlike latency.kth_of")
 
 
 def log_in_time(nodes: Sequence[Node], times: Floats, left: bool = False) -> Floats:
@@ -196,6 +203,10 @@ class QuorumLatency(Latency):
     def _jumps(self) -> Floats:
         jumps = np.unique(np.concatenate([distribution._jumps for distribution in self._distributions]))
         return jumps[jumps >= self._knots[0]]
+
+    @cached_property
+    def _has_unlisted_knots(self) -> bool:
+        return any(part._has_unlisted_knots for part in self._distributions) or super()._has_unlisted_knots
 
     @cached_property
     def _spread(self) -> float:

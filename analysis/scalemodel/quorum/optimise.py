@@ -15,13 +15,14 @@ from typing import Any, Literal, TypeAlias, get_args
 import numpy as np
 
 from .._base.arrays import Bools, Floats
-from .._base.check import number, one_of, quoted, share, whole
+from .._base.check import duration, number, one_of, quoted, share, whole
+from .._base.same_time import SAME_TIME
 from ..errors import InputError
 from .cheapest_quorums import cheapest_quorum_of, improving_quorums
 from .diagram import minimal_sets
 from .expression import Expression, Node, aligned
 from .flows import ColumnSide, FlowSide, Picks, flow_of
-from .latency import Picked, QuorumLatency, constant_latencies, log_in_time
+from .latency import Picked, QuorumLatency, constant_latencies, log_in_time, warn_about_dependent_nodes
 from .linear_program import Sides, Solution, minimise
 from .read_fraction import Mix
 
@@ -63,7 +64,11 @@ class Task:
     def of(cls, goal: str, limits: Mapping[str, float | None], percentile: Any) -> "Task":
         """Check the options of `QuorumSystem.strategy`; limits that are None are left out."""
         one_of(goal, "optimize", GOALS)
-        checked_limits = {name: number(limit, f"{name}_limit") for name, limit in limits.items() if limit is not None}
+        checked_limits = {
+            name: (duration if name == "latency" else number)(limit, f"{name}_limit")
+            for name, limit in limits.items()
+            if limit is not None
+        }
         if goal in checked_limits:
             raise InputError(f"{goal}_limit cannot be set when optimize is {goal!r}; omit one of them")
         if percentile is None:
@@ -76,7 +81,8 @@ class Task:
                 f"percentile must be a pair of a fraction and seconds, such as (0.99, 0.020) (got {quoted(percentile)})"
             )
         quantile = share(percentile[0] if is_pair else percentile, "the fraction in percentile", ends=False)
-        time = number(percentile[1], "the time in percentile") if is_pair else math.inf
+        time = duration(percentile[1], "the time in percentile") if is_pair else math.inf
+        time *= 1 + SAME_TIME  # a response at the limit is in time, however it was rounded
         if goal == "percentile":
             return cls(goal, checked_limits, quantile=quantile, quantile_limit=time)
         return cls(goal, {**checked_limits, "late": 1 - quantile}, late_after=time)
@@ -124,6 +130,7 @@ class Optimiser:
     @cached_property
     def latencies(self) -> Floats | None:
         """The latencies of the nodes, or None if one is random."""
+        warn_about_dependent_nodes(self.nodes)
         return constant_latencies(self.nodes)
 
     @cached_property
@@ -184,7 +191,8 @@ class Optimiser:
             return best_picks
         best_time = self._quantile(best_picks, p)
         for gap in (1e-1, 1e-3, OPTIMALITY_GAP):  # coarse steps first
-            while (trial_solution := self.solve("late", limits, best_time, gap)) is not None:
+            # A faster strategy must be in time before a point mass at the best time so far.
+            while (trial_solution := self.solve("late", limits, best_time * (1 - SAME_TIME), gap)) is not None:
                 trial_time = self._quantile(trial_solution.picks, p)
                 if trial_time >= best_time * (1 - max(gap * 1e-2, 1e-10)):
                     break

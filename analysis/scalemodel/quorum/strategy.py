@@ -15,7 +15,7 @@ from ..errors import InputError
 from ..streams import stream
 from .expression import Node, names_of
 from .flows import Picks
-from .latency import QuorumLatency
+from .latency import QuorumLatency, warn_about_dependent_nodes
 from .read_fraction import ReadFraction, mix_of
 
 if TYPE_CHECKING:
@@ -136,6 +136,7 @@ class Strategy(Shown):
 
         A request completes when a quorum of the contacted nodes has responded.
         """
+        warn_about_dependent_nodes(self.nodes)
         sides = self.system.reads, self.system.writes
         return QuorumLatency.of(sides, self.nodes, mix_of(read_fraction), self.picks)
 
