@@ -71,7 +71,7 @@ START_PATTERNS = {
     "locust": r'"?Type"?,"?Name"?,"?Request Count',
     "redis-benchmark": rf'"?test"?,"?rps\b|{OLDER_REDIS_ROW}',
     "gatling": r"(?:RUN|ASSERTION|USER)\t",
-    "redis-monitor": rf"(?:\+?OK\s+)?{logs.MONITOR_LINE_START.pattern}",
+    "redis-monitor": rf"(?:.*\n)*?{logs.MONITOR_LINE_START.pattern}",  # the client prints its own lines first
     "access-log": logs.ACCESS_LINE_START.pattern,
     "prometheus": r"# (?:HELP|TYPE) |[a-zA-Z_:][\w:]*(?:\{.*\})? +[-+\w.]+(?: -?\d+)?\r?\n",
 }
