@@ -30,7 +30,7 @@ def test_the_size_for_a_miss_ratio_is_that_of_each_curve():
     first = (
         f"{100 * TRACE.objects / TRACE.requests:.2g}% of requests are compulsory misses (first requests for an object)"
     )
-    assert found.enough_for(0.001) == f"No cache size reaches a miss ratio of 0.1%: {first}"
+    assert found.enough_for(0.001).startswith(f"No cache size reaches a miss ratio of 0.1%: {first}. The replay starts")
 
 
 def test_the_size_may_be_below_the_first_of_the_table():

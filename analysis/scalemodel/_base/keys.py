@@ -1,6 +1,7 @@
 """Read a column of keys from a list, numpy, pandas, Arrow or polars."""
 
 import re
+import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, TypeAlias
@@ -9,7 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ..errors import InputError, InputTypeError
-from .check import has_row_numbers, is_series, quoted
+from .check import has_row_numbers, is_column, is_series, quoted
 from .lazy import pa, pd
 
 MAX_KEYS_WITHOUT_ARROW = 100_000
@@ -59,6 +60,15 @@ def key_column(keys: Any) -> KeyColumn:
     if isinstance(keys, Sequence):
         return _from_sequence(keys)
     raise InputTypeError(f"{KEY_TYPES_MESSAGE} (got {type(keys).__name__})")
+
+
+def are_uuids(keys: Any) -> bool:
+    """Return whether all keys of a list, or of a column of numpy or pandas, are UUID objects."""
+    uuid = sys.modules.get("uuid")  # without the module, there are none
+    holds_objects = isinstance(keys, list | tuple) or str(getattr(keys, "dtype", "")) in ("object", "category")
+    if uuid is None or not holds_objects or not is_column(keys):
+        return False
+    return len(keys) > 0 and all(isinstance(key, uuid.UUID) for key in keys)
 
 
 def are_named_keys(column: Any) -> bool:

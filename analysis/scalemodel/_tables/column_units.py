@@ -1,4 +1,4 @@
-"""The one parser for the units of columns in histories, CPU tables and load tests: in their names and their cells."""
+"""The one parser for the units of columns in histories, traces, CPU tables and load tests: in names and in cells."""
 
 import re
 import unicodedata
@@ -13,7 +13,7 @@ from .. import units
 from .._base.arrays import Floats
 from .._base.check import floats, quoted
 from ..errors import InputError
-from .layout import is_empty
+from .layout import is_empty, plain
 from .table import Table
 
 MONTH = units.years / 12
@@ -120,6 +120,21 @@ def split_unit(name: str) -> tuple[str, str]:
     if not base_name or unit not in LATENCY_UNITS:
         return normalised_name, ""
     return base_name.removesuffix(f"_{unit}"), unit  # once in the name, and once in a row of units
+
+
+def split_time_unit(name: str) -> tuple[str, float | None]:
+    """Return the `plain` name of a column of times without its unit, and the seconds of that unit.
+
+    Examples
+    --------
+    >>> split_time_unit("TTL (ms)"), split_time_unit("ttlInMinutes"), split_time_unit("Time (UTC)")
+    (('ttl', 0.001), ('ttl', 60.0), ('time', None))
+    """
+    words = re.findall(r"[^\W_]+", words_of(re.sub("(?<=[a-z])(?=[A-Z])", " ", str(name))))
+    unit = (LATENCY_UNITS.get(words[-1]) or _seconds_of(words[-1])) if len(words) > 1 else None
+    if unit is None or plain(name) != "".join(words):  # `plain` has removed the brackets
+        return plain(name), unit
+    return "".join(word for word in words[:-1] if word != "in"), unit
 
 
 def _spaced(name: str) -> str:

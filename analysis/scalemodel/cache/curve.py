@@ -2,9 +2,9 @@
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from textwrap import fill
-from typing import Any, Literal, get_args
+from typing import Any, Literal, NamedTuple, get_args
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
@@ -21,7 +21,8 @@ from ..workload.trace import TraceLike, as_trace
 from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
 from .policies import find_policy, find_policy_among
 from .replay import MAX_CACHE_SIZE, By, cache_sizes, simulate, smallest_object, warmup_length
-from .served import distances_of
+from .replay_limits import ReplayLimits, check_ttls, first_reads
+from .served import distances_of, logged_rows
 
 Method = Literal["exact", "shards", "aet", "minisim"]
 
@@ -98,7 +99,7 @@ class MissRatioCurve(Shown):
         Confidence band, which contains the exact curve at 95% or more of the sizes. For `observed_curve`, the range
         of most real traces.
     misses : int64[m] or None
-        Number of misses, if they were counted exactly.
+        Number of misses, if they were counted in a replay of the whole trace.
     steps : bool
         Whether the curve is known at every size, and so is constant between the entries of `sizes`.
     count : {"requests", "reads"}
@@ -154,6 +155,11 @@ class MissRatioCurve(Shown):
         low, high = self.sizes[index - 1 : index + 1].tolist()
         return smallest_enough(lambda size: misses_at(size) / self.requests <= miss_ratio, low, high)
 
+    @cached_property
+    def _limits(self) -> ReplayLimits:
+        """Filled in by `with_limits`. A field would change the digests in stored sweeps."""
+        return ReplayLimits()
+
     @property
     def title(self) -> str:
         """One-line summary."""
@@ -162,7 +168,8 @@ class MissRatioCurve(Shown):
         middle_size, last_size = (format_size(self.sizes[index], self.by) for index in (middle, -1))
         requests_text = f", {format_count(self.requests)} {self.count}" if self.requests else ""
         last_text = f", {last_ratio} at {last_size}" if len(self.sizes) > 1 else ""
-        return f"{self.policy} ({self.method}{requests_text}): miss ratio {middle_ratio} at {middle_size}{last_text}"
+        title = f"{self.policy} ({self.method}{requests_text}): miss ratio {middle_ratio} at {middle_size}{last_text}"
+        return self._limits.after(title)
 
     @property
     def columns(self) -> dict[str, NDArray]:
@@ -198,6 +205,15 @@ class MissRatioCurve(Shown):
         ax.set(ylabel="miss ratio", ylim=(0, None), title="Miss ratio curve")
         ax.legend()
         return ax
+
+
+def with_limits(curve: MissRatioCurve, ignored: frozenset[str], first_read_count: int) -> MissRatioCurve:
+    """Return the curve of a cache's log with its `ReplayLimits`. It is exact only if nothing was ignored."""
+    if curve.count == "requests":
+        ignored -= {"EXISTS"}  # it has counted like any request
+    curve = replace(curve, method="estimated" if ignored and curve.method == "exact" else curve.method)
+    vars(curve)["_limits"] = ReplayLimits(ignored, first_read_count)
+    return curve
 
 
 def miss_ratio_curve(
@@ -246,6 +262,7 @@ def miss_ratio_curve(
     -----
     In the log of a cache (see ``count`` of `Trace`), only reads count: a write stores, a delete frees and a key
     expires. Nothing is sampled then. Plain LRU is exact, by bytes from the largest object up. All else is "estimated".
+    So is a log with commands that the replay ignores, such as ``FLUSHDB``, which the title then names.
 
     For other traces, an exact curve equals `simulate` at each of its sizes. LRU by bytes is therefore replayed if
     objects change their size, and for caches below the largest object. Samples are corrected for missing requests
@@ -268,6 +285,32 @@ def miss_ratio_curve(
     - C. Waldspurger et al., "Cache modeling and optimization using miniature simulations", USENIX ATC 2017.
     """
     trace = as_trace(trace)
+    warn_of_unused_ttls(trace, options)
+    return curve_of(
+        trace, method, policy, by, sizes=sizes, rate=rate, samples=samples, salts=salts, seed=seed, **options
+    )
+
+
+def warn_of_unused_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
+    """Warn if a cache's log has TTLs that its curve cannot apply, unless the options replace them."""
+    if trace.operations is not None and options.get("ttl") is None:
+        check_ttls(logged_rows(trace, "objects"))
+
+
+def curve_of(
+    trace: Trace,
+    method: Method,
+    policy: str,
+    by: By,
+    *,
+    sizes: Iterable[int] | None = None,
+    rate: float = 0.01,
+    samples: int | None = None,
+    salts: int = 10,
+    seed: int = 0,
+    **options: Any,
+) -> MissRatioCurve:
+    """Return the `miss_ratio_curve` without its warning, which a search would repeat at each size."""
     if method not in get_args(Method):
         raise InputError(f"method must be one of {', '.join(get_args(Method))} (got {_check.quoted(method)})")
     if by == "bytes" and trace.sizes is None:
@@ -278,8 +321,41 @@ def miss_ratio_curve(
         raise InputError(
             f"method {method!r} supports only LRU, sized in objects and without options; use 'minisim' or 'exact'"
         )
-    if trace._reads is not None:
-        return _curve_of_reads(trace, trace._reads, policy_name, by, requested_sizes, seed, **options)
+    sampling = _sampling(trace, rate, samples, salts) if method in ("shards", "minisim") else _Sampling()
+    if trace._reads is None:
+        curve = _curve_of_requests(trace, method, policy, by, requested_sizes, sampling, seed, options)
+        return curve if trace.operations is None else with_limits(curve, trace._ignored, 0)
+    curve = _curve_of_reads(trace, trace._reads, policy_name, by, requested_sizes, seed, **options)
+    first_rows = first_reads(logged_rows(trace, by), distances_of(trace, by), np.zeros(trace.objects, np.bool_))
+    is_counted = first_rows >= warmup_length(options.get("warmup", 0), trace.requests)
+    return with_limits(_in_place_of_samples(curve, sampling), trace._ignored, int(is_counted.sum()))
+
+
+class _Sampling(NamedTuple):
+    """The disjoint samples of a curve, each of which has the share `rate` of the objects."""
+
+    sample_count: int = 1
+    rate: float = 1.0
+    has_fixed_size: bool = False
+
+
+def _in_place_of_samples(curve: MissRatioCurve, sampling: _Sampling) -> MissRatioCurve:
+    """Give the curve of a whole trace the columns of a sampled one. Its band has no width."""
+    return replace(curve, low=curve.miss_ratios, high=curve.miss_ratios) if sampling.sample_count > 1 else curve
+
+
+def _curve_of_requests(
+    trace: Trace,
+    method: Method,
+    policy: str,
+    by: By,
+    requested_sizes: Ints | None,
+    sampling: _Sampling,
+    seed: int,
+    options: dict[str, Any],
+) -> MissRatioCurve:
+    """Return the curve of a trace in which every request counts."""
+    policy_name = find_policy(policy)[0].name
     warmup = warmup_length(options.get("warmup", 0), trace.requests)
     requests = trace.requests - warmup
     make_curve = partial(
@@ -301,11 +377,11 @@ def miss_ratio_curve(
         misses = np.array([*map(misses_at, curve_sizes.tolist())])
         refinement = misses_at if requested_sizes is None else None
         return make_curve(curve_sizes, misses / requests, misses=misses, _misses_at=refinement)
-    subtraces = _draw_samples(trace, rate, samples, salts, seed)
+    subtraces = _draw_samples(trace, sampling, seed)
     sampling_rate = subtraces[0][1]
     if round(sampling_rate * trace.objects, 6) < MIN_SAMPLE_OBJECTS or not all(sample[2] for sample, _ in subtraces):
-        curve = miss_ratio_curve(trace, "exact", policy, by, sizes=requested_sizes, seed=seed, **options)
-        return replace(curve, low=curve.miss_ratios, high=curve.miss_ratios) if len(subtraces) > 1 else curve
+        curve = _curve_of_requests(trace, "exact", policy, by, requested_sizes, sampling, seed, options)
+        return _in_place_of_samples(curve, sampling)
     if requested_sizes is None:
         curve_sizes = _resolvable_sizes(trace, curve_sizes, by, sampling_rate)
     if curve_sizes[0] * sampling_rate < 1:
@@ -371,7 +447,7 @@ def _curve_of_reads(
         by=by,
         requests=read_count,
         compulsory=certain_misses / read_count,
-        misses=misses if has_stack else None,
+        misses=misses,
         steps=has_stack and sizes is None,
         count="reads",
         _misses_at=misses_at if sizes is None else None,
@@ -449,10 +525,7 @@ def _aet_miss_ratios(trace: Trace, sizes: Ints) -> Floats:
     return np.interp(sizes, np.append(0.0, occupancy[:-1]), no_reuse_shares)
 
 
-def _draw_samples(
-    trace: Trace, rate: float, samples: int | None, salts: int, seed: int
-) -> list[tuple[tuple[Ints, NDArray[np.int32], int], float]]:
-    """Draw `salts` disjoint samples of the objects; return the requests of each, and its share of the objects."""
+def _sampling(trace: Trace, rate: float, samples: int | None, salts: int) -> _Sampling:
     if samples is None:
         rate = _check.share(rate, "rate")
         if not rate > 0:
@@ -462,9 +535,16 @@ def _draw_samples(
     else:
         rate = min(_check.whole(samples, "samples", 1, MAX_CACHE_SIZE) / trace.objects, 1.0)
     salts = _check.whole(salts, "salts", 1, 10_000)
+    return _Sampling(min(salts, int(1 / rate + 1e-9)), rate, has_fixed_size=samples is not None)
+
+
+def _draw_samples(
+    trace: Trace, sampling: _Sampling, seed: int
+) -> list[tuple[tuple[Ints, NDArray[np.int32], int], float]]:
+    """Return the requests of each sample, and its share of the objects."""
+    sample_count, rate, has_fixed_size = sampling
     hashes = hash_keys(np.arange(trace.objects, dtype=np.int64), seed=_check.whole(seed, "seed", 0, 2**63))
-    sample_count = min(salts, int(1 / rate + 1e-9))
-    if samples is None:
+    if not has_fixed_size:
         sample_of_object = np.minimum(hashes / 2.0**64 / rate, 2**30).astype(np.int32)
         shares = [rate] * sample_count
     else:  # fixed-size samples take the objects in order of their hashes

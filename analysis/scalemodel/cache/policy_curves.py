@@ -11,7 +11,16 @@ from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_share
 from ..errors import InputError, InputTypeError
 from ..workload.trace import TraceLike, as_trace
-from .curve import Method, MissRatioCurve, curve_text, default_sizes, format_size, miss_ratio_curve, smallest_enough
+from .curve import (
+    Method,
+    MissRatioCurve,
+    curve_of,
+    curve_text,
+    default_sizes,
+    format_size,
+    smallest_enough,
+    warn_of_unused_ttls,
+)
 from .replay import By
 
 
@@ -43,7 +52,8 @@ class PolicyCurves(Shown):
             for name in dict.fromkeys([best_policy, *example_ratios.index])
         )
         size = format_size(int(example_ratios.name), self.curves[0].by)
-        return f"{best_policy} has the lowest miss ratio at {sizes_text}. For example, at {size} it is {ratios_text}"
+        title = f"{best_policy} has the lowest miss ratio at {sizes_text}. For example, at {size} it is {ratios_text}"
+        return self.curves[0]._limits.after(title)
 
     def to_frame(self) -> "pd.DataFrame":
         """Return one row per size, with the miss ratio of each policy."""
@@ -83,6 +93,11 @@ class PolicyCurves(Shown):
             reason = f"{format_share(compulsory)} of requests are compulsory misses (first requests for an object)"
             if self.curves[0].count == "reads":
                 reason = f"{format_share(compulsory)} of reads are for keys that are new, deleted or expired"
+            if _is_decided_by_first_reads(self.curves[0], miss_ratio):
+                reason += (
+                    ". The replay starts empty, so even a key that a running cache already held counts as new. "
+                    "Record a longer log"
+                )
             return f"No cache size reaches a miss ratio of {format_share(miss_ratio)}: {reason}"
         clauses = []
         for curve, size in zip(self.curves, self.sizes_for(miss_ratio).values(), strict=True):
@@ -102,6 +117,13 @@ class PolicyCurves(Shown):
         handles = dict(zip(*ax.get_legend_handles_labels()[::-1], strict=True))
         ax.legend(handles.values(), handles)
         return ax
+
+
+def _is_decided_by_first_reads(curve: MissRatioCurve, target: float) -> bool:
+    """Return whether a cache that held every key from the start would reach a miss ratio."""
+    if curve.count == "requests":
+        return curve.requests > 0
+    return (round(curve.compulsory * curve.requests) - curve._limits.first_reads) / curve.requests <= target
 
 
 def compare_curves(
@@ -126,6 +148,7 @@ def compare_curves(
     trace = as_trace(trace)
     if isinstance(policies, str) or not len(policies):
         raise InputTypeError(f"policies must be a non-empty list of policy names (got {_check.quoted(policies)})")
+    warn_of_unused_ttls(trace, options)
     is_sampled = method != "exact" and trace._reads is None
     if not is_sampled and options.get("sizes") is None:  # use sizes that every policy supports
         options["sizes"] = max(
@@ -134,10 +157,10 @@ def compare_curves(
 
     def miss_ratio_at(policy: str, size: int) -> float:
         try:
-            curve = miss_ratio_curve(trace, method, policy, by, **options | {"sizes": [size]})
+            curve = curve_of(trace, method, policy, by, **options | {"sizes": [size]})
         except InputError:  # too small for the policy
             return 1.0
         return float(curve.miss_ratios[0])
 
-    curves = [miss_ratio_curve(trace, method, policy, by, **options) for policy in policies]
+    curves = [curve_of(trace, method, policy, by, **options) for policy in policies]
     return PolicyCurves(tuple(curves), between=miss_ratio_at)

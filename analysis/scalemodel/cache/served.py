@@ -6,7 +6,7 @@ import numpy as np
 
 from .._base.arrays import Ints
 from ..workload import Trace
-from ..workload.text_formats import Columns
+from ..workload.columns import Columns
 from ._kernels.served import served_distances
 from .replay import By
 
@@ -47,11 +47,15 @@ class ServedStack:
         return np.concatenate(parts)
 
 
+def logged_rows(trace: Trace, by: By) -> Columns:
+    """Return the columns of a cache's log that a replay needs."""
+    sizes = trace.sizes if by == "bytes" else None
+    return Columns(trace.ids, sizes, trace.times, ttls=trace.ttls, operations=trace.operations)
+
+
 def distances_of(trace: Trace, by: By) -> Ints:
     """Return the distances of all rows of a cache's log."""
     distances = _known_distances.setdefault(trace, {})
     if by not in distances:
-        sizes = trace.sizes if by == "bytes" else None
-        rows = Columns(trace.ids, sizes, trace.times, ttls=trace.ttls, operations=trace.operations)
-        distances[by] = ServedStack().distances(rows)
+        distances[by] = ServedStack().distances(logged_rows(trace, by))
     return distances[by]

@@ -10,11 +10,11 @@ from numpy.typing import NDArray
 from .._base.arrays import Ints
 from .._base.check import warn
 from ..errors import InputError
+from ..workload.columns import ROW_FIELDS, Columns
 from ..workload.fills import is_cache_log
 from ..workload.numbering import Numbering
 from ..workload.operations import COUNTS
 from ..workload.streaming import numbered, read_blocks
-from ..workload.text_formats import Columns
 from ..workload.time_order import (
     OrderingTimes,
     TooLargeToSort,
@@ -25,7 +25,8 @@ from ..workload.time_order import (
 )
 from ..workload.trace import checked_ttls
 from ._kernels import stack
-from .curve import MissRatioCurve
+from .curve import MissRatioCurve, with_limits
+from .replay_limits import check_ttls, first_reads
 from .served import ServedStack
 
 BATCH_REQUESTS = 2**23
@@ -61,8 +62,9 @@ def read_lru_curve(
     def build_curve(blocks: Iterable[Columns]) -> MissRatioCurve:
         return _curve_of(_sorted_batches(numbered(blocks, Numbering(), progress), part), part)
 
+    ttl_role = () if options.get("count") == "requests" else ("ttl",)
     try:
-        return read_with("write", "time", "ttl")
+        return read_with("write", "time", *ttl_role)
     except InputError as error:
         if isinstance(error, TooLargeToSort) or not Path(path).is_file():  # a pipe cannot be read again
             raise
@@ -88,6 +90,10 @@ def _curve_of(batches: Iterable[Columns], part: int) -> MissRatioCurve:
     served = None
     rows = 0
     objects = 0
+    ignored: frozenset[str] = frozenset()
+    is_known = np.zeros(0, np.bool_)
+    first_read_count = 0
+    has_checked_ttls = False
     for batch in batches:
         if batch.times is not None:
             sampled_times = batch.times[:: max(part // SAMPLED_TIMES_PER_BATCH, 1)].copy()
@@ -98,7 +104,12 @@ def _curve_of(batches: Iterable[Columns], part: int) -> MissRatioCurve:
         rows += len(batch.keys)
         objects = max(objects, int(batch.keys.max()) + 1)
         if served and batch.operations is not None:
-            new_counts = np.bincount(served.distances(batch)[batch.operations & COUNTS > 0], minlength=objects + 1)
+            has_checked_ttls = has_checked_ttls or check_ttls(batch)
+            ignored |= batch.ignored
+            distances = served.distances(batch)
+            is_known = np.pad(is_known, (0, objects - len(is_known)))
+            first_read_count += len(first_reads(batch, distances, is_known))
+            new_counts = np.bincount(distances[batch.operations & COUNTS > 0], minlength=objects + 1)
             new_counts[: len(read_counts)] += read_counts
             read_counts = new_counts
         if not read_counts.any():  # in a log without reads, every request counts
@@ -106,7 +117,7 @@ def _curve_of(batches: Iterable[Columns], part: int) -> MissRatioCurve:
     counts = read_counts if read_counts.any() else distance_counts
     requests = int(counts.sum())
     misses = requests - np.cumsum(counts[1:])
-    return MissRatioCurve(
+    curve = MissRatioCurve(
         sizes=np.arange(1, len(counts)),
         miss_ratios=misses / requests,
         policy="lru",
@@ -118,6 +129,7 @@ def _curve_of(batches: Iterable[Columns], part: int) -> MissRatioCurve:
         steps=True,
         count="reads" if requests < rows else "requests",
     )
+    return with_limits(curve, ignored, first_read_count)
 
 
 def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Columns]:
@@ -127,8 +139,8 @@ def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Co
     start = 0
 
     def take_batch() -> Columns:
-        columns = zip(*held_blocks, strict=True)
-        batch = Columns(*(None if any(part is None for part in parts) else np.concatenate(parts) for parts in columns))
+        columns = {name: _joined([getattr(block, name) for block in held_blocks]) for name in ROW_FIELDS}
+        batch = Columns(**columns, ignored=frozenset(name for block in held_blocks for name in block.ignored))
         held_blocks.clear()
         return batch if batch.times is None or is_in_order(batch.times) else batch.take(arrival_order(batch.times))
 
@@ -137,7 +149,7 @@ def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Co
             continue
         times = None if block.times is None else ordering_times.of(block.times)
         ttls = None if block.ttls is None or block.operations is None else checked_ttls(block.ttls, start)
-        held_blocks.append(Columns(block.keys, times=times, ttls=ttls, operations=block.operations))
+        held_blocks.append(block._replace(times=times, ttls=ttls, writes=None))
         start += len(block.keys)
         if sum(len(part.keys) for part in held_blocks) >= min_requests:
             batch = take_batch()
@@ -145,6 +157,10 @@ def _sorted_batches(blocks: Iterable[Columns], min_requests: int) -> Iterator[Co
             yield batch
     if held_blocks:
         yield take_batch()
+
+
+def _joined(parts: list[Any]) -> Any:
+    return None if any(part is None for part in parts) else np.concatenate(parts)
 
 
 def _add_batch(

@@ -1,6 +1,8 @@
 """Commands that take a trace of requests: the balance of a placement, and the miss ratio curve of a cache."""
 
 import json
+import math
+import warnings
 from pathlib import Path
 from textwrap import fill
 from typing import Any
@@ -136,7 +138,9 @@ def mrc(
         with Stage("Reading"):
             request_trace = Trace.read(trace, kind, **read_options)
         if by_bytes and target_miss_ratio is not None and request_trace.sizes is not None:
-            server_curves = compare_curves(as_stored(request_trace), ["lru"], method, "bytes", rate=rate)
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore", UserWarning)  # the curves below have the same warnings
+                server_curves = compare_curves(as_stored(request_trace), ["lru"], method, "bytes", rate=rate)
             server_field = {"server_bytes": server_curves.sizes_for(target_miss_ratio)["lru"]}
         policy_curves = compare_curves(
             request_trace, policy_names, method, "bytes" if by_bytes else "objects", rate=rate
@@ -145,6 +149,8 @@ def mrc(
         title = request_trace.title
         if request_trace.operations is None and request_trace.writes is not None and request_trace.writes.any():
             title += "\nWrites count as requests too. To count only the reads, use --count reads."
+        if request_trace.operations is None and request_trace.ttls is not None and request_trace.ttls.min() < math.inf:
+            title += "\nNo key expires, because TTLs apply only where reads alone count."
     answer = policy_curves if len(policy_names) > 1 else curve
     estimated_policies = [other.policy for other in policy_curves.curves if other.method == "estimated"]
     if picture is not None:
@@ -161,7 +167,7 @@ def mrc(
     echo(title)
     if curve.count == "reads":
         echo("Only reads count, as in a cache server. To count all, use --count requests.")
-    if estimated_policies:
+    if estimated_policies and not curve._limits.ignored:  # otherwise the title has the reason
         echo(fill(f"Only LRU is exact for such a log. Estimated: {', '.join(estimated_policies)}.", 80))
     if target_miss_ratio is not None:
         echo(fill(policy_curves.enough_for(target_miss_ratio), 80))

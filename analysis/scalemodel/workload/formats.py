@@ -44,26 +44,21 @@ import numpy as np
 
 from .._base.check import known, quoted
 from .._base.lazy import pa, pd, pq
-from .._tables import plain
 from ..errors import PARSER_ERRORS, InputError
+from .columns import Columns
 from .operations import COUNTS, GET
+from .table_columns import COLUMN_NAMES_BY_ROLE, RequestedColumns, TableColumns, as_texts, find_columns, may_have_a_role
 from .text_formats import (
-    COLUMN_NAMES_BY_ROLE,
-    Columns,
     Source,
-    as_verbs,
-    choose_times,
     detect_text_format,
-    find_columns,
-    operation_columns,
+    read_access_log,
     read_csv,
     read_fields,
-    read_log,
+    read_monitor_log,
     read_txt,
     read_uniq,
     read_webcachesim,
 )
-from .time_columns import TIME_NAMES, TimeColumns
 
 BLOCK_RECORDS = 2**20
 """Number of records read at a time."""
@@ -128,7 +123,9 @@ def blocks(
     omitted_columns = {f"{role}s": None for role in COLUMN_NAMES_BY_ROLE if role not in roles}
     count = count if "write" in roles else "requests"
     count = _COUNT_BY_FORMAT.get(kind, count) if count == "auto" else count
-    read: Any = partial(read_csv, keys_as=keys_as, dates=dates, decimal=decimal) if kind == "csv" else _READERS[kind]
+    read = partial(_READERS[kind], dates=dates) if kind in TABLE_FORMATS else _READERS[kind]
+    if kind == "csv":
+        read = partial(read, keys_as=keys_as, decimal=decimal)
     for part in read(source, requested_columns):
         part = part._replace(**omitted_columns).counting(count)
         yield part.take(np.nan_to_num(part.sizes) != 0) if skip_empty and part.sizes is not None else part
@@ -284,7 +281,7 @@ def _read_twitter(path: Path, requested: dict[str, str | None]) -> Iterator[Colu
                     "operation, TTL)"
                 )
         part = Columns(chunk["key"], times=chunk["time"].to_numpy(), ttls=chunk["ttl"].to_numpy())
-        part = part.with_verbs(as_verbs(chunk["operation"]))
+        part = part.with_verbs(as_texts(chunk["operation"]))
         has_value = (chunk["value_size"] > 0) | (part.writes & (chunk["operation"] != "delete"))  # a miss has none
         if part.writes.any():  # such a read stores nothing, because any fill is in the log
             part.operations[(part.operations == GET) & ~has_value] = COUNTS
@@ -329,49 +326,51 @@ def _csv_chunks(path: Path, layout: dict[str, Any]) -> Iterator[Any]:
             raise InputError(f"{path} cannot be read as a table ({_first_line(error)}); check its rows") from None
 
 
-def _select_columns(
-    table: Any, column_names: dict[str, str], time_columns: TimeColumns, operation_names: list[str]
-) -> Columns:
-    part = Columns(*(table[column_names[role]] if role in column_names else None for role in COLUMN_NAMES_BY_ROLE))
-    part = part.with_verbs(as_verbs(table[operation_names[0]])) if operation_names else part
-    return part._replace(times=time_columns.seconds(table)) if time_columns.inferred else part
+def _read_parquet(path: Path, requested: RequestedColumns, dates: str | None) -> Iterator[Columns]:
+    def read(names: list[str]) -> Any:
+        return file.iter_batches(columns=names)
 
+    def examples(name: str) -> Any:
+        return next(read([name]))[0].to_pylist() if file.metadata.num_rows else []
 
-def _read_parquet(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
     try:
         file = pq.ParquetFile(path)
         column_names = find_columns(file.schema_arrow.names, requested, path)
-        column_names, time_columns = choose_times(
-            column_names, requested, file.schema_arrow.names, lambda names: file.iter_batches(columns=names)
-        )
-        operation_names = operation_columns(
-            file.schema_arrow.names if file.metadata.num_rows else [],
-            column_names,
-            lambda name: next(file.iter_batches(columns=[name]))[0].to_pylist(),
-        )
-        read_names = [*column_names.values(), *time_columns.inferred, *operation_names]
-        for batch in file.iter_batches(BLOCK_RECORDS, columns=read_names):
+        columns = TableColumns(file.schema_arrow.names, column_names, requested, read, examples, dates)
+        for batch in file.iter_batches(BLOCK_RECORDS, columns=columns.names):
             # pandas would convert the integers to floats
             if null_count := batch.column(column_names["key"]).null_count:
                 raise InputError(
                     f"column {column_names['key']!r} of {path} has {null_count} empty values; "
                     "fill them in or remove those rows"
                 )
-            yield _select_columns(batch.to_pandas(ignore_metadata=True), column_names, time_columns, operation_names)
+            yield columns.requests(batch.to_pandas(ignore_metadata=True))
     except InputError:
         raise
     except (*PARSER_ERRORS, pa.ArrowException, OSError) as error:  # also of the metadata that pandas reads
         raise InputError(f"{path} is not a readable parquet file ({_first_line(error)}); export it again") from None
 
 
-def _read_npz(path: Path, requested: dict[str, str | None]) -> Iterator[Columns]:
+class _LoadedArrays(dict[str, Any]):
+    """The arrays of an npz file, each of which is loaded on its first use."""
+
+    def __init__(self, file: Any) -> None:
+        self._file = file
+
+    def __missing__(self, name: str) -> Any:
+        return self.setdefault(name, self._file[name])
+
+
+def _read_npz(path: Path, requested: RequestedColumns, dates: str | None) -> Iterator[Columns]:
     try:
         with path.open("rb") as file, np.lib.npyio.NpzFile(file, allow_pickle=False) as arrays:
             column_names = find_columns(arrays.files, requested, path)
-            time_names = [name for name in arrays.files if plain(name) in map(plain, TIME_NAMES)]
-            column_names, time_columns = choose_times(column_names, requested, time_names, lambda names: [arrays])
-            operation_names = operation_columns(arrays.files, column_names, lambda name: np.unique(arrays[name]))
-            part = _select_columns(arrays, column_names, time_columns, operation_names)
+            block = _LoadedArrays(arrays)
+            names = [name for name in arrays.files if may_have_a_role(name)]  # other arrays may have any shape
+            columns = TableColumns(
+                names, column_names, requested, lambda _: [block], lambda name: np.unique(block[name]), dates
+            )
+            part = columns.requests(block)
     except InputError:
         raise
     except (*PARSER_ERRORS, zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, TokenError) as error:
@@ -388,9 +387,9 @@ def _first_line(error: Exception) -> str:
 
 
 LINE_READERS: dict[str, Any] = {
-    "access-log": lambda source, _: read_log(source, "access-log"),
+    "access-log": lambda source, _: read_access_log(source),
     "fields": lambda source, requested: read_fields(source, requested["key"]),
-    "redis-monitor": lambda source, _: read_log(source, "redis-monitor"),
+    "redis-monitor": lambda source, _: read_monitor_log(source),
     "txt": lambda source, _: read_txt(source),
     "uniq": lambda source, _: read_uniq(source),
     "webcachesim": lambda source, _: read_webcachesim(source),

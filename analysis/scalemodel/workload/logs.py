@@ -13,18 +13,19 @@ r"""Parsers for the keys, operations and timestamps in server logs.
 """
 
 import re
+from collections.abc import Iterable, Iterator
 from itertools import chain
 from typing import Any, NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Floats
+from .._base.arrays import Bools, Floats
 from .._base.check import quoted
 from .._base.lazy import pa, pc
 from .._tables.dates import seconds
 from ..errors import InputError, InputTypeError
 from . import redis_keys
-from .operations import CLEARS_TTL, GET, SETS_TTL, effect_of, side_of
+from .operations import CLEARS_TTL, GET, SETS_TTL, effect_of, ignored_among, side_of
 from .time_order import is_newest_first
 
 ACCESS_LINE_START = re.compile(r'\S+ \S+ .{0,200}?\[\d{1,2}/[A-Za-z]{3}/\d{4}:[\d:]{8} [+-]\d{4}\] "')
@@ -40,8 +41,11 @@ _ACCESS_FIELDS = (
 _ESCAPED = r'(?:[^"\\]|\\.)*'
 _ARGUMENT = re.compile(f'"({_ESCAPED})"')
 _MONITOR_FIELDS = (
-    rf'^\+?(?P<time>\d+\.\d+) \[\d+ [^"]*\] "(?P<verb>{_ESCAPED})"(?: "(?P<key>{_ESCAPED})")?(?P<trailer>.*)$'
+    r'^\+?(?P<time>\d+\.\d+) \[(?P<database>\d+) [^"]*\] '
+    rf'"(?P<verb>{_ESCAPED})"(?: "(?P<key>{_ESCAPED})")?(?P<trailer>.*)$'
 )
+_CLIENT_LINE = r'^\s*(\+?OK|(Warning|Error): [^"]*)?\s*$'
+"""What redis-cli itself prints. A message that ran into an entry has quotes, and is refused."""
 
 _TTL_PATTERNS = (
     r'^(?P<word>P?SETEX|P?EXPIRE(?:AT)?) "(?P<amount>-?\d+)"',
@@ -70,6 +74,7 @@ class Log(NamedTuple):
     """The rest of each line after the size, or after the first argument of a command."""
     ttl: Any = None
     operation: Any = None
+    database: Any = None
 
 
 def _extract_fields(lines: Any, pattern: str, ignored_pattern: str, problem: str) -> dict[str, Any]:
@@ -79,9 +84,8 @@ def _extract_fields(lines: Any, pattern: str, ignored_pattern: str, problem: str
     ):
         raise InputTypeError("lines must be an Arrow array of strings, such as pyarrow.array(lines)")
     matches = pc.extract_regex(lines, pattern)
-    invalid_lines = lines.filter(
-        pc.and_(pc.is_null(matches), pc.invert(pc.match_substring_regex(lines, ignored_pattern)))
-    )
+    other_lines = lines.filter(pc.is_null(matches))
+    invalid_lines = other_lines.filter(pc.invert(pc.match_substring_regex(other_lines, ignored_pattern)))
     if len(invalid_lines):
         raise InputError(f"found a line that is {problem}: {quoted(invalid_lines[0].as_py())}")
     return dict(zip((field.name for field in matches.type), matches.drop_null().flatten(), strict=True))
@@ -106,11 +110,51 @@ def parse_access(lines: Any) -> Log:
 
 def parse_monitor(lines: Any) -> Log:
     """Parse Redis MONITOR lines. Commands without a key are skipped."""
-    parts = _extract_fields(lines, _MONITOR_FIELDS, r"^\s*(\+?OK)?\s*$", "not a Redis MONITOR entry")
-    has_key = pc.invert(pc.is_in(pc.utf8_lower(parts["verb"]), pa.array(_KEYLESS_COMMANDS)))
+    return _keyed_commands(*_monitor_fields(lines))
+
+
+def _monitor_fields(lines: Any) -> tuple[dict[str, Any], Bools]:
+    """Return the fields of all entries, and which entries have a key."""
+    parts = _extract_fields(lines, _MONITOR_FIELDS, _CLIENT_LINE, "not a Redis MONITOR entry")
+    has_key = pc.invert(pc.is_in(pc.ascii_lower(parts["verb"]), pa.array(_KEYLESS_COMMANDS)))
     has_key = pc.and_(has_key, pc.not_equal(parts["key"], ""))
-    time, verb, key, trailer = (parts[name].filter(has_key) for name in ("time", "verb", "key", "trailer"))
-    return Log(np.asarray(pc.cast(time, pa.float64())), pc.utf8_upper(verb), key, trailer=trailer)
+    return parts | {"verb": pc.ascii_upper(parts["verb"])}, np.asarray(has_key)
+
+
+def _keyed_commands(parts: dict[str, Any], has_key: Bools) -> Log:
+    fields = {name: column.filter(has_key) for name, column in parts.items()}
+    return Log(np.asarray(pc.cast(fields.pop("time"), pa.float64())), **fields)
+
+
+def monitor_requests(blocks: Iterable[Any]) -> Iterator[tuple[Log, frozenset[str]]]:
+    """Yield the entries `by_key` of each block of MONITOR lines, and the commands that a replay ignores.
+
+    A flush before the first key or after the last one changes no hit, and is not reported.
+    """
+    first_database = None
+    trailing_commands: frozenset[str] = frozenset()
+    for lines in blocks:
+        parts, has_key = _monitor_fields(lines)
+        entries = by_key(_keyed_commands(parts, has_key))
+        end = 0
+        if len(entries.key):
+            start = int(has_key.argmax()) if first_database is None else 0
+            end = len(has_key) - int(has_key[::-1].argmax())
+            first_database = first_database or entries.database[0].as_py()
+            ignored = trailing_commands | ignored_among(parts["verb"][start:end].unique().to_pylist())
+            yield entries._replace(key=_distinct_keys(entries, first_database)), ignored
+        if first_database is not None:
+            trailing_commands |= ignored_among(parts["verb"][end:].unique().to_pylist())
+
+
+def _distinct_keys(entries: Log, first_database: str) -> Any:
+    """Name the keys of further databases like ``[1] "menu"``. A key cannot clash, as MONITOR escapes quotes."""
+    is_in_first = pc.equal(entries.database, first_database)
+    if pc.all(is_in_first).as_py():
+        return entries.key
+    opening, middle, closing, separator = pa.array(["[", '] "', '"', ""], entries.key.type)
+    full_names = pc.binary_join_element_wise(opening, entries.database, middle, entries.key, closing, separator)
+    return pc.if_else(is_in_first, entries.key, full_names)
 
 
 def _with_effects(commands: Log) -> Log:
@@ -152,7 +196,12 @@ def by_key(commands: Log) -> Log:
     special_keys = pa.array(chain.from_iterable(key_lists), commands.key.type)
     keys = pc.replace_with_mask(commands.key.take(rows), is_special[rows], special_keys)
     return Log(
-        commands.time[rows], commands.verb.take(rows), keys, ttl=commands.ttl[rows], operation=commands.operation[rows]
+        time=commands.time[rows],
+        verb=commands.verb.take(rows),
+        key=keys,
+        ttl=commands.ttl[rows],
+        operation=commands.operation[rows],
+        database=commands.database.take(rows),
     )
 
 

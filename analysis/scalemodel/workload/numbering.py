@@ -6,7 +6,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.keys import key_column
+from .._base.keys import are_uuids, key_column
 from .._base.lazy import pa
 from ..errors import InputTypeError
 from ._kernels import numbering as kernels
@@ -16,7 +16,7 @@ CHUNK_KEYS = 2**16
 
 
 class Numbering:
-    """Assigns the numbers 0, 1, … to distinct keys, which must be all integers, all str or all bytes."""
+    """Assigns the numbers 0, 1, … to distinct keys, which must be all integers, all str, all bytes or all UUIDs."""
 
     def __init__(self) -> None:
         self.kind = ""
@@ -31,7 +31,7 @@ class Numbering:
 
     def number(self, keys: Any, start: int = 0) -> NDArray[np.int32]:
         """Return the number of each key in a block that begins at request `start` of the trace."""
-        column = key_column(keys)
+        column = list(keys) if are_uuids(keys) else key_column(keys)  # as texts, they would pass onto a ring
         if not len(column):
             return np.empty(0, np.int32)
         kind = "integers" if isinstance(column, np.ndarray) else "names"

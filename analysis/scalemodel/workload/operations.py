@@ -1,6 +1,7 @@
 """Decide whether a command, a method or the label of a request reads or writes, and what it does in a cache."""
 
 import re
+from collections.abc import Iterable, Sequence
 from typing import Literal
 
 REDIS_READS = (
@@ -27,6 +28,7 @@ _WRITE_COMMAND = re.compile(f"{_REDIS_WRITES}|{_MEMCACHED_WRITES}|w|(put|update|
 
 _READ_VERBS = "get|head|read|select|scan|query|fetch|find|lookup|search"
 _WRITE_VERBS = "post|put|patch|delete|write|insert|update|upsert|set|create|save|add|remove|replace|modify"
+_DELETE_VERBS = "delete|remove|invalidate|evict|purge"
 _VERB = re.compile(rf"\b(?:(?P<read>{_READ_VERBS})(?!(?: one)? (?:and|or) (?:{_WRITE_VERBS})\b)|{_WRITE_VERBS})\b")
 _WORD = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 
@@ -82,7 +84,7 @@ _EFFECTS = {
     "add|replace": STORES | SETS_TTL,
     f"get|{REDIS_READS}|{_MEMCACHED_READS}|hget(ex|del)": GET,
     f"append|{_REDIS_WRITES}|{_MEMCACHED_WRITES}": STORES,
-    "(delete|remove|invalidate|evict|purge).*": DELETES | FOREIGN,
+    f"({_DELETE_VERBS}).*": DELETES | FOREIGN,
 }
 """The first pattern that matches a command decides. Its first word names the effect in a frame."""
 
@@ -100,3 +102,44 @@ def effect_of(label: str) -> int:
     command = label.strip().lower()
     effects = (effect for pattern, effect in _EFFECTS.items() if re.fullmatch(pattern, command))
     return next(effects, FOREIGN | (GET if side_of(label) == "read" else SET))
+
+
+DATABASE_COMMANDS = ("FLUSHALL", "FLUSHDB", "FLUSH_ALL", "MOVE", "SWAPDB")
+"""They empty a database, or move keys to another one. A replay does neither."""
+
+
+def ignored_among(commands: Iterable[str]) -> frozenset[str]:
+    """Return the commands that can make a replay wrong. A client that asks EXISTS first has its misses there."""
+    return frozenset(command.strip().upper() for command in commands) & {*DATABASE_COMMANDS, "EXISTS"}
+
+
+_ANY_VERB = re.compile(f"{_READ_VERBS}|{_WRITE_VERBS}|{_DELETE_VERBS}|options", re.IGNORECASE)
+_OPERATION = re.compile("|".join([_ANY_VERB.pattern, *_EFFECTS, *DATABASE_COMMANDS]), re.IGNORECASE)
+_MODULE_COMMAND = re.compile(r"(?i)(?:json|ft|ts|bf|cf|cms|topk|tdigest)\.[a-z]+")
+_NOUNS = ("keys", "type", "ttl", "ms", "md")
+"""Commands that can also be the object of an unknown verb, as in ``refresh_ttl``."""
+
+
+def without_namespaces(labels: Sequence[str]) -> list[str]:
+    """Return the labels of a log without the words before their operations.
+
+    Examples
+    --------
+    >>> without_namespaces(["cache.remove", "redis_del", "redis_ttl", "get_user", "refresh_ttl", "TS.DEL"])
+    ['remove', 'del', 'ttl', 'get_user', 'refresh_ttl', 'TS.DEL']
+    """
+    parts = list(map(_split_namespace, labels))
+    namespaces = {prefix for prefix, operation in parts if operation.lower() not in _NOUNS}
+    return [operation if prefix in namespaces else prefix + operation for prefix, operation in parts]
+
+
+def _split_namespace(label: str) -> tuple[str, str]:
+    """Split a label before its first verb, or before a command that ends it."""
+    owner = re.match(r"(\w+)[.:]", label)  # in query_cache.put, the query is no operation
+    is_owned = owner and not _OPERATION.fullmatch(owner[1]) and not _MODULE_COMMAND.fullmatch(label)
+    for word in _WORD.finditer(label, owner.end() if owner and is_owned else 0):
+        rest = label[word.start() :]
+        leading_word = _ANY_VERB if word.start() else _OPERATION
+        if leading_word.fullmatch(word[0]) or _OPERATION.fullmatch(rest) or _MODULE_COMMAND.fullmatch(rest):
+            return label[: word.start()], rest
+    return "", label

@@ -449,7 +449,7 @@ class Empirical(Popularity):
 
         Parameters
         ----------
-        keys : array or list of int, str or bytes, shape (requests,)
+        keys : array or list of int, str, bytes or UUID, shape (requests,)
             Key of each request. Among equally popular keys, the one requested first ranks higher.
         """
         if hasattr(keys, "popularity"):

@@ -8,11 +8,12 @@ import numpy as np
 
 from .._base.progress import Stage
 from ..errors import BAD_INPUT, InputError
+from .columns import Columns
 from .counted import Counted
 from .formats import STANDARD_INPUT, blocks
 from .numbering import Numbering
 from .popularity import Empirical
-from .text_formats import Columns, KeyTypeMismatch
+from .text_formats import KeyTypeMismatch
 from .time_order import TooLargeToSort
 
 T = TypeVar("T")

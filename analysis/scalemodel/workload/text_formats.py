@@ -1,41 +1,26 @@
 """Text traces: tables, key lists and logs. By default, the format is detected from the content."""
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
+from contextlib import suppress
 from itertools import groupby
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import numpy as np
 
-from .._base.check import array_of, floats, nearest, one_of, quoted, warn
-from .._base.keys import COUNT_COLUMN_NAMES, KEY_COLUMN_NAMES
+from .._base.check import quoted, warn
+from .._base.keys import COUNT_COLUMN_NAMES
 from .._base.lazy import pa, pc, pd
-from .._base.mapping import without_none
 from .._tables import Table, Text, is_value, plain
-from .._tables.column_units import epoch_unit
 from .._tables.layout import SEPARATORS
-from ..errors import InputError, malformed_as
+from ..errors import InputError
 from . import logs
+from .columns import Columns
 from .counted import UNIQ_LINE, Counted, count_column, popularity_from_lines, popularity_from_table
-from .operations import FOREIGN, GET, SET, side_of
-from .time_columns import TIME_NAMES, TimeColumns, to_seconds
+from .table_columns import COLUMN_NAMES_BY_ROLE, RequestedColumns, TableColumns, find_columns
+from .time_columns import TIME_NAMES
 from .time_order import runs_like_a_clock
-
-COLUMN_NAMES_BY_ROLE = {
-    "key": KEY_COLUMN_NAMES,
-    "size": ("size", "size_bytes", "obj_size", "object_size", "bytes"),
-    "time": TIME_NAMES,
-    "write": ("write", "is_write"),
-    "ttl": ("ttl", "ttl_s"),
-}
-"""Column names that are recognised when no column is specified."""
-
-OPERATION_COLUMNS = ("op", "operation", "command", "cmd", "method", "verb")
-"""Columns that name the operation of each request. It also marks the writes, if no other column does."""
-
-_TRUE_WORDS = ("true", "1", "1.0", "yes", "t", "w", "write")
-_FALSE_WORDS = ("false", "0", "0.0", "no", "f", "r", "read")
 
 _FIELD_SEPARATOR = re.compile(r"[\s,;|]+")
 _TIME_FIELD = re.compile(
@@ -45,37 +30,6 @@ _TIME_FIELD = re.compile(
 """A Unix time or a time of day, which may have a name or brackets."""
 
 Source = Path | Callable[[], Any]
-RequestedColumns = dict[str, str | None]
-
-
-class Columns(NamedTuple):
-    """A block of requests, as returned by a reader."""
-
-    keys: Any
-    sizes: Any = None
-    times: Any = None
-    writes: Any = None
-    ttls: Any = None
-    operations: Any = None
-
-    def take(self, rows: Any) -> "Columns":
-        """Return some of the requests."""
-        return Columns(*(None if column is None else column[rows] for column in self))
-
-    def with_verbs(self, verbs: Any) -> "Columns":
-        """Add the operations, which are Arrow strings."""
-        writes = logs.is_write(verbs) if self.writes is None else self.writes
-        return self._replace(writes=writes, operations=logs.operations_of(verbs))
-
-    def counting(self, count: str) -> "Columns":
-        """Prepare the operations for `is_cache_log`, which then follows a `count` other than "auto"."""
-        one_of(count, "count", ("auto", "reads", "requests"))
-        operations = self.operations
-        if operations is None and (writes := array_of(self.writes, "writes")).dtype.kind in "biuf":
-            operations = np.where(writes, SET, GET).astype(np.uint8) | FOREIGN
-        if operations is None or count == "requests":
-            return self._replace(operations=None)
-        return self._replace(operations=operations % FOREIGN if count == "reads" else operations)
 
 
 class KeyTypeMismatch(Exception):
@@ -97,7 +51,7 @@ def detect_text_format(source: Source, column: str | None = None) -> str:
         return "txt"
     if logs.ACCESS_LINE_START.match(complete_lines[0]):
         return "access-log"
-    if any(map(logs.MONITOR_LINE_START.match, complete_lines[:2])):  # the first may be "OK"
+    if any(map(logs.MONITOR_LINE_START.match, complete_lines)):  # the client prints its own lines first
         return "redis-monitor"
     if re.match(r'\{\s*"', complete_lines[0]):
         raise InputError("it contains JSON lines; extract the keys first, for example with jq -r .key FILE > keys.txt")
@@ -181,58 +135,6 @@ def _is_table(source: Source) -> bool:
     return table.layout.named and len(table.names) > 1 and any(plain(name) in key_names for name in table.names)
 
 
-def find_columns(column_names: list[str], requested: RequestedColumns, path: Path) -> dict[str, str]:
-    """Return the column for each role: the one that was specified, or one with a recognised name."""
-    column_by_role: dict[str, str] = {}
-    column_by_plain_name = {plain(name): name for name in reversed(column_names)}
-    for role, requested_name in requested.items():
-        if (
-            requested_name is not None
-            and requested_name not in column_names
-            and plain(requested_name) not in column_by_plain_name
-        ):
-            hint = nearest(requested_name, column_names)
-            raise InputError(
-                f"{path} has no column {requested_name!r} (columns found: {', '.join(map(str, column_names))}){hint}"
-            )
-        if requested_name is not None:
-            column_by_role[role] = (
-                requested_name if requested_name in column_names else column_by_plain_name[plain(requested_name)]
-            )
-            continue
-        name = next(
-            (
-                column_by_plain_name[plain(common_name)]
-                for common_name in COLUMN_NAMES_BY_ROLE[role]
-                if plain(common_name) in column_by_plain_name
-            ),
-            None,
-        )
-        if name is None and role == "key" and len(column_names) == 1:
-            name = column_names[0]
-        if name is not None:
-            column_by_role[role] = name
-    if "key" not in column_by_role:
-        columns = ", ".join(map(str, column_names)) or "none"
-        raise InputError(
-            f"{path} has no recognised key column (columns found: {columns}); select one with --column or key="
-        )
-    return column_by_role
-
-
-def choose_times(
-    column_by_role: dict[str, str],
-    requested: RequestedColumns,
-    names: Iterable[str],
-    read: Callable[[list[str]], Iterable[Any]],
-    dates: str | None = None,
-) -> tuple[dict[str, str], TimeColumns]:
-    """Return the columns by role with the time that the values support, unless the caller names it or needs none."""
-    is_open = "time" in requested and requested["time"] is None
-    time_columns = TimeColumns(names if is_open else [], column_by_role["key"], read, dates)
-    return without_none(column_by_role | {"time": time_columns.named}) if is_open else column_by_role, time_columns
-
-
 def read_csv(
     path: Path, requested: RequestedColumns, keys_as: str, dates: str | None = None, decimal: str | None = None
 ) -> Iterator[Columns]:
@@ -248,14 +150,7 @@ def read_csv(
         if requested_key != "1":
             raise
         table = Table(path, expected_names, named=False, dates=dates, decimal=decimal)
-    if (
-        requested_key is not None
-        and requested_key.isdecimal()
-        and requested_key not in table.names
-        and 0 < int(requested_key) <= len(table.names)
-    ):
-        requested = requested | {"key": table.names[int(requested_key) - 1]}
-    elif requested_key is not None and requested_key.isdecimal() and int(requested_key) > len(table.names) == 1:
+    if requested_key is not None and requested_key.isdecimal() and int(requested_key) > len(table.names) == 1:
         yield from read_fields(path, requested_key)
         return
     if not table.layout.named and requested_key is None and len(table.names) > 1:
@@ -276,52 +171,24 @@ def read_csv(
         raise InputError(
             f"column {column_by_role['key']!r} of {path} contains decimal numbers; keys must be integers or strings"
         )
-    operation_names = operation_columns(table.names, column_by_role, table.examples) if "write" in requested else []
-    column_by_role, time_columns = choose_times(column_by_role, requested, table.names, table.blocks, dates)
-    text_columns = [column_by_role[role] for role in ("key", "write") if role in column_by_role]
-    text_columns += time_columns.inferred + operation_names
-    numeric_columns = [column_by_role[role] for role in ("size", "ttl") if role in column_by_role]
-    parse_booleans = _parse_booleans if "size" in requested else _booleans_if_valid
-    time_unit = None  # one for all blocks, or a clock that gains a digit would seem to jump back
-    for block in table.blocks(
-        text_columns, numeric_columns, [column_by_role["time"]] if "time" in column_by_role else []
-    ):
-        columns = {role: block[name] for role, name in column_by_role.items()}
-        if "write" in column_by_role:
-            columns["write"] = parse_booleans(columns["write"])
-        if "time" in column_by_role:
-            time_unit = time_unit or epoch_unit(columns["time"])
-            columns["time"] = to_seconds(columns["time"], column_by_role["time"], time_unit)
-        elif time_columns.inferred:
-            columns["time"] = time_columns.seconds(block)
-        part = Columns(*map(columns.get, COLUMN_NAMES_BY_ROLE))._replace(keys=_cast_keys(columns["key"], keys_as))
-        yield part.with_verbs(block[operation_names[0]]) if operation_names else part
+    columns = TableColumns(table.names, column_by_role, requested, table.blocks, table.examples, dates)
+    numbers = [column_by_role["size"]] if "size" in column_by_role else []
+    times = [] if columns.clock.named is None else [columns.clock.named]
+    for block in table.blocks(columns.names, numbers, times):
+        block[column_by_role["key"]] = _cast_keys(block[column_by_role["key"]], keys_as)
+        if ttl_name := column_by_role.get("ttl"):
+            block[ttl_name] = _numbers_if_valid(table, ttl_name, block[ttl_name])
+        yield columns.requests(block)
 
 
-def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
-    """Return the requests of a frame, whose columns mean what they do in a file. Its index can hold the times."""
-    columns = {plain(name): frame[name] for name in reversed(frame.columns) if name != key_column}
-
-    def first_of(names: Iterable[str]) -> Any:
-        return next((columns[name] for name in map(plain, names) if name in columns), None)
-
-    sizes, writes, ttls = (first_of(COLUMN_NAMES_BY_ROLE[role]) for role in ("size", "write", "ttl"))
-    block: dict[Any, Any] = ({"datetime": frame.index} if frame.index.dtype.kind == "M" else {}) | dict(frame.items())
-    time_columns = TimeColumns(block, key_column, lambda names: [block])
-    times = block.get(time_columns.named)
-    if time_columns.inferred:
-        times = time_columns.seconds(block)
-    elif times is not None and times.dtype.kind in "iuf":
-        times = to_seconds(floats(times, "times"), str(times.name))
-    elif times is not None and times.dtype.kind == "O":
-        with malformed_as(f"the column {times.name!r} has text instead of times: convert it with pd.to_datetime"):
-            times = pd.to_datetime(times, format="ISO8601", utc=True)
-    if writes is not None and writes.dtype.kind != "b":
-        writes = _parse_booleans(pa.array(writes.to_numpy(str)))
-    part = Columns(keys=frame[key_column], sizes=sizes, times=times, writes=writes, ttls=ttls)
-    for name in operation_columns(frame.columns, {"key": key_column}, lambda name: as_verbs(frame[name]).unique()):
-        part = part.with_verbs(as_verbs(frame[name]))
-    return part
+def _numbers_if_valid(table: Table, name: str, texts: Any) -> Any:
+    """Return a column as numbers in the notation of its table, or unchanged if it has other text."""
+    if table.decimal(name) == ".":
+        with suppress(pa.ArrowInvalid):
+            return texts.cast(pa.float64()).to_numpy(zero_copy_only=False)
+    with suppress(InputError):
+        return table.amounts(name, texts)
+    return texts
 
 
 def _cast_keys(column: Any, keys_as: str) -> Any:
@@ -337,36 +204,6 @@ def _cast_keys(column: Any, keys_as: str) -> Any:
 
 def _are_integers(column: Any) -> bool:
     return not len(column) or bool(pc.all(pc.match_substring_regex(column, r"^(0|-?[1-9]\d*)$")).as_py())
-
-
-def operation_columns(
-    names: Iterable[Any], column_by_role: dict[str, Any], examples: Callable[[Any], Iterable[Any]]
-) -> list[Any]:
-    """Return the first column of operations whose examples have a known one. The list is empty if there is none."""
-    unused_names = {plain(name): name for name in names if name not in column_by_role.values()}
-    candidates = filter(None, map(unused_names.get, OPERATION_COLUMNS))
-    return [name for name in candidates if any(map(side_of, set(map(str, examples(name)))))][:1]
-
-
-def as_verbs(column: Any) -> Any:
-    """Return a column of pandas or numpy as Arrow strings."""
-    return pa.array(pd.Series(column).astype("string"))
-
-
-def _parse_booleans(column: Any) -> Any:
-    encoded = column.dictionary_encode()
-    words = [str(word).strip().lower() for word in encoded.dictionary.to_pylist()]
-    if invalid_words := [word for word in words if word not in _TRUE_WORDS and word not in _FALSE_WORDS]:
-        raise InputError(f"the write column must contain true/false or 1/0 (got {quoted(invalid_words[0])})")
-    return np.array([word in _TRUE_WORDS for word in words] + [False])[encoded.indices.fill_null(-1).to_numpy()]
-
-
-def _booleans_if_valid(column: Any) -> Any:
-    """Return None for other values. A curve of the keys needs the writes only to recognise fills."""
-    try:
-        return _parse_booleans(column)
-    except InputError:
-        return None
 
 
 def _line_blocks(source: Source) -> Iterator[Any]:
@@ -420,9 +257,21 @@ def read_webcachesim(source: Source) -> Iterator[Columns]:
         yield Columns(keys, pc.cast(size, pa.int64()).to_numpy(), pc.cast(time, pa.float64()).to_numpy())
 
 
-def read_log(source: Source, kind: str) -> Iterator[Columns]:
-    """Read an access log, whose keys are paths, or the output of Redis MONITOR."""
+def read_access_log(source: Source) -> Iterator[Columns]:
+    """Read an access log, whose keys are paths."""
     for lines in _line_blocks(source):
-        entries = logs.parse_access(lines) if kind == "access-log" else logs.by_key(logs.parse_monitor(lines))
-        keys = pd.Series(entries.key, dtype="str")
-        yield Columns(keys, entries.size, entries.time, logs.is_write(entries.verb), entries.ttl, entries.operation)
+        entries = logs.parse_access(lines)
+        yield Columns(pd.Series(entries.key, dtype="str"), entries.size, entries.time, logs.is_write(entries.verb))
+
+
+def read_monitor_log(source: Source) -> Iterator[Columns]:
+    """Read the output of Redis MONITOR."""
+    for entries, ignored in logs.monitor_requests(_line_blocks(source)):
+        yield Columns(
+            keys=pd.Series(entries.key, dtype="str"),
+            times=entries.time,
+            writes=logs.is_write(entries.verb),
+            ttls=entries.ttl,
+            operations=entries.operation,
+            ignored=ignored,
+        )

@@ -8,6 +8,9 @@ The times are the first of these that the first rows show:
 3. Dates under another name, such as `created_at`, unless each key has only one.
 4. A `date` alone.
 5. Unordered numbers in `time`. If they look like response times, the log keeps its order, with a warning.
+
+Numbers have the unit that their name states, as in `ts_us` or `time (ms)`. Otherwise they are seconds, or with 12 or
+more digits ms, µs or ns since 1970.
 """
 
 import re
@@ -18,12 +21,12 @@ from typing import Any
 import numpy as np
 
 from .._base.arrays import Floats
-from .._base.check import seconds, warn
+from .._base.check import floats, seconds, warn
 from .._base.lazy import pa, pc, pd
 from .._tables import dates as date_formats
 from .._tables import plain
-from .._tables.column_units import epoch_unit
-from ..errors import InputError
+from .._tables.column_units import epoch_unit, split_time_unit
+from ..errors import PARSER_ERRORS, InputError
 from ..units import days, minutes
 from .time_order import SAMPLED_LINES, OrderingTimes, is_in_order, runs_like_a_clock, warn_of_unread_times
 
@@ -32,7 +35,11 @@ TIME_NAMES = ("time", "time_s", "ts", "timestamp", "clock_time", "time_ms", "dat
 MIN_UNIX_TIME = 1e8
 MIN_ROWS_TO_DOUBT = 100
 
-_DURATION_NAMES = ("time", "times", "timems")
+SERIAL_DATES = (36_526, 73_051)
+"""The numbers by which a spreadsheet stores the first days of 2000 and 2100."""
+
+_DURATION_NAMES = ("time", "times", "timems", "optime")
+_CLOCK_NAMES = (*_DURATION_NAMES, *map(plain, TIME_NAMES))
 _DAY_NAME = re.compile(r"(?:log|request|event|access)?(?:date|day|dt)")
 _ARRIVAL_NAME = re.compile(r"(?:created|received|logged|request|event|access|start)(?:ed)?(?:at|time|timestamp|ts)")
 
@@ -42,38 +49,85 @@ class TimeColumns:
 
     Attributes
     ----------
+    names : list
+        No column, one, or a day and a time of day.
     named : str or None
-        The first column with one of the `TIME_NAMES`, if it suffices alone. Each format reads it in its own way.
-    inferred : list of str
-        Otherwise, the columns for `seconds`: a day and a time of day, or another column.
+        The `specified` column, or else the first with one of the `TIME_NAMES`, if it suffices alone. Its faults are
+        left for the caller to refuse. Those of other columns only draw a warning.
     """
 
     def __init__(
-        self, names: Iterable[Any], key: Any, read: Callable[[list[Any]], Iterable[Any]], dates: str | None = None
+        self,
+        names: list[Any],
+        key: Any,
+        read: Callable[[list[Any]], Iterable[Any]],
+        dates: str | None = None,
+        specified: Any = None,
     ) -> None:
         self._read = read
         self._dates = dates
+        self._date_names: set[Any] = set()
         self._date_formats: dict[Any, str] = {}
-        self._units: dict[Any, float] = {}  # one for all blocks
+        self._units: dict[Any, float] = {}  # one for all blocks, or a clock that gains a digit would seem to jump back
         self._gapless_times = OrderingTimes()
-        names = [name for name in names if name != key]
         usual_names = [name for usual in TIME_NAMES for name in names if plain(name) == plain(usual)]
+        if specified is not None:
+            names = [specified]
+            usual_names = [specified]
         block = next(iter(read([key, *names])), None) if names else None
         samples = {} if block is None else self._samples(block, names, usual_names)
-        chosen_names = usual_names[:1]
-        if block is not None and samples and (keys := np.asarray(_first_rows(block[key]))).ndim == 1:
-            chosen_names = _choose(samples, usual_names, self._date_formats, pd.Series(keys))
-        self.named = usual_names[0] if usual_names and chosen_names == usual_names[:1] else None
-        self.inferred = chosen_names if self.named is None else []
+        self._first_times = samples
+        self.names = usual_names[:1]
+        is_open = specified is None and bool(samples)
+        if block is not None and is_open and (keys := np.asarray(_first_rows(block[key]))).ndim == 1:
+            other_clocks = [name for name in samples if name not in usual_names and _is_clock(name, samples[name])]
+            self.names = _choose(samples, usual_names + other_clocks, self._date_formats, pd.Series(keys))
+        self.named = usual_names[0] if usual_names and self.names == usual_names[:1] else None
 
-    def seconds(self, block: Any) -> Floats:
-        """Return the times of a block. The user did not name these columns, so their faults are no reason to refuse."""
+    def seconds(self, block: Any) -> Any:
+        """Return the times of a block as seconds or dates, or None if the log has none."""
+        if not self.names:
+            return None
+        if self.named is not None:
+            return self._named_times(block[self.named])
         try:
-            times = np.sum([self._seconds_of(name, block[name]) for name in self.inferred], axis=0)
+            times = np.sum([self._seconds_of(name, block[name]) for name in self.names], axis=0)
         except (InputError, pa.ArrowException) as error:
             warn_of_unread_times(error)
-            times = np.full(len(block[self.inferred[0]]), np.nan)
+            times = np.full(len(block[self.names[0]]), np.nan)
         return self._gapless_times.of(times)
+
+    def warn_if_unfit_for_ttls(self) -> None:
+        """Warn if the clock has only whole days, or if its numbers could be days as well as seconds."""
+        if len(self.names) != 1 or (times := self._first_times.get(self.names[0])) is None:
+            return
+        name = self.names[0]
+        has_unit = name in self._date_names or bool(_name_and_unit(name)[1])
+        if _DAY_NAME.fullmatch(plain(name)) and _are_midnights(times):
+            warn(f"keys expire too late, because the column {name!r} has only days: add a column 'timestamp'")
+        elif not has_unit and SERIAL_DATES[0] <= times.min() <= times.max() < SERIAL_DATES[1] and (times % 1).any():
+            warn(
+                f"the column {name!r} is read as seconds, so keys expire too late if it has the serial dates of "
+                f"a spreadsheet: rename it to '{plain(name)} (days)' or '{plain(name)} (s)'"
+            )
+
+    def _named_times(self, column: Any) -> Any:
+        if column.dtype.kind in "iuf":
+            is_parsed = self.named in self._date_names  # by the reader of text tables
+            return column if is_parsed else self._scaled(self.named, floats(column, "times"))
+        if column.dtype.kind in "OU":
+            if self.named not in self._units:  # which only numbers have
+                with suppress(*PARSER_ERRORS):
+                    return pd.to_datetime(column, format="ISO8601", utc=True)
+            with suppress(InputError, pa.ArrowException, OverflowError):
+                return self._seconds_of(self.named, column)
+        return column
+
+    def _scaled(self, name: Any, numbers: Floats) -> Floats:
+        if name not in self._units:
+            self._units[name] = epoch_unit(numbers)
+        stated_unit = _name_and_unit(name)[1] or 1.0
+        return to_seconds(numbers, stated_unit) if stated_unit != 1 else numbers * self._units[name]
 
     def _samples(self, block: Any, names: list[Any], usual_names: list[Any]) -> dict[Any, Floats]:
         """Return the first times of each column that has a time in most rows."""
@@ -81,7 +135,7 @@ class TimeColumns:
         for name in names:
             with suppress(InputError, pa.ArrowException, OverflowError, IndexError):
                 rows = _first_rows(block[name])
-                if name in usual_names or _ARRIVAL_NAME.fullmatch(plain(name)) or _are_dates(rows):
+                if name in usual_names or may_name_times(name) or _are_dates(rows):
                     times = self._seconds_of(name, rows)
                     if 2 * np.isfinite(times).sum() > len(times):
                         gapless_times = pd.Series(times).where(np.isfinite(times)).ffill().bfill()
@@ -92,12 +146,15 @@ class TimeColumns:
         values = pa.array(column, from_pandas=True)
         if pa.types.is_timestamp(values.type) or pa.types.is_duration(values.type):
             return seconds(values.to_numpy(zero_copy_only=False), "times", dates=True)
+        if (pa.types.is_integer(values.type) or pa.types.is_floating(values.type)) and plain(name) != "date":
+            return self._scaled(name, floats(values.to_numpy(zero_copy_only=False), "times"))
         texts = values.cast(pa.string())
         if plain(name) == "date":
             texts = pc.replace_substring_regex(texts, r"^(20\d\d)(\d\d)(\d\d)$", r"\1-\2-\3")
         if not _are_dates(texts):
             numbers = pc.replace_substring(texts, ",", ".").cast(pa.float64()).to_numpy(zero_copy_only=False)
-            return to_seconds(numbers, str(name), self._units.setdefault(name, epoch_unit(numbers)))
+            return self._scaled(name, numbers)
+        self._date_names.add(name)
         if name not in self._date_formats:
             self._date_formats[name] = self._date_format(name, texts)
         return date_formats.seconds(texts, self._date_formats[name])
@@ -116,9 +173,33 @@ class TimeColumns:
         return min(forms, key=lambda form: np.ptp(date_formats.seconds(pa.array(day_texts), form)))
 
 
-def to_seconds(times: Any, name: str, unit: float | None = None) -> Any:
-    """Return times in seconds. By default, values with 12 or more digits are taken as ms, µs or ns since 1970."""
-    return times / 1e3 if name.lower().endswith("_ms") else times * (unit or epoch_unit(times))
+def to_seconds(numbers: Floats, unit: float) -> Floats:
+    """Convert numbers from a unit of time. Division makes 9 ms the same float as 0.009 s, unlike multiplication."""
+    if unit < 1:
+        return numbers / round(1 / unit)
+    return numbers if unit == 1 else numbers * unit
+
+
+def _name_and_unit(name: Any) -> tuple[str, float | None]:
+    """Split the name of a clock. A unit above a second needs brackets, because `ts_hour` is a rounded time."""
+    base_name, unit = split_time_unit(name)
+    return (base_name, unit) if base_name == plain(name) or (unit or 1) <= 1 else (plain(name), None)
+
+
+def may_name_times(name: Any) -> bool:
+    """Return whether a name is a usual one for times, with or without a unit."""
+    return _name_and_unit(name)[0] in _CLOCK_NAMES or _names_arrivals(name)
+
+
+def _names_arrivals(name: Any) -> bool:
+    return bool(_ARRIVAL_NAME.fullmatch(_name_and_unit(name)[0]))
+
+
+def _is_clock(name: Any, times: Floats) -> bool:
+    """Return whether a column outside `TIME_NAMES` is a clock. `time_us` and `op_time` can be response times too."""
+    if _name_and_unit(name)[0] in _DURATION_NAMES:
+        return bool(np.median(times) > MIN_UNIX_TIME) or runs_like_a_clock(times)
+    return _name_and_unit(name)[0] in _CLOCK_NAMES
 
 
 def _first_rows(column: Any) -> Any:
@@ -137,10 +218,10 @@ def _choose(samples: dict[Any, Floats], usual_names: list[Any], text_names: Coll
     if full_times := [name for name in clocks if name in dates]:
         return full_times[:1]
     other_dates = [name for name in dates if name not in whole_days and _may_be_arrivals(name, samples[name], keys)]
-    other_dates.sort(key=lambda name: (not is_in_order(samples[name]), not _ARRIVAL_NAME.fullmatch(plain(name))))
+    other_dates.sort(key=lambda name: (not is_in_order(samples[name]), not _names_arrivals(name)))
     if times_of_day := [name for name in clocks if name in text_names]:
         return [whole_days[0], times_of_day[0]] if whole_days else (other_dates or times_of_day)[:1]
-    if counters := [name for name in clocks if plain(name) not in (*_DURATION_NAMES, "date")]:
+    if counters := [name for name in clocks if _name_and_unit(name)[0] not in (*_DURATION_NAMES, "date")]:
         return counters[:1]
     has_several_days = bool(whole_days and np.ptp(samples[whole_days[0]]))
     for name in clocks:
@@ -177,7 +258,7 @@ def _are_sorted(keys: "pd.Series") -> bool:
 
 def _may_be_arrivals(name: Any, times: Floats, keys: "pd.Series") -> bool:
     """Return whether times belong to the requests, rather than to objects or users."""
-    has_evidence = _ARRIVAL_NAME.fullmatch(plain(name)) or runs_like_a_clock(times) or _are_sorted(keys)
+    has_evidence = _names_arrivals(name) or runs_like_a_clock(times) or _are_sorted(keys)
     return bool(has_evidence) and not _depends_on_key(times, keys)
 
 

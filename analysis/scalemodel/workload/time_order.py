@@ -117,4 +117,4 @@ class OrderingTimes:
 
 def warn_of_unread_times(error: Exception) -> None:
     """Warn that the order of a log could not be checked."""
-    warn(f"the trace is replayed in the order of its lines, because its times cannot be read: {error}")
+    warn(f"the trace is replayed in the order of its lines, without TTLs, because its times cannot be read: {error}")

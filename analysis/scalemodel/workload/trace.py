@@ -5,31 +5,33 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 from typing import Any
+from uuid import UUID
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from .._base.arrays import ArrayData, Bools, Floats, Ints, convert_on_use
 from .._base.check import array_of, has_row_numbers, is_column, is_frame, is_series, must_be, quoted, seconds, truths
-from .._base.keys import are_counts, are_keys_or_counts, keys_or_counts, with_keys_as_column
+from .._base.keys import are_counts, are_keys_or_counts, are_uuids, keys_or_counts, with_keys_as_column
 from .._base.lazy import Axes, pd
 from .._base.mapping import without_none
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ._kernels.numbering import NEVER, next_uses
+from .columns import ROW_FIELDS, Columns
 from .fills import is_cache_log
 from .model import Workload, as_workload, popularity_of
 from .numbering import Numbering
 from .operations import COUNTS, FOREIGN, GET, NAME_BY_EFFECT, SETS_TTL, STORES
 from .popularity import Empirical, Popularity
 from .streaming import read_blocks
-from .text_formats import Columns, frame_columns
+from .table_columns import frame_columns
 from .time_order import arrival_order, is_in_order
 
 MAX_TRACE_REQUESTS = 2**31 - 2
 """Maximum number of requests, because positions in a trace are int32."""
 
-_OPTIONAL_COLUMNS = Columns._fields[1:]  # sizes, times, writes, TTLs and operations
+_OPTIONAL_COLUMNS = ROW_FIELDS[1:]  # sizes, times, writes, TTLs and operations
 
 
 @dataclass(frozen=True, init=False, eq=False)
@@ -38,7 +40,7 @@ class Trace(Shown):
 
     Parameters
     ----------
-    keys : array or list of int, str or bytes, shape (requests,)
+    keys : array or list of int, str, bytes or UUID, shape (requests,)
         The key of each request: a list, or a column of numpy, pandas, Arrow or polars. Keys are numbered in order of
         first appearance. A DataFrame has the columns of a trace file, such as ``key``, ``size`` and ``time``.
     sizes : array of int or int, optional
@@ -154,7 +156,7 @@ class Trace(Shown):
 
     def _with_columns(self, **columns: Any) -> "Trace":
         own_columns = {name: getattr(self, name) for name in _OPTIONAL_COLUMNS}
-        return self._numbered(self.ids, vars(self)["names"], **own_columns | columns)
+        return self._numbered(self.ids, vars(self)["names"], **own_columns | columns, _ignored=self._ignored)
 
     def _gather(self, parts: Iterable[Columns]) -> None:
         vars(self).update(vars(as_replayed(rows_of(parts))))
@@ -188,6 +190,11 @@ class Trace(Shown):
         if self.operations is None or (self.operations | STORES == GET).all() or not (self.operations & COUNTS).any():
             return None
         return self.operations & COUNTS > 0
+
+    @cached_property
+    def _ignored(self) -> frozenset[str]:
+        """`Columns.ignored`, which a reader fills in. A field would change the digests in stored sweeps."""
+        return frozenset()
 
     @cached_property
     def _largest_sizes(self) -> Ints:
@@ -248,7 +255,7 @@ class Trace(Shown):
         columns = {
             name: None if (values := getattr(self, name)) is None else values[selection] for name in _OPTIONAL_COLUMNS
         }
-        return Trace._numbered(new_ids.astype(np.int32), self.names[original_ids], **columns)
+        return Trace._numbered(new_ids.astype(np.int32), self.names[original_ids], **columns, _ignored=self._ignored)
 
     def describe(self) -> "TraceDescription":
         """Return summary statistics of the trace that matter for cache sizing."""
@@ -272,7 +279,7 @@ class Trace(Shown):
 convert_on_use(Trace, "names")  # a Python string per key takes longer than numbering the requests
 
 
-TraceLike = Trace | ArrayData | Sequence[int] | Sequence[str] | Sequence[bytes]
+TraceLike = Trace | ArrayData | Sequence[int] | Sequence[str] | Sequence[bytes] | Sequence[UUID]
 """A trace, the key of each request, or a frame with the columns of a trace file."""
 
 
@@ -319,6 +326,9 @@ def workload_and_sizes(
     if sizes is None and needs_sizes and (isinstance(value, Trace) or is_frame(value)):
         value = as_trace(value, "workload")
         sizes = None if value.sizes is None else pd.Series(value.object_sizes, pd.Index(value.names, name="key"))
+    if is_series(value) and is_series(sizes) and are_counts(value) and are_uuids(value.index):
+        value = value.rename(index=str)  # or the counts would lose their labels
+        sizes = sizes.rename(index=str) if are_uuids(sizes.index) else sizes
     workload = as_workload(value)
     popularity = popularity_of(workload)
     if is_series(sizes) and not has_row_numbers(sizes) and sizes.index.is_unique and isinstance(popularity, Empirical):
@@ -334,7 +344,9 @@ def rows_of(parts: Iterable[Columns]) -> Trace:
     ids: list[NDArray] = []
     columns: dict[str, list[NDArray]] = {}
     requests = 0
+    ignored: frozenset[str] = frozenset()
     for part in parts:
+        ignored |= part.ignored
         ids.append(numbering.number(part.keys, requests))
         n = len(ids[-1])
         if requests + n > MAX_TRACE_REQUESTS:
@@ -345,7 +357,7 @@ def rows_of(parts: Iterable[Columns]) -> Trace:
     if not requests:
         raise InputError("the trace contains no requests")
     joined_columns = {name: _join(columns.pop(name)) for name in list(columns)}
-    return Trace._numbered(_join(ids), numbering.names(), **joined_columns)
+    return Trace._numbered(_join(ids), numbering.names(), **joined_columns, _ignored=ignored)
 
 
 def as_replayed(rows: Trace) -> Trace:

@@ -13,7 +13,7 @@ from .._base.progress import Stage
 from .popularity import Popularity
 
 if TYPE_CHECKING:  # the readers are imported on use, because most plans have no trace
-    from .text_formats import Columns
+    from .columns import Columns
     from .trace import Trace
 
 MAX_REQUESTS = 50_000_000
@@ -42,6 +42,8 @@ class Recording:
         """Read a file block by block; the options are those of `Trace.read`."""
         from .streaming import read_blocks
 
+        if not options.get("keys_only"):
+            options |= {"keys_only": True, "with_roles": ("size", "time", "write")}  # a plan has its own TTL
         return read_blocks(path, format, lambda parts: cls._of_rows(path.name, *first_rows(parts)), **options)
 
     @classmethod

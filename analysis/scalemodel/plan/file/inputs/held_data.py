@@ -171,7 +171,7 @@ def _nodes(value: Any, key: str) -> HeldData:
 
 def _trace(value: Any, key: str) -> HeldData:
     # Imported on use: most plans have no trace.
-    from ....workload.text_formats import Columns
+    from ....workload.columns import Columns
     from ....workload.trace import Trace, requests_in
 
     if isinstance(value, Mapping):

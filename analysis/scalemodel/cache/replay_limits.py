@@ -1,0 +1,53 @@
+"""Where the replay of a log can differ from the server that wrote the log."""
+
+from typing import NamedTuple
+
+import numpy as np
+
+from .._base.arrays import Bools, Ints
+from .._base.check import warn
+from ..workload.columns import Columns
+from ..workload.operations import COUNTS, DELETES, SETS_TTL, STORES
+
+
+class ReplayLimits(NamedTuple):
+    """What a curve must say about its log.
+
+    Attributes
+    ----------
+    ignored : frozenset of str
+        Commands and columns of the log.
+    first_reads : int
+        Reads that miss only because the replay starts empty, as far as the log shows.
+    """
+
+    ignored: frozenset[str] = frozenset()
+    first_reads: int = 0
+
+    def after(self, title: str) -> str:
+        """Return a title, followed by what was ignored."""
+        if not self.ignored:
+            return title
+        return f"{title}. The replay ignores {' and '.join(sorted(self.ignored))}, so real misses may be higher"
+
+
+def first_reads(rows: Columns, distances: Ints, is_known: Bools) -> Ints:
+    """Return the rows that read a key before any other use. The keys that are used become `is_known`."""
+    uses = np.flatnonzero((distances == 0) & (rows.operations & (COUNTS | STORES | DELETES) > 0))[::-1]
+    first_use = np.full(len(is_known), -1)
+    first_use[rows.keys[uses]] = uses  # for a repeated index, the last assignment wins
+    positions = first_use[(first_use >= 0) & ~is_known]
+    is_known |= first_use >= 0
+    operations = rows.operations[positions]
+    return positions[(operations & COUNTS > 0) & (operations != COUNTS)]  # the latter is a miss that was logged
+
+
+def check_ttls(rows: Columns) -> bool:
+    """Return whether some rows of a cache's log have TTLs. Warn if they cannot be applied."""
+    if rows.ttls is None or not (has_ttl := np.isfinite(rows.ttls)).any():
+        return False
+    if rows.times is None:
+        warn("no key expires, because the log has TTLs but no times: name their column 'timestamp'")
+    elif not (has_ttl & (rows.operations & SETS_TTL > 0)).any():
+        warn("no key expires, because no TTL of the log is in the row of an operation that sets one, such as 'set'")
+    return True

@@ -1,0 +1,166 @@
+"""One log has one curve, in every format and with every spelling of its columns."""
+
+import uuid
+
+import numpy as np
+import pandas as pd
+import pytest
+from reference.cache import server_misses
+
+from scalemodel.cache import che_curve, compare_curves, miss_ratio_curve, read_lru_curve, simulate
+from scalemodel.errors import InputTypeError
+from scalemodel.placement import HashRing, balance_report
+from scalemodel.workload import Empirical, Trace
+from scalemodel.workload.operations import without_namespaces
+from scalemodel.workload.trace import workload_and_sizes
+
+ROWS = 150
+RANDOM = np.random.default_rng(0)
+SECONDS = pd.Series(np.cumsum(RANDOM.integers(1, 4, ROWS)) * 2)
+OPERATIONS = pd.Series(RANDOM.choice(["get", "set", "del", "pttl"], ROWS, p=[0.6, 0.25, 0.1, 0.05]))
+KEYS = pd.Series(RANDOM.integers(0, 8, ROWS))
+TTLS = RANDOM.choice([15, 45], ROWS) * (OPERATIONS == "set")
+LOG = pd.DataFrame({"time": SECONDS, "op": OPERATIONS, "key": KEYS, "size": 1, "ttl": TTLS})
+UNIX_TIMES = SECONDS + 1_773_478_800
+DATES = pd.to_datetime(UNIX_TIMES, unit="s")
+SIZES = range(1, 9)
+
+SPELLINGS = [
+    ("time", "time", SECONDS),
+    ("time", "time (ms)", SECONDS * 1000),
+    ("time", "Time [µs]", SECONDS * 10**6),
+    ("time", "time_us", SECONDS * 10**6),
+    ("time", "timeMs", SECONDS * 1000),
+    ("time", "timestamp_ms", SECONDS * 1000),
+    ("time", "time (days)", 46_000 + SECONDS / 86_400),
+    ("time", "timestamp", UNIX_TIMES * 1000),
+    ("time", "time_s", UNIX_TIMES * 1000),
+    ("time", "ts", (UNIX_TIMES * 10**9).astype(str)),
+    ("time", "event_time_ms", UNIX_TIMES * 1000),
+    ("time", "op_time", SECONDS + 600_000_000),
+    ("time", "Timestamp (ms)", DATES),
+    ("time", "datetime", DATES.dt.strftime("%d.%m.%Y %H:%M:%S")),
+    ("ttl", "ttl_seconds", TTLS),
+    ("ttl", "ttl_ms", TTLS * 1000),
+    ("ttl", "TTL (ms)", (TTLS * 1000).where(TTLS > 0)),
+    ("ttl", "ttlInMinutes", TTLS / 60),
+    ("ttl", "TTL", TTLS.astype(str).replace("0", "-")),
+    ("key", "cache_key", KEYS),
+    ("op", "command", "redis." + OPERATIONS),
+    ("op", "cmd", "query_cache:" + OPERATIONS.replace({"del": "remove"})),
+    ("op", "Operation", "cache_" + OPERATIONS.replace({"del": "delete", "pttl": "ttl"})),
+    ("op", "method", "Cache" + OPERATIONS.str.title()),
+]
+
+
+def files_of(log, folder):
+    log.to_csv(folder / "log.csv", index=False)
+    log.to_csv(folder / "german.csv", index=False, sep=";", decimal=",")
+    log.to_parquet(folder / "log.parquet")
+    arrays = {name: column.to_numpy(str if column.dtype.kind == "O" else None) for name, column in log.items()}
+    np.savez(folder / "log.npz", **arrays)
+    return sorted(folder.iterdir())
+
+
+def routes_of(log, folder):
+    """Yield a function for each way from a table to its curve."""
+    yield lambda: miss_ratio_curve(log)
+    for path in files_of(log, folder):
+        yield lambda path=path: miss_ratio_curve(Trace.read(path))
+        yield lambda path=path: read_lru_curve(path)
+
+
+def misses_in_a_server(log):
+    return [server_misses(size, log.to_numpy().tolist()) for size in SIZES]
+
+
+@pytest.mark.parametrize(("column", "name", "values"), SPELLINGS, ids=[spelling[1] for spelling in SPELLINGS])
+def test_every_format_and_spelling_has_the_misses_of_a_server(column, name, values, tmp_path):
+    misses = misses_in_a_server(LOG)
+    assert misses[-1] > misses_in_a_server(LOG.assign(ttl=0))[-1]
+    for route in routes_of(LOG.assign(**{column: values}).rename(columns={column: name}), tmp_path):
+        curve = route()
+        assert (curve.method, curve.misses.tolist()) == ("exact", misses)
+
+
+UNUSABLE_TTLS = {
+    "no times": LOG.drop(columns="time"),
+    "serial dates": LOG.assign(time=46_000 + SECONDS / 86_400),
+    "only days": LOG.drop(columns="time").assign(date="2026-03-14"),
+    "such as '-1'": LOG.drop(columns="ttl").assign(ttl_seconds=-1),
+    "such as 'soon'": LOG.assign(ttl="soon"),
+    "operation that sets one": LOG.assign(ttl=15 * (OPERATIONS == "get")),
+}
+
+
+@pytest.mark.parametrize("reason", UNUSABLE_TTLS)
+def test_ttls_that_cannot_be_applied_draw_one_warning(reason, tmp_path):
+    for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
+        with pytest.warns(UserWarning, match=reason) as warnings:
+            assert route().misses.tolist() == misses_in_a_server(LOG.assign(ttl=0))
+        assert len(warnings) == 1
+
+
+def test_a_search_for_a_size_does_not_repeat_the_warning():
+    with pytest.warns(UserWarning, match="no times") as warnings:
+        compare_curves(UNUSABLE_TTLS["no times"], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
+    assert len(warnings) == 1
+
+
+def test_an_invalid_ttl_leaves_the_others_in_force(tmp_path):
+    for route in routes_of(LOG.assign(ttl=TTLS.replace(0, -1)), tmp_path):
+        with pytest.warns(UserWarning, match="such as '-1'"):
+            assert route().misses.tolist() == misses_in_a_server(LOG)
+
+
+def test_an_unknown_column_of_expiry_is_named(tmp_path):
+    for route in routes_of(LOG.rename(columns={"ttl": "expires_in"}), tmp_path):
+        assert "ignores the column 'expires_in'" in route().title
+    for path in tmp_path.iterdir():
+        curve = miss_ratio_curve(Trace.read(path, ttl="5"))
+        assert (curve.method, curve.misses.tolist()) == ("exact", misses_in_a_server(LOG))
+
+
+def test_durations_keep_their_own_unit():
+    log = LOG.drop(columns="ttl").assign(ttl_ms=pd.to_timedelta(TTLS, unit="s"))
+    assert miss_ratio_curve(log).misses.tolist() == misses_in_a_server(LOG)
+
+
+def test_sizes_and_writes_mean_the_same_in_every_format(tmp_path):
+    log = pd.DataFrame({"key": [1, 2, 1], "Size (KiB)": [1.5, 2, 1.5], "write": ["yes", "no", "no"]})
+    for trace in (Trace(log), *map(Trace.read, files_of(log, tmp_path))):
+        assert (trace.sizes.tolist(), trace.writes.tolist()) == ([1536, 2048, 1536], [True, False, False])
+
+
+@pytest.mark.parametrize("name", ["time_us", "op_time", "request_time_ms", "ts_hour"])
+def test_a_unit_does_not_make_a_clock_of_other_numbers(name):
+    assert Trace(pd.DataFrame({"key": KEYS, name: np.random.default_rng(1).integers(1, 24, ROWS)})).times is None
+
+
+def test_the_object_of_a_verb_is_no_operation():
+    labels = ["get_user", "get_deleted", "getOrSet", "delete.keys", "clear_keys", "wait_ms", "hDel", "CF.DEL"]
+    labels += ["GET /cart/delete", "OPTIONS /cart/delete", "HGET to_delete"]
+    assert without_namespaces(labels) == labels
+    assert without_namespaces(["USER_TYPE_UPDATE", "r.hGetAll", "redis.JSON.DEL"]) == ["UPDATE", "hGetAll", "JSON.DEL"]
+
+
+UUIDS = KEYS.map(lambda key: uuid.UUID(int=key))
+
+
+@pytest.mark.parametrize(
+    "form", [list, np.array, pd.Series, lambda keys: keys.astype("category"), lambda keys: keys.to_frame("key")]
+)
+def test_uuids_are_told_apart_like_their_texts(form):
+    def figures(keys):
+        return [*miss_ratio_curve(keys).misses, simulate(keys, "lru", 3).hits, *che_curve(keys).miss_ratios]
+
+    assert figures(form(UUIDS)) == figures(UUIDS.map(str))
+
+
+def test_uuids_keep_their_sizes_and_stay_off_a_ring():
+    sizes = pd.Series({key: 1 + key.int for key in sorted(set(UUIDS))})
+    for keys in (UUIDS, UUIDS.value_counts()):
+        assert workload_and_sizes(keys, sizes, needs_sizes=True)[1].tolist() == (1 + KEYS.value_counts().index).tolist()
+    for keys in (Trace(UUIDS).popularity(), Empirical.from_trace(UUIDS)):
+        with pytest.raises(InputTypeError, match="UUID"):
+            balance_report(HashRing(3), keys, seeds=2)
