@@ -6,8 +6,9 @@ from decimal import Decimal, InvalidOperation
 from typing import Any
 
 from ._base.check import LIKELY_UP as LIKELY_UP
-from ._base.check import labelled, nearest, positive, quoted, share, unavailability
+from ._base.check import duration, duration_field, labelled, nearest, positive, quoted, share, unavailability
 from ._base.mapping import FrozenMapping
+from ._base.same_time import SAME_TIME
 from .errors import InputError, InputTypeError
 from .topology import Topology
 from .units import years
@@ -57,8 +58,8 @@ def down_from_mtbf(mtbf: float, mttr: float) -> float:
     >>> down_from_mtbf(mtbf=999 * 3600, mttr=3600)
     0.001
     """
-    repair = positive(mttr, "mttr", " of seconds")
-    return repair / (positive(mtbf, "mtbf", " of seconds") + repair)
+    repair = duration(mttr, "mttr", may_be_zero=False)
+    return repair / (duration(mtbf, "mtbf", may_be_zero=False) + repair)
 
 
 def down_from_afr(afr: float, mttr: float) -> float:
@@ -110,8 +111,9 @@ class Maintenance:
     level: str = "node"
 
     def __post_init__(self) -> None:
-        positive(self.duration, "the duration of maintenance", " of seconds")
-        if positive(self.interval, "the interval of maintenance", " of seconds") < self.duration:
+        duration_field(self, "duration", "the duration of maintenance", may_be_zero=False)
+        duration_field(self, "interval", "the interval of maintenance", may_be_zero=False)
+        if self.interval * (1 + SAME_TIME) < self.duration:
             raise InputError(
                 f"the maintenance interval must be at least its duration, {self.duration:g} s (got {self.interval:g})"
             )

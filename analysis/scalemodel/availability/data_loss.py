@@ -8,7 +8,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base.arrays import Floats
-from .._base.check import broadcast, floats, number, positive, quoted, share, whole
+from .._base.check import broadcast, duration, floats, number, positive, quoted, seconds, share, whole
 from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_time, nines
 from ..errors import InputError, InputTypeError
@@ -62,7 +62,7 @@ class Durability(Shown):
         >>> f"{safe.loss_probability(5 * years, items=1_000_000):.3e}"
         '5.620e-05'
         """
-        positive(mission, "mission", " of seconds")
+        mission = duration(mission, "mission", may_be_zero=False)
         whole(items, "items", 1, 2**62)
         item_loss = self._chain.loss_within(mission)[self._chain.start]
         return -math.expm1(items * math.log1p(-item_loss)) if item_loss < 1 else 1.0
@@ -136,13 +136,12 @@ def durability(
     failure_rate = positive(afr, "afr, the annual failure rate,") / years
     if afr >= 10:
         raise InputError(f"afr must be a fraction such as 0.02 (got {afr!r}); did you mean {afr / 100:g}?")
-    repair_model = (
-        repair if isinstance(repair, Repair) else Repair(positive(repair, "repair", " of seconds, or a Repair"))
-    )
+    if not isinstance(repair, Repair):
+        repair = Repair(duration(repair, "repair", " of seconds, or a Repair", may_be_zero=False))
     share(latent, "latent, the probability of an unreadable shard,")
     if latent and code.resilience == 0:
         raise InputError(f"{code} has no redundancy, so every unreadable shard is a loss: omit latent")
-    chain = ItemStates(code, failure_rate, repair_model, latent, tuple(bursts)).chain(lost)
+    chain = ItemStates(code, failure_rate, repair, latent, tuple(bursts)).chain(lost)
     if not chain.losses.any():
         raise InputError(f"{code} cannot lose data with these settings: set a failure rate")
     mean_time = chain.mean_time()
@@ -172,7 +171,7 @@ def latent_errors(per_year: float, scrub: float) -> float:
     """
     errors_per_scrub = (
         number(per_year, "per_year, the rate of latent errors per shard,")
-        * positive(scrub, "scrub", " of seconds")
+        * duration(scrub, "scrub", may_be_zero=False)
         / years
     )
     if errors_per_scrub < 1e-4:  # the closed form cancels here, so use its Taylor series
@@ -203,7 +202,7 @@ def mttdl(code: Replicas | ReedSolomon, afr: ArrayLike, repair: ArrayLike, crews
         raise InputTypeError(
             f"code must be Replicas(n) or ReedSolomon(k, m) (got {quoted(code)}); use durability() for other codes"
         )
-    annual_rates, repair_times = broadcast(afr=floats(afr, "afr"), repair=floats(repair, "repair"))
+    annual_rates, repair_times = broadcast(afr=floats(afr, "afr"), repair=seconds(repair, "repair"))
     for name, array in (("afr", annual_rates), ("repair", repair_times)):
         if not array.size or not (np.isfinite(array) & (array > 0)).all():
             raise InputError(f"all values of {name} must be finite and above 0")
@@ -235,7 +234,8 @@ def window_loss_probability(code: Replicas | ReedSolomon, afr: float, window: fl
     ----------
     Backblaze, "Backblaze durability calculates at 99.999999999%, and why it doesn't matter", 2018.
     """
-    failures_per_window = positive(afr, "afr") * positive(window, "window", " of seconds") / years
+    window = duration(window, "window", may_be_zero=False)
+    failures_per_window = positive(afr, "afr") * window / years
     shard_probabilities = [share(failures_per_window, "afr * window")] * code.shards
     window_loss = float(k_of_n_unavailability(code.shards - code.resilience, shard_probabilities))
-    return window_loss, -math.expm1(years / window * math.log1p(-window_loss))
+    return window_loss, -math.expm1(years / window * math.log1p(-window_loss)) if window_loss < 1 else 1.0

@@ -21,7 +21,7 @@ from typing import NamedTuple
 import numpy as np
 
 from .._base.arrays import Floats
-from .._base.check import number, positive, share, whole
+from .._base.check import duration_field, number, positive, share, whole
 from ..errors import InputError
 from ..units import years
 from .codes import Code
@@ -60,12 +60,12 @@ class Repair:
     detection: float = 0.0
 
     def __post_init__(self) -> None:
-        positive(self.time, "the repair time", " of seconds")
+        duration_field(self, "time", "the repair time", may_be_zero=False)
         if self.crews is not None:
             object.__setattr__(
                 self, "crews", whole(self.crews, "crews, the number of concurrent repairs,", 1, UNLIMITED_CREWS)
             )
-        number(self.detection, "the detection time", hint=" of seconds")
+        duration_field(self, "detection", "the detection time")
 
     @classmethod
     def limited(cls, shard_bytes: float, bandwidth: float, detection: float = 0.0) -> "Repair":

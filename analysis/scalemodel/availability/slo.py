@@ -6,13 +6,15 @@ twice is counted once.
 
 import csv
 import functools
+import math
 import operator
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .._base.check import labelled, nearest, number, positive, quoted
+from .._base.check import duration, labelled, nearest, number, quoted
 from .._base.lazy import Axes, pd
+from .._base.same_time import SAME_TIME
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError, InputTypeError
 from ..failures import Chance, chance, down_from_sla
@@ -147,12 +149,12 @@ class ErrorBudget(Shown):
     @property
     def left(self) -> float:
         """Seconds left; negative when overspent."""
-        return self.seconds - self.spent
+        return 0.0 if math.isclose(self.seconds, self.spent, rel_tol=SAME_TIME) else self.seconds - self.spent
 
     @property
     def burn_rate(self) -> float:
         """The spent downtime divided by the budget. Above 1, the target is missed."""
-        return self.spent / self.seconds
+        return self.spent / self.seconds if self.left else 1.0
 
     @property
     def title(self) -> str:
@@ -195,7 +197,7 @@ def error_budget(slo: Chance, period: float = MONTH, spent: float = 0.0) -> Erro
     down = chance(slo, "the allowed unavailability")
     if down == 0:
         raise InputError("the SLO leaves no error budget: it must be below 100%")
-    return ErrorBudget(down, positive(period, "period", " of seconds"), number(spent, "spent", hint=" of seconds"))
+    return ErrorBudget(down, duration(period, "period", may_be_zero=False), duration(spent, "spent"))
 
 
 def miss_probability(slo: Chance, incidents: float, outage: float | LatencyLike, period: float = MONTH) -> float:

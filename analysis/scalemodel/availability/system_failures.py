@@ -9,6 +9,7 @@ import numpy as np
 
 from .._base.arrays import Bools, Floats, Ints
 from .._base.check import nearest, one_of, quoted, whole
+from .._base.same_time import SAME_TIME
 from ..errors import InputError, InputTypeError
 from ..failures import Failures, Maintenance, as_failures, by_domain
 from ..quorum import Expression, Node, QuorumSystem
@@ -144,7 +145,7 @@ class FailingSystem:
         active_task = np.zeros(sample_count, np.int64)  # 0 is no maintenance, and i + 1 is task i
         if self.maintenance:
             task_shares = [cause.down for cause in self.maintenance]
-            true_shares = np.array([1 - sum(task_shares), *task_shares])
+            true_shares = np.array([max(1 - sum(task_shares), 0.0), *task_shares])
             sampling_shares = np.array([0.5, *(0.5 * true_shares[1:] / true_shares[1:].sum())])
             active_task = generator.choice(len(true_shares), sample_count, p=sampling_shares)
             weights *= (true_shares / sampling_shares)[active_task]
@@ -235,7 +236,7 @@ def failing_system(
     maintenance = [
         cause for schedule in failure_model.maintenance for cause in _maintenance_causes(schedule, topology, names)
     ]
-    if sum(cause.down for cause in maintenance) > 1:
+    if sum(cause.down for cause in maintenance) > 1 + SAME_TIME:
         raise InputError(
             "maintenance never ends because a round takes longer than its interval: give a longer interval"
         )

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from .._base.check import number, positive, quoted, whole
+from .._base.check import duration, quoted, whole
 from .._base.lazy import pd
 from ..display import Shown, nines
 from ..errors import InputError, InputTypeError
@@ -111,12 +111,12 @@ def simulate_durability(
         mean_repair = float(repair.mean())
     else:
         repair_time = repair.value if isinstance(repair, Constant) else repair
-        repair_scale = mean_repair = positive(repair_time, "repair", " of seconds")
+        repair_scale = mean_repair = duration(repair_time, "repair", may_be_zero=False)
         repair_shape = 0.0
     if crews not in (None, 1):
         raise InputError(f"crews must be 1, or None for unlimited concurrent repairs (got {quoted(crews)})")
-    positive(mission, "mission", " of seconds")
-    number(age, "age", hint=" of seconds")
+    mission = duration(mission, "mission", may_be_zero=False)
+    age = duration(age, "age")
     sample_count = whole(samples, "samples", 2, 10**9)
     n = code.shards
     mean_hazard = (((age + mission) / scale) ** shape - (age / scale) ** shape) / mission
@@ -129,8 +129,8 @@ def simulate_durability(
     for chunk, start in enumerate(range(0, sample_count, MISSIONS_PER_STREAM)):
         chunk_weights = weights[start : start + MISSIONS_PER_STREAM]
         kernels.lives(
-            stream(seed, chunk), chunk_weights, n, code.resilience, scale, shape, float(age),
-            repair_scale, repair_shape, crews == 1, float(mission), healthy_boost, degraded_boost,
+            stream(seed, chunk), chunk_weights, n, code.resilience, scale, shape, age,
+            repair_scale, repair_shape, crews == 1, mission, healthy_boost, degraded_boost,
         )  # fmt: skip
     losses = int((weights > 0).sum())
     if not losses:
