@@ -1,15 +1,17 @@
 """The probability of data loss when many nodes fail at once, for example after a power cut."""
 
 import math
+from collections import Counter
 from dataclasses import asdict, dataclass
 from fractions import Fraction
+from itertools import compress, product
 from numbers import Real
 from typing import TYPE_CHECKING, Literal
 
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.check import one_of, quoted, share, whole
+from .._base.check import one_of, quoted, share, warn, whole
 from .._base.lazy import Axes, pd, scipy
 from ..display import PALETTE, Shown, axes, format_share
 from ..errors import InputError, InputTypeError
@@ -24,6 +26,8 @@ Method = Literal["permutation", "random", "disjoint", "tiered"]
 MAX_PAIRS = 4 * 10**8
 """Maximum number of overlapping pairs of sets; with more, the bounds of a placement ignore the pairs."""
 
+DEFAULT_CODE = Replicas(3)
+DEFAULT_SCATTER_WIDTH = 10
 
 UNDERFLOW_MESSAGE = "the loss probability is below 1e-308, too small for a float: let more nodes fail"
 
@@ -86,8 +90,8 @@ class CopysetLoss(Shown):
 def copyset_loss(
     nodes: "int | Copysets",
     failed: int,
-    code: Replicas | ReedSolomon = Replicas(3),  # noqa: B008  frozen
-    scatter_width: int = 10,
+    code: Replicas | ReedSolomon = DEFAULT_CODE,
+    scatter_width: int = DEFAULT_SCATTER_WIDTH,
     method: Method = "permutation",
     sets: int | None = None,
     chunks: int | None = None,
@@ -98,7 +102,8 @@ def copyset_loss(
     Parameters
     ----------
     nodes : int or Copysets
-        The number of nodes, or a placement. A placement's own copysets are counted, and only `failed` is needed.
+        The number of nodes, or a placement. A placement's own copysets are counted, so only `failed` and `code` apply.
+        By default, its sets hold replicas.
     failed : int
         The number of nodes that fail at once.
     code : Replicas or ReedSolomon
@@ -140,13 +145,24 @@ def copyset_loss(
     Cidon et al., "Copysets: reducing the frequency of data loss in cloud storage", USENIX ATC 2013. Cidon et al.,
     "Tiered replication: a cost-effective alternative to full cluster geo-replication", USENIX ATC 2015.
     """
-    if not isinstance(nodes, Real):
-        placement = _expect_copysets(nodes)
-        return _placement_loss(placement, whole(failed, "failed", 0, len(placement.nodes)))
-    node_count = whole(nodes, "nodes", 1, 10**9)
-    failed_count = whole(failed, "failed, the number of simultaneous failures,", 0, node_count)
     if not isinstance(code, (Replicas, ReedSolomon)):
         raise InputTypeError(f"code must be Replicas(n) or ReedSolomon(k, m) (got {quoted(code)})")
+    if not isinstance(nodes, Real):
+        placement = _expect_copysets(nodes)
+        if code.data > 1 and code.shards != placement.copies:
+            raise InputError(f"{code} needs a placement with replicas={code.shards} (got {placement.copies})")
+        _warn_of_ignored(
+            "a placement, whose own sets are all counted",
+            code=code is not DEFAULT_CODE and code.shards != placement.copies,
+            scatter_width=scatter_width not in (DEFAULT_SCATTER_WIDTH, placement.scatter_width),
+            method=method not in ("permutation", placement.method),
+            sets=sets is not None,
+            chunks=chunks is not None,
+            backup_down=backup_down is not None,
+        )
+        return _placement_loss(placement, whole(failed, "failed", 0, len(placement.nodes)), code.data)
+    node_count = whole(nodes, "nodes", 1, 10**9)
+    failed_count = whole(failed, "failed, the number of simultaneous failures,", 0, node_count)
     set_size = whole(code.shards, "the number of shards", 1, node_count)
     one_of(method, "method", ("permutation", "random", "disjoint", "tiered"))
     if (method == "tiered") != (backup_down is not None):
@@ -162,11 +178,7 @@ def copyset_loss(
             math.comb(failed_count, set_size - 1), math.comb(node_count, set_size - 1)
         ) * Fraction(share(backup_down, "backup_down"))
     else:
-        fatal_patterns = sum(
-            math.comb(set_size, j) * _binomial(node_count - set_size, failed_count - j)
-            for j in range(fatal_failures, set_size + 1)
-        )
-        exact_set_loss = Fraction(fatal_patterns, math.comb(node_count, failed_count))
+        exact_set_loss = _set_loss(node_count, failed_count, set_size, fatal_failures)
     set_loss = float(exact_set_loss)
     if exact_set_loss and not set_loss:
         raise InputError(UNDERFLOW_MESSAGE)
@@ -174,6 +186,8 @@ def copyset_loss(
         probability = float(_disjoint_loss(node_count, failed_count, set_size, fatal_failures, set_count))
         low = high = probability
         exact = True
+    elif method == "random" and sets is None and code.data > 1 and set_loss:
+        return _ring_stripe_loss(node_count, failed_count, code, scatter_width, set_count, set_loss)
     else:
         if method == "tiered":
             probability = -math.expm1(set_count * math.log1p(-set_loss)) if set_loss < 1 else 1.0
@@ -195,6 +209,65 @@ def copyset_loss(
         probability=probability,
         low=low,
         high=high,
+        share_lost=set_loss,
+        exact=exact,
+    )
+
+
+def _warn_of_ignored(reason: str, **is_ignored: bool) -> None:
+    for name in compress(is_ignored, is_ignored.values()):
+        warn(f"{name} has no effect with {reason}: omit {name}")
+
+
+def _set_loss(nodes: int, failed: int, set_size: int, fatal_failures: int) -> Fraction:
+    """Return the probability that a given set has at least `fatal_failures` of the failed nodes."""
+    fatal_patterns = sum(
+        math.comb(set_size, j) * _binomial(nodes - set_size, failed - j) for j in range(fatal_failures, set_size + 1)
+    )
+    return Fraction(fatal_patterns, math.comb(nodes, failed))
+
+
+def _pair_loss(nodes: int, failed: int, set_size: int, fatal_failures: int, overlap: int) -> float:
+    """Return the probability that two sets with `overlap` common nodes are both lost."""
+    own_nodes = set_size - overlap
+    patterns = Counter[int]()  # by the number of failed nodes in the two sets
+    for common_failures in range(overlap + 1):
+        own_failures = range(max(fatal_failures - common_failures, 0), own_nodes + 1)
+        for first, second in product(own_failures, repeat=2):
+            patterns[common_failures + first + second] += (
+                math.comb(overlap, common_failures) * math.comb(own_nodes, first) * math.comb(own_nodes, second)
+            )
+    other_nodes = nodes - set_size - own_nodes
+    return sum(count * _binomial(other_nodes, failed - j) for j, count in patterns.items()) / math.comb(nodes, failed)
+
+
+def _ring_stripe_loss(
+    nodes: int, failed: int, code: Replicas | ReedSolomon, width: int, sets: int, set_loss: float
+) -> CopysetLoss:
+    """Return the loss of stripes that each lie within `width` + 1 adjacent nodes of a ring.
+
+    Any m + 1 of these nodes share many stripes, which are lost in one event. These groups are the sets that m + 1
+    replicas would have.
+    """
+    groups = copyset_loss(nodes, failed, Replicas(code.resilience + 1), width, "random")
+    probability = max(groups.probability, set_loss)
+    is_full = sets == _sets_in_use(nodes, code.shards, width, "random", None, None)
+    if not is_full and set_loss < probability:  # one of the lost stripes must also hold a chunk
+        probability *= -math.expm1(sets * math.log1p(-set_loss / probability))
+    # If the mean range of adjacent nodes has more than m failures, so has some range.
+    is_certain = failed * min(width + 1, nodes) > code.resilience * nodes
+    if is_full and is_certain:
+        probability = 1.0
+    exact = sets == 1 or (is_full and (is_certain or failed == code.resilience + 1))
+    high = min(groups.high, sets * set_loss)
+    probability = min(probability, high)
+    return CopysetLoss(
+        nodes=nodes,
+        failed=failed,
+        sets=sets,
+        probability=probability,
+        low=probability if exact else set_loss,
+        high=probability if exact else high,
         share_lost=set_loss,
         exact=exact,
     )
@@ -227,6 +300,11 @@ def _sets_in_use(
     n: int, set_size: int, scatter_width: int, method: Method, sets: int | None, chunks: int | None
 ) -> int:
     """Return the number of copysets that hold at least one chunk, among those given or built by the method."""
+    has_width = scatter_width != DEFAULT_SCATTER_WIDTH
+    if method == "disjoint":
+        _warn_of_ignored("disjoint sets", scatter_width=has_width and scatter_width != set_size - 1)
+    elif sets is not None:
+        _warn_of_ignored("a given number of sets", scatter_width=has_width, method=method == "random")
     if sets is not None:
         set_count = whole(sets, "sets", 1, 10**18)
         if method == "disjoint" and set_count * set_size > n:
@@ -293,7 +371,7 @@ def _disjoint_loss(nodes: int, failed: int, set_size: int, fatal_failures: int, 
     return Fraction(all_patterns - (pattern_counts[failed] if failed < len(pattern_counts) else 0), all_patterns)
 
 
-def _placement_loss(placement: "Copysets", failed: int) -> CopysetLoss:
+def _placement_loss(placement: "Copysets", failed: int, needed: int) -> CopysetLoss:
     """Return the loss probability of a placement: exact if all failures can be enumerated, or else sampled."""
     from ..placement.neighbourhood import neighbours
 
@@ -301,15 +379,11 @@ def _placement_loss(placement: "Copysets", failed: int) -> CopysetLoss:
     n = len(placement.nodes)
     set_size = placement.copies
     set_count = len(neighbourhood.sets)
-
-    def all_fail(node_count: int) -> float:
-        """Return the probability that a given number of specific nodes all fail."""
-        return float(Fraction(_binomial(n - node_count, failed - node_count), math.comb(n, failed)))
-
-    set_loss = all_fail(set_size)
-    if not set_loss and failed >= set_size:
+    fatal_failures = set_size - needed + 1
+    set_loss = float(_set_loss(n, failed, set_size, fatal_failures))
+    if not set_loss and failed >= fatal_failures:
         raise InputError(UNDERFLOW_MESSAGE)
-    probability, error = neighbourhood.quorum_loss(failed, needed=1)
+    probability, error = neighbourhood.quorum_loss(failed, needed)
     if not error:
         low = high = probability
     else:
@@ -318,7 +392,7 @@ def _placement_loss(placement: "Copysets", failed: int) -> CopysetLoss:
         if overlaps is not None:  # tighten the bounds with those of Dawson and Sankoff, and of Kounias
             lost_sets = set_count * set_loss
             lost_pairs = sum(
-                pairs * all_fail(2 * set_size - j) for j, pairs in enumerate(overlaps) if 2 * set_size - j <= n
+                pairs * _pair_loss(n, failed, set_size, fatal_failures, j) for j, pairs in enumerate(overlaps) if pairs
             )
             low = max(low, lost_sets - lost_pairs, lost_sets**2 / (lost_sets + 2 * lost_pairs))
             high = min(high, lost_sets - 2 * lost_pairs / set_count)

@@ -68,6 +68,9 @@ class ClusterLoss(Shown):
         """Plot the loss events per year by cause, on a logarithmic scale."""
         ax = axes(ax, height=2.6)
         rates = {cause: rate for cause, rate in self.per_year.items() if rate}
+        if not rates:
+            ax.set(xlabel="loss events per year", yticks=[], title="No data loss is expected")
+            return ax
         colours = [PALETTE[3] if cause == self.largest else PALETTE[0] for cause in rates]
         axis_start = min(rates.values()) / 100
         bars = ax.barh(
@@ -108,7 +111,8 @@ def cluster_loss(
         The number of nodes in the cluster.
     sets : int
         The number of distinct copysets; losing any of them is a loss event. With vnodes there are about nodes times
-        vnodes sets. The value is capped at the number of possible sets.
+        vnodes sets. The value is capped at the number of possible sets. Stripes that are lost together count as one
+        event, and are assumed to lie on random nodes.
     afr, repair : float, float or Repair
         As for `durability`.
     burst : Burst, optional
@@ -137,13 +141,23 @@ def cluster_loss(
         raise InputError(f"{code} needs at least {code.shards} nodes (got {n})")
     unrestored_share = share(restore_fails, "restore_fails, the probability that a restore fails,")
     loss_rate_per_set = durability(code, afr=afr, repair=repair).annual_loss_rate
-    per_year = {DISKS: set_count * loss_rate_per_set}
+    per_year = {DISKS: _separate_sets(code, n, set_count) * loss_rate_per_set}
     if burst is not None:
         per_year[SIMULTANEOUS_FAILURES] = burst.per_year * _burst_loss_probability(code, n, set_count, burst.fails)
     if number(mistakes, "mistakes, the number per year,"):
         per_year[MISTAKES] = mistakes
     unrestored_rates = {cause: unrestored_share * rate for cause, rate in per_year.items()}
     return ClusterLoss(code=code, nodes=n, sets=set_count, per_year=unrestored_rates)
+
+
+def _separate_sets(code: Replicas | ReedSolomon, nodes: int, sets: int) -> float:
+    """Return the number of sets, divided by the mean number that one loss event destroys.
+
+    Distinct stripes can share the m + 1 nodes whose failure loses them. Distinct sets of replicas cannot.
+    """
+    if not isinstance(code, ReedSolomon) or code.k == 1:
+        return sets
+    return 1 / copyset_loss(nodes, code.resilience + 1, code, sets=sets).share_lost_if_any
 
 
 def _burst_loss_probability(code: Replicas | ReedSolomon, nodes: int, sets: int, failed_share: float) -> float:

@@ -106,7 +106,9 @@ class Neighbours(Shown):
         fatal_count = replicas - needed + 1  # failures within a set that leave no quorum
         if failed < fatal_count:
             return 0.0, 0.0
-        if failed == fatal_count:  # all failed nodes must be in one set
+        # Listing one choice of columns costs about as much as a thousand rows. A wide stripe has millions of choices.
+        listing_steps = math.comb(replicas, fatal_count) * max(len(self.sets), 1000)
+        if failed == fatal_count and listing_steps <= MAX_STEPS:  # all failed nodes must be in one set
             subsets = [self.sets[:, list(columns)] for columns in combinations(range(replicas), fatal_count)]
             return len(_distinct_rows(np.concatenate(subsets), n)[0]) / math.comb(n, failed), 0.0
         survivable_count = self._count_survivable(failed, fatal_count)
