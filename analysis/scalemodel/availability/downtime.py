@@ -176,13 +176,14 @@ def unavailability(
     topology = placed_nodes(topology)
     model = failing_system(system, topology, failures, leader, lost, method, samples, seed)
     joint_probabilities, error = model.joint_probabilities()
-    read = float(joint_probabilities[0].sum())
-    write = float(joint_probabilities[:, 0].sum())
-    both_fail = float(joint_probabilities[0, 0])
+    # Rounding or sampling can put the probability of a certain outage above 1.
+    read = min(float(joint_probabilities[0].sum()), 1.0)
+    write = min(float(joint_probabilities[:, 0].sum()), 1.0)
+    both_fail = min(float(joint_probabilities[0, 0]), 1.0)
     result = SystemUnavailability(
         read=read,
         write=write,
-        both=read + float(joint_probabilities[1, 0]),
+        both=min(read + float(joint_probabilities[1, 0]), 1.0),
         either=both_fail,
         relative_error=error,
         _system=model,

@@ -7,14 +7,15 @@ from typing import Any
 
 import numpy as np
 
-from .._base.check import nearest
+from .._base.check import labelled, nearest
 from .._base.lazy import Axes, pd
 from .._base.mapping import without_none
-from ..display import PALETTE, Shown, axes, nines
+from ..display import PALETTE, Shown, axes, format_time, nines
 from ..errors import InputError
 from ..failures import Failures, as_failures, chance
 from ..quorum import choose
 from ..topology import TopologyLike, placed_nodes
+from ..units import years
 from ._kernels import partitions as kernels
 from .system_failures import System, failing_system
 
@@ -54,12 +55,22 @@ class PartitionUnavailability(Shown):
 
     @property
     def price(self) -> float:
-        """The unavailability of quorum writes divided by that of writes to any replica, over all sites."""
+        """The unavailability of quorum writes divided by that of writes to any replica, over all sites.
+
+        It is infinite if only quorum writes can fail, and 1 if no write can.
+        """
+        if not any(self.any_replica):
+            return np.inf if any(self.write) else 1.0
         return sum(self.write) / sum(self.any_replica)
 
     @property
     def title(self) -> str:
         """The verdict in one line."""
+        if not any(self.any_replica):
+            downtime = f"{format_time(np.mean(self.write).item() * years)} of downtime per year"
+            return (
+                f"Quorum writes have {downtime if any(self.write) else 'no downtime'}; writes to any replica have none"
+            )
         return f"Quorum writes have {self.price:.3g} times the downtime of writes to any replica"
 
     def to_frame(self) -> "pd.DataFrame":
@@ -191,7 +202,7 @@ def partition_unavailability(
         reach_probabilities,
     )
     by_request_kind: dict[str, Any] = {
-        name: tuple((site_down + reach_probabilities @ values).tolist())
+        name: tuple(np.minimum(site_down + reach_probabilities @ values, 1.0).tolist())
         for name, values in unavailability_by_kind.items()
     }
     if leader is None:
@@ -202,6 +213,7 @@ def partition_unavailability(
 def _link_arrays(links: Any, sites: tuple[str, ...], level: str) -> tuple[np.ndarray, np.ndarray]:
     """Return the site indices of each link, ``int64[links, 2]``, and the probability that each link is down."""
     description = "the probability that a link is down"
+    links = labelled(links)
     if not isinstance(links, Mapping):
         p = chance(links, description)
         links = dict.fromkeys(combinations(sites, 2), p)

@@ -1,17 +1,19 @@
 """The fewest replicas and zones that meet an availability target, and the placement of the replicas."""
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import cycle
 
+import numpy as np
+
 from .._base.check import whole
 from .._base.lazy import Axes, pd
+from .._base.same_time import SAME_TIME
 from ..display import Shown, axes, nines
 from ..errors import InputError
 from ..failures import Chance, Failures, chance
 from ..quorum import Expression, Node, choose
-from ..topology import Topology, TopologyLike, placed_nodes
+from ..topology import LEVELS, Topology, TopologyLike, placed_nodes
 from ..units import minutes, years
 from .downtime import unavailability
 
@@ -117,7 +119,8 @@ def replica_counts(
             zones_used = min(whole(zone_count, "the number of zones", 1), n)
             topology = Topology.grid(n, zones=[f"z{i}" for i in range(1, zones_used + 1)])
             p_down = unavailability(replica_quorums(topology, n, quorum_size, quorum_size), topology, failures).both
-            rows.append((n, zone_count, p_down, nines(p_down), p_down * years / minutes, p_down <= allowed))
+            is_met = p_down <= allowed * (1 + SAME_TIME)
+            rows.append((n, zone_count, p_down, nines(p_down), p_down * years / minutes, is_met))
     if not rows:
         raise InputError("there is nothing to compare: give at least one replica count and one zone count")
     columns = ["replicas", "zones", "unavailability", "nines", "downtime_min", "kept"]
@@ -126,6 +129,8 @@ def replica_counts(
 
 def replica_nodes(topology: TopologyLike, n: int, spread: str | None = "zone") -> tuple[Node, ...]:
     """Return `n` nodes of a topology for the replicas of one item, spread round-robin over the domains of a level.
+
+    The replicas of a region take its zones in turn, and those of a zone take its racks.
 
     Examples
     --------
@@ -136,14 +141,22 @@ def replica_nodes(topology: TopologyLike, n: int, spread: str | None = "zone") -
     n = whole(n, "n, the number of replicas,", 1, len(topology))
     if spread is not None and spread != "zone":
         topology.count(spread)  # raises an error that lists the levels if this one is unknown
-    labels = topology.nodes if spread is None else topology.places.get(spread, topology.nodes)
-    nodes_per_domain = Counter[str]()
-    round_and_index = []
-    for i, label in enumerate(labels):
-        round_and_index.append((nodes_per_domain[label], i))
-        nodes_per_domain[label] += 1
+    positions = _spread_positions(topology, n, spread) if spread and spread in topology.places else range(n)
     zones = topology.places.get("zone")
-    return tuple(Node(topology.nodes[i], place=zones[i] if zones else None) for _, i in sorted(round_and_index)[:n])
+    return tuple(Node(topology.nodes[i], place=zones[i] if zones else None) for i in positions)
+
+
+def _spread_positions(topology: Topology, n: int, spread: str) -> list[int]:
+    """Put each replica on the first free node whose domains hold the fewest replicas, from `spread` inwards."""
+    levels = LEVELS[LEVELS.index(spread) :] if spread in LEVELS else (spread,)
+    domains = np.array([topology.domains(level) for level in ("node", *filter(topology.places.get, levels))])
+    held_replicas = np.zeros_like(domains)
+    positions = []
+    for _ in range(n):
+        position = int(np.lexsort(held_replicas[::-1])[0])
+        held_replicas += domains == domains[:, [position]]
+        positions.append(position)
+    return positions
 
 
 def replica_quorums(
