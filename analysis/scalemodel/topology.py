@@ -11,16 +11,33 @@ A cluster in one line:
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
+from datetime import timedelta
 from itertools import compress, pairwise
+from numbers import Number
 from string import ascii_lowercase
 from typing import Any
 
 import numpy as np
 
 from ._base.arrays import ArrayData, Floats, Ints
-from ._base.check import floats, has_row_numbers, is_frame, is_series, labelled, nearest, number, quoted, warn, whole
+from ._base.check import (
+    duration,
+    duration_field,
+    floats,
+    has_row_numbers,
+    in_seconds,
+    is_column,
+    is_frame,
+    is_series,
+    labelled,
+    nearest,
+    quoted,
+    warn,
+    whole,
+)
+from ._base.check import seconds as as_seconds
 from ._base.lazy import pd
 from ._base.mapping import FrozenMapping
 from .display import Shown
@@ -72,11 +89,12 @@ class RoundTrips:
     def __post_init__(self) -> None:
         if not isinstance(self.pairs, Mapping):
             raise InputTypeError(f"pairs must be a mapping, such as {{('us', 'eu'): 0.08}} (got {quoted(self.pairs)})")
-        for (a, b), seconds in self.pairs.items():
-            number(seconds, f"the round trip from {a!r} to {b!r}", hint=" of seconds")
+        pairs = {pair: in_seconds(time) for pair, time in self.pairs.items()}  # numbers keep their repr
+        for (a, b), seconds in pairs.items():
+            duration(seconds, f"the round trip from {a!r} to {b!r}")
         if self.within is not None:
-            number(self.within, "the round trip within a place", hint=" of seconds")
-        object.__setattr__(self, "pairs", FrozenMapping(self.pairs))
+            duration_field(self, "within", "the round trip within a place")
+        object.__setattr__(self, "pairs", FrozenMapping(pairs))
 
     @classmethod
     def from_matrix(cls, places: Sequence[str], seconds: Floats | Sequence[Sequence[float]]) -> RoundTrips:
@@ -93,7 +111,7 @@ class RoundTrips:
         table: Any = seconds
         if hasattr(table, "columns") and set(table.index) == set(table.columns) == set(places):
             table = table.loc[places, places]  # reorder a DataFrame by its labels
-        matrix = floats(table, "the round-trip matrix")
+        matrix = as_seconds(table, "the round-trip matrix")
         if matrix.shape != (len(places), len(places)):
             raise InputError(
                 f"the matrix must have a row and a column for each of {len(places)} places (got shape {matrix.shape})"
@@ -111,13 +129,15 @@ class RoundTrips:
         unit: float = 1e-3,
         within: float | None = None,
     ) -> RoundTrips:
-        """Read a tidy table with a row per pair; `unit` converts its values to seconds (default: milliseconds)."""
+        """Read a tidy table with a row per pair; `unit` converts its numbers to seconds (default: milliseconds)."""
+        unit = duration(unit, "unit")
         pairs: dict[tuple[str, str], float] = {}
         place_columns = (map(str, _column(frame, column)) for column in (source, destination))
         for a, b, round_trip in zip(*place_columns, _column(frame, value), strict=True):
             if (a, b) in pairs:
                 raise InputError(f"the table has two rows from {a!r} to {b!r}: select one statistic and date first")
-            pairs[a, b] = float(round_trip) * unit
+            is_duration = isinstance(round_trip, timedelta | np.timedelta64)
+            pairs[a, b] = in_seconds(round_trip) if is_duration else float(round_trip) * unit
         return cls(pairs, within)
 
     @property
@@ -162,7 +182,8 @@ class Topology(Shown):
     Parameters
     ----------
     nodes : sequence of str or DataFrame
-        Unique names, or a table with the columns ``node``, optionally ``weight``, and one per level.
+        Unique names, or a table with the columns ``node``, optionally ``weight``, and one per level. Of a
+        mapping, only the keys are used, because its values can be ports or ids.
     weights : sequence of float or mapping of str to float, optional
         Positive relative capacity of each node, in the order of the nodes or by name. Default: 1.
     places : mapping of str to sequence of str, optional
@@ -210,6 +231,11 @@ class Topology(Shown):
         if invalid_names := [name for name in names if not isinstance(name, str) or not name]:
             raise InputTypeError(f"node names must be non-empty strings (got {quoted(invalid_names[0])})")
         _check_unique(names, "node")
+        if weights is None and _has_sizes_or_members(nodes):
+            warn(
+                "only the keys of the mapping are used, as nodes of equal weight: pass list(nodes), with any weights "
+                "as weights=, or a frame with the columns node, weight and zone"
+            )
         if not isinstance(round_trips, RoundTrips | None):
             raise InputTypeError(f"round_trips must be a RoundTrips object (got {quoted(round_trips)})")
         if invalid_levels := [level for level, labels in (places or {}).items() if not isinstance(labels, Iterable)]:
@@ -217,7 +243,7 @@ class Topology(Shown):
                 f"{invalid_levels[0]}s must be a list with one per node "
                 f"(got {quoted((places or {})[invalid_levels[0]])})"
             )
-        levels = {level: tuple(map(str, _in_order(labels, names))) for level, labels in (places or {}).items()}
+        levels = {level: tuple(map(str, _in_order(labels, names, level))) for level, labels in (places or {}).items()}
         for level, labels in levels.items():
             if level in ("node", "weight"):
                 raise InputError(f"a level cannot be named {level!r}, which is already a column of the nodes")
@@ -273,6 +299,9 @@ class Topology(Shown):
         ('a-1', 'a-2', 'a-3', 'b-1', 'b-2', 'b-3', 'c-1', 'c-2')
         """
         racks = whole(racks, "racks", 1, MOST_NODES)
+        for level, names_of_level in (("regions", regions), ("zones", zones)):
+            if _has_sizes_or_members(names_of_level):
+                warn(f"only the keys of {level} are used: pass list({level}), or build the topology from a frame")
         region_names = _place_names(regions, "regions", "r", 1)
         zones_per_region = len(_place_names(zones, "zones", "", 0))
         min_nodes = len(region_names) * zones_per_region * racks  # one in each place
@@ -533,6 +562,15 @@ def _checked_weights(weights: Any, names: tuple[str, ...]) -> tuple[float, ...]:
     return float_weights
 
 
+def _has_sizes_or_members(names: Any) -> bool:
+    """Return whether names are the keys of a mapping whose values are unequal numbers, lists or mappings."""
+    if not isinstance(names, Mapping):
+        return False
+    numbers = {value for value in names.values() if isinstance(value, Number)}
+    collections = (value for value in names.values() if is_column(value) or isinstance(value, Mapping | Set))
+    return len(numbers) > 1 or any(map(len, collections))
+
+
 def _has_values_by_node(column: pd.Series) -> bool:
     """Return whether a column has weights or places by node name. Distinct texts are the names themselves."""
     has_places = column.name in LEVELS and not column.is_unique
@@ -545,8 +583,12 @@ def _are_same_rows(nodes: pd.Series, weights: pd.Series) -> bool:
     return is_selection and weights.index.is_unique and set(weights.index) == set(nodes.index)
 
 
-def _in_order(labels: Any, names: tuple[str, ...]) -> Any:
+def _in_order(labels: Any, names: tuple[str, ...], level: str) -> Any:
     """Return places by node in the order of the nodes, and a list of places as it is."""
+    if isinstance(labels, Mapping) and not labels.keys().isdisjoint(names):
+        for name in names:
+            if name not in labels:
+                raise InputError(f"node {name!r} has no {level}: set one for each node")
     by_node = labelled(labels)
     return [by_node[name] for name in names] if isinstance(by_node, Mapping) and by_node.keys() >= {*names} else labels
 

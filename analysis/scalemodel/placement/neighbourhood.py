@@ -10,7 +10,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from .._base.arrays import Floats, Ints
-from .._base.check import number, whole
+from .._base.check import duration, number, whole
 from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes
 from ..streams import chunks, random_keys, stream
@@ -252,7 +252,8 @@ def outage_rate(nodes: int, failure_rate: float, recovery: float, neighbours: fl
     ----------
     Lynch and Snyder, "Cassandra availability with virtual nodes" (2018).
     """
-    arguments = {"nodes": nodes, "failure_rate": failure_rate, "recovery": recovery, "neighbours": neighbours}
+    recovery = duration(recovery, "recovery")
+    arguments = {"nodes": nodes, "failure_rate": failure_rate, "neighbours": neighbours}
     for name, value in arguments.items():
         number(value, name)
     return -nodes * failure_rate * math.expm1(-recovery * neighbours * failure_rate)
