@@ -7,6 +7,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ..._base.arrays import Floats, Ints
+from ..._base.check import warn
 from ..._base.lazy import Axes, pd
 from ...display import Shown, axes
 from ...errors import InputError
@@ -49,6 +50,9 @@ class Limits:
                 raise InputError(f"{field.name} must be above 0 (got {value})")
         if not self.of:
             raise InputError(f"Limits needs at least one of {', '.join(UNITS)}")
+        for name, quantity in (("read_unit", "reads"), ("write_unit", "writes")):
+            if getattr(self, name) and "requests" in self.of and quantity not in self.of:
+                warn(f"{name} has no effect on the limit of requests: set {quantity}=, or omit {name}")
 
     @property
     def of(self) -> dict[str, float]:

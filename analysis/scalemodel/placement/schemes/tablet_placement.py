@@ -9,7 +9,7 @@ import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from ..._base.arrays import Floats, Ints, Words
-from ..._base.check import one_of, quoted, whole
+from ..._base.check import one_of, quoted, warn, whole
 from ..._base.lazy import pd
 from ...errors import InputError, InputTypeError
 from ...topology import Nodes, Weights
@@ -101,6 +101,8 @@ class TabletPlacement(Placement):
                 f"table must contain node indices from 0 to {len(self.nodes) - 1} "
                 f"(got {assignment.min()} to {assignment.max()})"
             )
+        if replicas not in (1, assignment.shape[1]):
+            warn(f"replicas has no effect with a table, which has {assignment.shape[1]} per tablet: omit replicas")
         domains = super()._domains(assignment.shape[1], spread)
         assignment = assignment.astype(np.int32)
         self._place_missing_replicas(assignment, load, domains)
@@ -187,6 +189,8 @@ class TabletPlacement(Placement):
         domains = Placement._domains(self, table.shape[1], self.spread)
         is_receiver = np.isin(np.array(self.nodes, dtype=object), np.array(receivers, dtype=object)).astype(np.bool_)
         load = self.tablets.load(self.by)
+        if not load.any():  # the first assignment also falls back on the number of tablets
+            load = self.tablets.load("tablets")
         weights = np.asarray(self.topology.weights)
         kernels.shift(load, weights, domains, is_receiver, table, self._sum_over_replicas(load))
         return self._with(table=table)

@@ -3,14 +3,15 @@
 from collections.abc import Mapping, Sequence, Set, ValuesView
 from dataclasses import dataclass, field, fields
 from functools import cached_property
+from numbers import Real
 from typing import Any, Literal, Self, get_args
 
 import numpy as np
 from numpy.typing import ArrayLike, NDArray
 
 from ..._base.arrays import Floats, Ints
-from ..._base.check import amounts, floats, one_of, quoted, whole
-from ..._base.keys import key_column
+from ..._base.check import amounts, floats, has_row_numbers, is_series, one_of, quoted, warn, whole
+from ..._base.keys import are_counts, key_column
 from ..._base.lazy import Axes, pd
 from ...display import Shown, axes, format_bytes, format_count
 from ...errors import InputError, InputTypeError
@@ -45,7 +46,8 @@ class Tablets(Shown):
     keys : sequence of int, str or bytes, shape (n,)
         The keys, in any order. The values of duplicate keys are summed.
     reads, writes : array of float, shape (n,), optional
-        Rates per second, 0 by default. A single number applies to every key.
+        Rates per second, 0 by default. A single number applies to every key. A mapping or a Series can have the keys
+        as its labels, in any order.
     bytes : array of float, shape (n,), optional
         Bytes stored under each key, 0 by default.
     order : {"hash", "key"}
@@ -100,7 +102,11 @@ class Tablets(Shown):
             raise InputError("keys must contain at least one key")
         positions = hash_keys(keys, seed=seed) if order == "hash" else names
         inputs = {"reads": reads, "writes": writes, "bytes": bytes}
-        amounts = [_amounts_per_key(values, name, len(names)) for name, values in inputs.items()]
+        if all(values is None for values in inputs.values()) and _has_loads(keys):
+            warn("the numbers in keys are not read as loads: pass a list of keys, with reads=, writes= or bytes=")
+        amounts = [
+            _amounts_per_key(_in_order(values, keys, names), name, len(names)) for name, values in inputs.items()
+        ]
         sort_order = np.argsort(positions, kind="stable")
         positions = positions[sort_order]
         group_starts = np.flatnonzero(np.r_[True, positions[1:] != positions[:-1]])
@@ -236,7 +242,7 @@ class Tablets(Shown):
         if at == "middle":
             return self._recut(kernels.bisect(demand, self.keys, self.first, self.starts)[0])
         tablets = self
-        tablets_needed = float(demand[:, -1].max())
+        tablets_needed = float(demand[:, -1].max()) * (1 - kernels.ROUNDING)
         if tablets_needed > MAX_TABLETS:
             raise InputError(
                 f"these limits would need {tablets_needed:.3g} tablets, but the maximum is {MAX_TABLETS:,}; "
@@ -336,7 +342,10 @@ class Tablets(Shown):
 
     def _utilisation(self, limits: Limits) -> Floats:
         """Return each tablet's demand relative to each limit, ``float64[limits, tablets]``."""
-        return np.diff(self._cumulative_demand(limits)[:, self.starts])
+        sums = self._cumulative_demand(limits)[:, self.starts]
+        ratios = np.diff(sums)
+        multiples = np.maximum(ratios.round(), 1.0)
+        return np.where(np.abs(ratios - multiples) <= kernels.ROUNDING * sums[:, 1:], multiples, ratios)
 
     def _positions(self, keys: Any, hashed: bool) -> NDArray[Any]:
         if self.order == "hash":
@@ -476,6 +485,25 @@ def _are_comparable(first: NDArray[Any], second: NDArray[Any]) -> bool:
     if kinds == {"i", "u"}:
         return int(first.min()) >= 0 and max(int(first.max()), int(second.max())) < 2**63
     return len(kinds) == 1
+
+
+def _has_loads(keys: Any) -> bool:
+    """Return whether keys are numbers by label, such as the result of ``value_counts()``."""
+    return any(isinstance(value, Real) for value in keys.values()) if isinstance(keys, Mapping) else are_counts(keys)
+
+
+def _in_order(values: Any, keys: Any, names: NDArray[Any]) -> Any:
+    """Return values whose labels are the keys in the order of the keys, and any other values as they are."""
+    if not (isinstance(values, Mapping) or (is_series(values) and not has_row_numbers(values))):
+        return values
+    column = pd.Series(values)
+    if is_series(keys) and keys.index.equals(column.index):  # two columns of one frame
+        return values
+    if len(column) != len(names) or not column.index.is_unique or column.index.nlevels > 1:
+        return values
+    positions = column.index.get_indexer(pd.Index(names))
+    is_permutation = np.array_equal(np.sort(positions), np.arange(len(names)))
+    return column.iloc[positions] if is_permutation else values
 
 
 def _amounts_per_key(values: ArrayLike | None, argument_name: str, n: int) -> Floats:

@@ -9,14 +9,17 @@ import numpy as np
 
 from scalemodel._base.jit import helper, kernel
 
+ROUNDING = 1e-14
+"""A load is the difference of two cumulative sums, so it is known only within this share of the larger sum."""
+
 
 @helper
 def most_used(sums, lo, hi):
-    """Return the resource that keys lo to hi - 1 use most, and their demand for it."""
-    worst, used = 0, sums[0, hi] - sums[0, lo]
+    """Return the resource that keys lo to hi - 1 use most, and their demand for it, less its rounding error."""
+    worst, used = 0, sums[0, hi] * (1.0 - ROUNDING) - sums[0, lo]
     for d in range(1, len(sums)):
-        need = sums[d, hi] - sums[d, lo]
-        if need > used:
+        need = sums[d, hi] * (1.0 - ROUNDING) - sums[d, lo]
+        if need > used + 2.0 * ROUNDING * sums[worst, hi]:
             worst, used = d, need
     return worst, used
 
@@ -49,7 +52,7 @@ def halve(sums, starts):
                 lo = hi
                 depth -= 1
                 continue
-            half = (sums[which, lo] + sums[which, hi]) / 2.0
+            half = (sums[which, lo] + sums[which, hi]) / 2.0 * (1.0 - ROUNDING)  # a tie goes to the earlier cut
             low = lo + 1 + np.searchsorted(sums[which, lo + 1 : hi - 1], half)  # the first cut at or beyond half
             if low > lo + 1 and half - sums[which, low - 1] <= sums[which, low] - half:
                 low -= 1
@@ -184,20 +187,21 @@ def shift(weights, capacities, domains, receivers, table, loads):
     pair, so the loop terminates.
     """
     fair = capacities * (loads.sum() / capacities.sum())
+    rounding = ROUNDING * loads.sum()
     open_receiver = receivers.copy()  # those for whom something may still fit
     while True:
         to = -1
         for node in range(len(loads)):
             if open_receiver[node] and (to < 0 or loads[node] / capacities[node] < loads[to] / capacities[to]):
                 to = node
-        if to < 0 or loads[to] >= fair[to]:
+        if to < 0 or loads[to] >= fair[to] - rounding:
             return
         best, moved, place = -np.inf, 0, 0
         for donor in np.argsort(-loads / capacities, kind="mergesort"):
-            if loads[donor] <= fair[donor] or donor == to:
+            if loads[donor] <= fair[donor] + rounding or donor == to:
                 continue
-            room = min(loads[donor] - fair[donor], fair[to] - loads[to])
-            limit = loads[donor] / capacities[donor] * capacities[to] - loads[to]
+            room = min(loads[donor] - fair[donor], fair[to] - loads[to]) + rounding
+            limit = loads[donor] / capacities[donor] * capacities[to] - loads[to] - rounding
             for t in range(len(table)):
                 slot, fits = -1, True
                 for r in range(table.shape[1]):
