@@ -221,6 +221,14 @@ class Placement(ABC):
         """Return how many slots there are if a key's nodes depend only on ``hash % slots``, otherwise None."""
         return None
 
+    def _shards_of_cells(self, count: int) -> Ints:
+        """Return the shard of each of the `count` slots or ranges. Shard i contains cell i."""
+        return np.arange(count)
+
+    def _accepted_weights(self) -> Sequence[float]:
+        """Return each node's weight, times the share of its keys that it accepts."""
+        return self.topology.weights
+
     def _exact_ownership(self, replicas: int, domains: Ints, spread: str | None) -> Floats | None:
         """Return the exact ownership, or None if it has to be sampled."""
         cells = common_cells(self, self)

@@ -33,8 +33,9 @@ class Movement(Shown):
         Fraction of keys that are on the source before the change and on the destination after it. The entries sum to 1.
         The matrix is built on first use; `moves` needs far less memory for a large cluster.
     minimum : float
-        Smallest fraction that must move if the placement is perfectly balanced both before and after the change. An
-        unbalanced scheme can move less.
+        Smallest fraction that must move if each node holds the share of its weight, both before and after the change.
+        An unbalanced scheme can move less. So can replicas with a `spread`, which this figure ignores. With three
+        replicas in three zones, a 13th node takes a fifth of its zone's data, which is 1/15 and not 1/13.
     needless : float
         Fraction that moves between nodes whose weights did not change. It is 0 for a monotone scheme.
     standard_error : float
@@ -169,11 +170,11 @@ def movement(before: Placement, after: Placement, replicas: int = 1, *, spread: 
 
 def movement_of(before: Placement, after: Placement, flows: Flows, is_sampled: bool = False) -> Movement:
     """Build a `Movement` from the moved shares, and compute the minimum and unnecessary movement."""
-    weight_before = dict(zip(before.nodes, before.topology.weights, strict=True))
-    weight_after = dict(zip(after.nodes, after.topology.weights, strict=True))
-    shares_before = dict(zip(before.nodes, before.topology.shares, strict=True))
+    weight_before = dict(zip(before.nodes, before._accepted_weights(), strict=True))
+    weight_after = dict(zip(after.nodes, after._accepted_weights(), strict=True))
+    total_before, total_after = (np.sum(list(weights.values())) for weights in (weight_before, weight_after))
     gains = [
-        share - shares_before.get(node, 0.0) for node, share in zip(after.nodes, after.topology.shares, strict=True)
+        weight / total_after - weight_before.get(node, 0.0) / total_before for node, weight in weight_after.items()
     ]
     unchanged_nodes = {node for node, weight in weight_before.items() if weight_after.get(node) == weight}
     minimum = float(sum(gain for gain in gains if gain > 0))
@@ -443,6 +444,7 @@ def rebalance_time(
     for name, value in (("bytes", bytes), ("network", network), ("stream_bandwidth", stream_bandwidth)):
         if value is not None:
             positive(value, name)
+    dead = list(dead)  # `in` would search the index of a Series
     for node in dead:
         if node not in index_of:
             raise InputError(f"unknown node {node!r}{nearest(node, nodes)}")

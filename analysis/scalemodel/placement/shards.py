@@ -101,11 +101,15 @@ def shard_loads(placement: Placement, workload: Workload | PopularityLike) -> Sh
     key_shares = popularity.pmf(np.arange(head_count))
     hashes = placement._hashes(popularity.keys_at(np.arange(head_count)), hashed=False)
     if placement._boundaries() is None:
-        shard_of_key = (hashes % np.uint64(len(ends))).astype(np.int64)
+        cell_of_key = (hashes % np.uint64(len(ends))).astype(np.int64)
     else:
-        shard_of_key = np.searchsorted(ends, hashes) % len(ends)
+        cell_of_key = np.searchsorted(ends, hashes) % len(ends)
+    shard_of_cell = placement._shards_of_cells(len(ends))
+    shard_of_key = shard_of_cell[cell_of_key]
+    shard_shares = np.bincount(shard_of_cell, shares)
+    ends = ends[: len(shard_shares)]
     rest_share = max(1 - float(key_shares.sum()), 0.0) if head_count < popularity.n else 0.0
-    load = np.bincount(shard_of_key, key_shares, len(ends)) + rest_share * shares
+    load = np.bincount(shard_of_key, key_shares, len(ends)) + rest_share * shard_shares
     hottest_key_shares = np.zeros(len(ends))
     hottest_key_shares[shard_of_key[::-1]] = key_shares[
         ::-1

@@ -1,7 +1,7 @@
 """CRUSH, Ceph's placement algorithm, applied to a topology."""
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import count, pairwise
@@ -11,7 +11,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ..._base.arrays import Floats, Ints, Words
-from ..._base.check import whole
+from ..._base.check import labelled, whole
 from ...errors import InputError
 from ...topology import LEVELS, Nodes, Topology, Weights, as_topology
 from ..placement import Placement, Positions
@@ -58,7 +58,7 @@ class Crush(Placement):
     ids : iterable of (level, name, id), optional
         Ids of nodes (level ``"node"``, from 0 up) and buckets (from -1 down; the root is ``("root", "")``). The ids are
         inputs to the hash. Items without an id get the first free one, as in Ceph.
-    reweights : iterable of (node, share), optional
+    reweights : mapping of node to share, or iterable of (node, share), optional
         The fraction of its keys that each listed node accepts (``ceph osd reweight``). 0 marks a node as out.
     seed : int
         Seed for hashing keys. With `pg_num`, its low 32 bits are the pool id.
@@ -93,7 +93,7 @@ class Crush(Placement):
         choose_total_tries: int = 50,
         levels: Sequence[str] | None = None,
         ids: Ids = (),
-        reweights: Iterable[tuple[str, float]] = (),
+        reweights: Iterable[tuple[str, float]] | Mapping[str, float] = (),
     ) -> None:
         topology = as_topology(nodes, weights)
         pg_num = None if pg_num is None else whole(pg_num, "pg_num", 1, 2**31 - 1)
@@ -104,7 +104,9 @@ class Crush(Placement):
             topology.count(level)  # raises if the level is unknown
         for outer, inner in pairwise(bucket_levels):
             _check_nesting(topology, outer, inner)
-        reweight_by_node = {str(node): float(share) for node, share in reweights}
+        reweights = labelled(reweights)
+        pairs = reweights.items() if isinstance(reweights, Mapping) else reweights
+        reweight_by_node = {str(node): float(share) for node, share in pairs}
         for node, share in reweight_by_node.items():
             topology.index(node)
             reweight_units(node, share)
@@ -255,8 +257,15 @@ class Crush(Placement):
     def _slot_count(self) -> int | None:
         return self.pg_num and 2 ** (self.pg_num - 1).bit_length()
 
+    def _shards_of_cells(self, count: int) -> Ints:
+        return stable_mod(np.arange(count, dtype=np.uint64), self.pg_num or count).astype(np.int64)
+
+    def _accepted_weights(self) -> Sequence[float]:
+        shares = dict(self.reweights)
+        return [weight * shares.get(node, 1.0) for node, weight in zip(self.nodes, self.topology.weights, strict=True)]
+
     def _exact_ownership(self, replicas: int, domains: Ints, spread: str | None) -> Floats | None:
-        if replicas == len(self.nodes):  # every node holds every key
+        if replicas == len(self.nodes) and all(self._accepted_weights()):  # every node holds every key
             return np.full(replicas, 1 / replicas)
         if self.pg_num is None and replicas == 1 and not self.reweights:
             return self._node_probabilities
