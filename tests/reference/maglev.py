@@ -127,7 +127,7 @@ def buraksezer_points(nodes: Iterable[str], counts: Iterable[int], seed: int = 0
 
 
 def bounded_caps(balls: int, weights: Sequence[float], factor: float) -> list[int]:
-    return [math.ceil(balls * weight / sum(weights) * factor) for weight in weights]
+    return [math.ceil(round(balls * weight / sum(weights) * factor, 9)) for weight in weights]
 
 
 def bounded_load(

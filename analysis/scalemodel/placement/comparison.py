@@ -9,7 +9,7 @@ from typing import Any, Literal
 
 import numpy as np
 
-from .._base.check import quoted
+from .._base.check import quoted, warn
 from .._base.lazy import Axes, pd
 from .._base.progress import steps
 from ..display import Shown, axes
@@ -26,6 +26,7 @@ from .schemes import SCHEMES, build
 Change = Literal["add", "remove"] | Callable[[Placement], Placement]
 
 SAMPLE_KEY_COUNT = 2**17
+DEFAULT_NODES = 10
 
 
 @dataclass(frozen=True, eq=False)
@@ -85,7 +86,7 @@ def compare(
     change: Change = "add",
     workload: Workload | PopularityLike | None = None,
     *,
-    nodes: int = 10,
+    nodes: int = DEFAULT_NODES,
     replicas: int = 1,
     spread: str | None = None,
     timing: bool = False,
@@ -122,6 +123,8 @@ def compare(
     workload = None if workload is None else as_workload(workload)
     if not isinstance(schemes, Mapping):
         schemes = {name: build(name, nodes) for name in (SCHEMES if schemes is None else schemes)}
+    elif any(nodes not in (DEFAULT_NODES, len(placement.nodes)) for placement in schemes.values()):
+        warn("nodes has no effect with placements, which have their own nodes: omit nodes, or pass names of schemes")
     if not schemes:
         raise InputError("schemes must contain at least one placement scheme")
 
@@ -153,12 +156,16 @@ def compare(
 
 
 def _movement_columns(placement: Placement, change: Change, replicas: int, spread: str | None) -> dict[str, float]:
-    n = len(placement.nodes)
+    weights = placement.topology.weights
     if callable(change):
         apply_change = change
         ideal_share = np.nan
-    elif change in ("add", "remove"):
-        apply_change, ideal_share = (one_more, 1 / (n + 1)) if change == "add" else (one_fewer, 1 / n)
+    elif change == "add":
+        apply_change = one_more
+        ideal_share = weights[-1] / (sum(weights) + weights[-1])
+    elif change == "remove":
+        apply_change = one_fewer
+        ideal_share = weights[(len(weights) - 1) // 2] / sum(weights)
     else:
         raise InputError(f"change must be 'add', 'remove' or a function that takes a placement (got {quoted(change)})")
     try:

@@ -39,7 +39,8 @@ class DiskUse(Shown):
     @property
     def worst_failure(self) -> str:
         """The node whose failure causes the highest disk usage on another node."""
-        return self.nodes[int(np.argmax(self.after.max(axis=1).round(-1)))]
+        peaks = self.after.max(axis=1)
+        return self.nodes[int(np.argmax(np.isclose(peaks, peaks.max(), rtol=1e-10, atol=0)))]
 
     worst_death = worst_failure
     """Alias of `worst_failure`."""
@@ -51,8 +52,9 @@ class DiskUse(Shown):
 
     @property
     def gain(self) -> float:
-        """Largest relative increase in any node's data after a failure."""
-        return float((self.after / self.held).max()) - 1
+        """Largest relative increase in any node's data after a failure. It is infinite if an empty node gains any."""
+        with np.errstate(divide="ignore", invalid="ignore"):
+            return float(np.nanmax(self.after / self.held)) - 1
 
     @property
     def may_fill(self) -> float:

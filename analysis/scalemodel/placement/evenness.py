@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base.arrays import Floats
-from .._base.check import amounts, one_of, share
+from .._base.check import amounts, one_of, share, warn
 from .._base.lazy import Axes, pd
 from ..display import Shown, axes, band, format_share, plot_text, text_of
 from ..errors import InputError
@@ -355,6 +355,8 @@ def _object_shares(
     workload: Workload | Popularity, popularity: Popularity, head_count: int, by: By, sizes: ArrayLike | None
 ) -> tuple[Floats, float]:
     """Return the load share of each of the first `head_count` objects, and the sum of all squared shares."""
+    if sizes is not None and by in ("requests", "keys"):
+        warn(f"sizes has no effect with by={by!r}: pass by='bytes' or by='traffic', or omit sizes")
     if by == "requests":
         return popularity.pmf(np.arange(head_count)), popularity.sum_of_squares()
     if by == "keys":

@@ -169,6 +169,8 @@ _JOIN_LABELS = {
     "move the right": "shuffling the right table",
     "move both": "shuffling both tables",
     "right to every node": "broadcasting the right table",
+    "move the left": "shuffling the left table",
+    "left to every node": "broadcasting the left table",
 }
 
 
@@ -200,7 +202,7 @@ def join_cost(placement: Placement | ArrayLike, left: float, right: float) -> Jo
 
     Tables that are co-partitioned by the join key are joined locally. Otherwise, rows are shuffled to the node that
     owns their join key. That node is independent of the current one, so a fraction ``1 - sum(p^2)`` of the rows moves.
-    Alternatively, the right table is broadcast to every node.
+    One table moves alone if the other is sharded by the join key. Alternatively, one table is broadcast to every node.
 
     Parameters
     ----------
@@ -213,8 +215,8 @@ def join_cost(placement: Placement | ArrayLike, left: float, right: float) -> Jo
     --------
     >>> from scalemodel.units import GB
     >>> cost = join_cost(10, left=100 * GB, right=1 * GB)
-    >>> (cost.to_frame().set_index("join")["sent_bytes"] / GB).round(1).to_dict()
-    {'sharded alike': 0.0, 'move the right': 0.9, 'move both': 90.9, 'right to every node': 9.0}
+    >>> (cost.to_frame().set_index("join")["sent_bytes"] / GB).round(1).nsmallest(4).to_dict()
+    {'sharded alike': 0.0, 'move the right': 0.9, 'right to every node': 9.0, 'move the left': 90.0}
     """
     left, right = number(left, "left", hint=" of bytes"), number(right, "right", hint=" of bytes")
     p = shares_of(placement.ownership() if isinstance(placement, Placement) else placement)
@@ -225,5 +227,7 @@ def join_cost(placement: Placement | ArrayLike, left: float, right: float) -> Jo
         ("move the right", moved_share * right, max_received_share * right),  # the left is sharded by the join key
         ("move both", moved_share * (left + right), max_received_share * (left + right)),
         ("right to every node", (len(p) - 1) * right, float(1 - p.min()) * right),
+        ("move the left", moved_share * left, max_received_share * left),
+        ("left to every node", (len(p) - 1) * left, float(1 - p.min()) * left),
     )
     return JoinCost(len(p), rows)

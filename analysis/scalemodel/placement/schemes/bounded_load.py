@@ -1,6 +1,7 @@
 """Consistent hashing with bounded loads (Mirrokni, Thorup and Zadimoghaddam 2018): full nodes forward their keys."""
 
 import math
+from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, Literal
@@ -192,7 +193,8 @@ class BoundedLoad(SlotTable):
         if not isinstance(ring, HashRing):
             if vnodes is None:
                 vnodes = 20 if is_buraksezer else 128
-            ring = HashRing(ring, vnodes, seed=seed)
+            nodes = list(ring) if isinstance(ring, Mapping) and weights is not None else ring
+            ring = HashRing(nodes, vnodes, seed=seed)
         elif ring.hash != "xxh64" or is_buraksezer:
             raise InputError("the ring uses a different hash function; pass the nodes and vnodes instead of a ring")
         elif vnodes is not None or seed != 0:
@@ -211,7 +213,12 @@ class BoundedLoad(SlotTable):
     @property
     def caps(self) -> Ints:
         """Maximum partitions per node, ``int64[nodes]``: ``ceil(partitions * weight / total weight * load_factor)``."""
-        return kernels.caps(self.partitions, self._weights, self.load_factor)
+        return kernels.caps(self.partitions, self._weights, self._cap_factor)
+
+    @property
+    def _cap_factor(self) -> float:
+        """The load factor less its rounding error, so that 100 x 1.1 is 110. The Go library rounds that up to 111."""
+        return self.load_factor if self.variant == "buraksezer" else self.load_factor * (1 - 1e-14)
 
     def assign(self, keys: Any, hashed: bool = False, *, growing: bool = False) -> BoundedAssignment:
         """Assign keys in order, without partitions. Each key goes to the first node that has room.
@@ -231,12 +238,12 @@ class BoundedLoad(SlotTable):
         if not len(hashes):
             raise InputError("keys must contain at least one key")
         owners, probes = self._assign(hashes, growing)
-        caps = kernels.caps(len(hashes), self._weights, self.load_factor)
+        caps = kernels.caps(len(hashes), self._weights, self._cap_factor)
         return BoundedAssignment(nodes=self.nodes, fair=self.topology.shares, caps=caps, owners=owners, asked=probes)
 
     def _assign(self, hashes: Words, growing: bool) -> tuple[Positions, Ints]:
         node_hashes = hash_keys(self.nodes, seed=self.seed) if self.variant == "jump" else np.empty(0, np.uint64)
-        return kernels.assign(hashes, *self._index, self._weights, self.load_factor, node_hashes, growing)
+        return kernels.assign(hashes, *self._index, self._weights, self._cap_factor, node_hashes, growing)
 
     @cached_property
     def _weights(self) -> Floats:
@@ -274,5 +281,5 @@ class BoundedLoad(SlotTable):
 
     def _preference_lists(self, n: int, domains: Ints) -> Positions:
         return kernels.copies(
-            self._partition_hashes, self.table, *self._index, self._weights, self.load_factor, domains, n
+            self._partition_hashes, self.table, *self._index, self._weights, self._cap_factor, domains, n
         )
