@@ -21,7 +21,7 @@ from typing import Any, NamedTuple, TypeAlias
 from ._base.check import quoted, whole
 from ._base.lazy import pa, pd
 from ._base.progress import Stage, steps
-from ._base.reprs import full_reprs
+from ._base.reprs import full_reprs, scipy_repr
 from ._sweeps.manifest import SCALAR_TYPES, describe
 from ._sweeps.store import BlockStore
 from .errors import InputError, InputTypeError
@@ -250,7 +250,10 @@ def seeds_of(seeds: int | Iterable[int]) -> list[int]:
 def _labels(values: list[Any]) -> list[Any]:
     """Return the scalars that stand for the values of an axis in the table, all of one kind."""
     labels = [
-        value if isinstance(value, SCALAR_TYPES) else getattr(value, "__name__", None) or str(value) for value in values
+        value
+        if isinstance(value, SCALAR_TYPES)
+        else getattr(value, "__name__", None) or scipy_repr(value) or str(value)
+        for value in values
     ]
     try:
         pa.array(labels)

@@ -18,7 +18,7 @@ def test_percentiles_can_be_written_as_in_a_plan():
         (lambda: cache.che(cache.Zipf(100, 1), np.array([5, 10])), "che_curve"),
         (lambda: cache.simulate([1, 2], "lru", [5, 10]), "cache.sweep"),
         (lambda: cache.simulate([1, 2], "lru", "1 MB"), 'by="bytes"'),
-        (lambda: latency.kth_of(1, [stats.expon()] * 2), "Empirical"),
+        (lambda: latency.kth_of(1, [stats.expon] * 2), "frozen"),
         (lambda: latency.from_percentiles({"p50": 0.001, "p100": 1}), "p99"),
         (lambda: latency.from_percentiles({"p50": "1 ms", "p99": "1,500 ms"}), "1.5 ms"),
     ],

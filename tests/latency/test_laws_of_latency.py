@@ -5,6 +5,7 @@ import math
 import numpy as np
 import pandas as pd
 import pytest
+from scipy import stats
 from support.laws import (
     UNITS,
     assert_arguments_count,
@@ -79,6 +80,7 @@ DISTRIBUTIONS = {
     "histogram": lambda n, time, unit: from_histogram([time(0), time(n), time(3 * n)], [9, 1]),
     "cumulative": lambda n, time, unit: from_histogram([time(n), time(3 * n)], [9, 10], cumulative=True),
     "percentiles": lambda n, time, unit: from_percentiles({0.5: time(n), 0.9: time(n), 0.99: time(3 * n)}),
+    "scipy": lambda n, time, unit: fastest([stats.gamma(2, scale=n * unit)]),
     "fit": lambda n, time, unit: fit([time(n * i) for i in range(1, 21)], ["gamma", "lognormal"]),
 }
 PARTS = ["constant", "log", "two groups", "exponential"]
@@ -189,6 +191,8 @@ SAME_FORMS = {
     "parts": lambda: (kth_of(2, [LOG, SMOOTH, LOG + 0.002]), kth_of(2, [LOG + 0.002, SMOOTH, LOG])),
     "terms": lambda: (LOG + SMOOTH + 0.001, 0.001 + SMOOTH + LOG),
     "nanoseconds": lambda: (np.timedelta64(10**6, "ns") + LOG, LOG + 0.001),
+    "scipy": lambda: (retry(stats.expon(scale=0.003), 0.005) + LOG, retry(SMOOTH, 0.005) + LOG),
+    "percents": lambda: (from_percentiles({99.9: 0.02, 50: 0.002}), from_percentiles({0.5: 0.002, 0.999: 0.02})),
     "unused part": lambda: (Mixture([LOG, SLOW], [9, 1]), Mixture([SMOOTH, SLOW, LOG], pd.Series([0, 0.1, 0.9]))),
     "frame": lambda: (kth_of(2, pd.DataFrame(COLUMNS)), kth_of(2, COLUMNS.T)),
     "counts": lambda: (Empirical(COLUMNS.ravel()), Empirical(pd.Series(COLUMNS.ravel()).value_counts())),

@@ -1,8 +1,10 @@
 """Reprs of a few lines for objects that have many fields."""
 
-from collections.abc import Callable, Iterator
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from contextvars import ContextVar
+from numbers import Real
 from typing import Any, TypeVar
 
 C = TypeVar("C", bound=type[Any])
@@ -16,6 +18,22 @@ def short_repr(text: str) -> str:
     """Put a text in angle brackets, and cut it if it is too long for a repr."""
     max_length = MAX_REPR_LENGTH - len("<>")
     return f"<{text}>" if len(text) <= max_length else f"<{text[: max_length - 1]}…>"
+
+
+def call_text(name: str, arguments: Iterable[float], keywords: Mapping[str, float]) -> str:
+    """Write a call with numbers, in the same way for any type of number and any order of the keywords."""
+    texts = [str(float(value)) for value in arguments] + [f"{key}={float(keywords[key])}" for key in sorted(keywords)]
+    return f"{name}({', '.join(texts)})"
+
+
+def scipy_repr(value: Any) -> str | None:
+    """Return the call that froze one of SciPy's own distributions, which print as an address; otherwise None."""
+    if not (type(value).__module__.startswith("scipy.stats") and hasattr(value, "dist")):
+        return None
+    is_listed = type(getattr(sys.modules["scipy.stats"], value.dist.name, None)) is type(value.dist)
+    if is_listed and all(isinstance(number, Real) for number in (*value.args, *value.kwds.values())):
+        return call_text(f"scipy.stats.{value.dist.name}", value.args, value.kwds)
+    return None
 
 
 def summarised(*names: str) -> Callable[[C], C]:

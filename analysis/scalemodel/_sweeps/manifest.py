@@ -12,7 +12,7 @@ from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 
-from .._base.reprs import full_reprs
+from .._base.reprs import full_reprs, scipy_repr
 from ..errors import InputError
 from .former_names import first_released_name
 from .stated import stated_keys
@@ -38,7 +38,7 @@ def describe(function: Callable[..., Any], axes: Mapping[str, list[Any]], spec: 
     """Describe a function, its inputs, the rest as given, and this release."""
     objects: dict[str, Any] = {}
     inputs = {
-        name: [fingerprint(value, objects) for value in values]
+        name: [scipy_repr(value) or fingerprint(value, objects) for value in values]
         for name, values in axes.items()
         if not all(isinstance(value, SCALAR_TYPES) for value in values)
     }

@@ -11,6 +11,7 @@ from .._base import check as _check
 from .._base.arrays import Floats
 from ..errors import InputError
 from ..latency import Latency
+from ..latency.data import is_from_scipy, latency_of
 from ..workload import Load, Trace
 from ._kernels.simulator import gaps_to_times
 
@@ -44,6 +45,8 @@ class Source:
             )
             duration = duration or default_duration
             return cls(arrivals, arrivals.requests(0, duration) / duration, duration)
+        if is_from_scipy(arrivals):
+            arrivals = latency_of(arrivals, "the gap between arrivals")
         if isinstance(arrivals, Latency):
             rate = 1 / _check.positive(arrivals.mean(), "the mean gap between arrivals")
             return cls(arrivals, rate, duration or DEFAULT_REQUESTS / rate)

@@ -14,7 +14,7 @@ from .._base.arrays import Floats, Ints
 from ..display import format_count
 from ..errors import InputError
 from ..latency import Latency
-from ..latency.data import LatencyLike, convert_latencies, latency_of
+from ..latency.data import LatencyLike, convert_latencies, is_from_scipy, latency_of
 from ..latency.draws import quantile_tables
 from ._kernels import simulator as kernels
 from .arrivals import Arrivals, Source
@@ -150,7 +150,9 @@ def simulate_cluster(
             f"each of the {len(holder_table)} key classes needs one share and one label, "
             "and the shares must not all be 0"
         )
+    network = latency_of(network, "network") if is_from_scipy(network) else network
     round_trips = [network] * len(node_speeds) if network is None or isinstance(network, Latency) else list(network)
+    round_trips = [latency_of(trip, "network") if is_from_scipy(trip) else trip for trip in round_trips]
     if len(round_trips) != len(node_speeds):
         raise InputError(
             f"network must have one round trip for each of the {len(node_speeds)} nodes (got {len(round_trips)})"

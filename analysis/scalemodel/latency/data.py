@@ -5,7 +5,7 @@ import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any, overload
+from typing import Any, Protocol, overload
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -165,8 +165,10 @@ class Histogram(Latency, ArrayHolder):
         edges = _check.seconds(self.edges, "edges").copy()
         counts = _check.amounts(self.counts, "the counts of the histogram")
         if edges.shape != (len(counts) + 1,):
+            is_swapped = len(counts) == edges.size + 1
+            hint = ": pass the edges first, unlike in counts, edges = np.histogram(x)" if is_swapped else ""
             raise InputError(
-                f"a histogram of {len(counts)} counts must have {len(counts) + 1} edges (got {edges.size})"
+                f"a histogram of {len(counts)} counts must have {len(counts) + 1} edges (got {edges.size}){hint}"
             )
         finite_edges = edges if edges[-1] < math.inf else edges[:-1]
         _check.amounts(finite_edges, "the edges of the histogram")
@@ -422,7 +424,7 @@ def from_percentiles(percentiles: Mapping[Any, Any] | ArrayData) -> Interpolated
     ----------
     percentiles : mapping of float to float, or Series
         Maps a probability, such as 0.99, to seconds or a duration; two or more entries, in any order. The form of a
-        plan works too: ``{"p50": "1 ms", "p999": "40 ms"}``.
+        plan works too: ``{"p50": "1 ms", "p999": "40 ms"}``. If every key is above 1, the keys are percents.
 
     Raises
     ------
@@ -444,6 +446,10 @@ def from_percentiles(percentiles: Mapping[Any, Any] | ArrayData) -> Interpolated
     if len(percentiles) < 2:
         raise InputError("at least two percentiles are needed, such as {0.5: 2 * ms, 0.99: 20 * ms}")
     shares = [_share_of(percentile) for percentile in percentiles]
+    if min(shares) > 1:
+        if max(shares) >= 100:
+            raise InputError(f"a percentile in percent must be below 100, such as 99.9 (got {max(shares):g})")
+        shares = [round(percent / 100, 14) for percent in shares]
     times = [_seconds_of(time) for time in percentiles.values()]
     order = np.argsort(shares, kind="stable")
     return Interpolated(np.array(shares)[order], np.array(times)[order])
@@ -490,8 +496,15 @@ def merged_discrete(times: Floats, weights: Floats) -> Discrete:
     return Discrete(unique_times[merged_weights > 0], merged_weights[merged_weights > 0])
 
 
-LatencyLike = Latency | ArrayData | Mapping[float, Any]
-"""A distribution, a column of measured latencies, or their ``quantile([...])``."""
+class SciPyDistribution(Protocol):
+    """A frozen distribution, for annotations that must not import SciPy."""
+
+    def rvs(self) -> Any:
+        """Draw a sample."""
+
+
+LatencyLike = Latency | SciPyDistribution | ArrayData | Mapping[float, Any]
+"""A distribution of this library or of SciPy, a column of measured latencies, or their ``quantile([...])``."""
 
 MAX_PLAIN_SECONDS = 0.1
 """Measured latencies without a unit are in seconds if their median is below this value, as in a plan's file."""
@@ -509,8 +522,10 @@ def latency_of(value: Any, name: str) -> Latency:
         return value
     if isinstance(value, Mapping):
         return from_percentiles(value)
-    if hasattr(value, "rvs"):
-        raise InputTypeError(f"{name} is a SciPy distribution: pass latency.Empirical(x.rvs(1_000_000)), in seconds")
+    if is_from_scipy(value):
+        from .from_scipy import SciPyLatency  # imported on use: a plan's file has no such distribution
+
+        return SciPyLatency.of(value, name)
     if not is_measured(value):
         allowed = "a latency, such as Exponential(5 * ms) or a column of durations"
         raise InputTypeError(_check.must_be(name, allowed, value))
@@ -536,6 +551,16 @@ def _may_be_summary(column: Any) -> bool:
 def is_measured(value: Any) -> bool:
     """Return whether a value is an array or a column of numbers or durations. A list has a latency per part."""
     return hasattr(value, "__array__") and _check.is_column(value) and _check.typed(value, "").dtype.kind in "iufm"
+
+
+def is_from_scipy(value: Any) -> bool:
+    """Return whether a value looks like a SciPy distribution, without importing SciPy."""
+    return hasattr(type(value), "rvs")
+
+
+def is_latency_like(value: Any) -> bool:
+    """Return whether a value is one `LatencyLike`, and neither a single time nor a list of latencies."""
+    return isinstance(value, Latency | Mapping) or is_from_scipy(value) or is_measured(value)
 
 
 def convert_latencies(model: Any, *names: str) -> None:

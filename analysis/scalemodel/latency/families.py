@@ -16,7 +16,7 @@ from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels import families as kernels
 from .base import Compound, Latency, Values, same_as, union
-from .data import LatencyLike, is_measured, latencies, latency_of
+from .data import LatencyLike, is_latency_like, latencies, latency_of
 
 _SINGLE_ROW_STARTS = np.array([0, 1], np.int64)
 _OR_A_LATENCY = " of seconds, or a Latency"
@@ -521,6 +521,6 @@ def warn_about_mapped_weights(parts: Any, weights: Any) -> None:
 
 def as_latency(value: float | LatencyLike, name: str) -> Latency:
     """Return a latency as `latency_of` does, or a constant one for a single duration."""
-    if isinstance(value, Latency | Mapping) or is_measured(value):
+    if is_latency_like(value):
         return latency_of(value, name)
     return Constant(_check.duration(value, name, _OR_A_LATENCY))

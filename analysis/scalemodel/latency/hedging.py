@@ -28,7 +28,7 @@ class Delay(ABC):
     """When to send the second request, in terms of the latency that is hedged."""
 
     @abstractmethod
-    def of(self, part: Latency) -> float:
+    def of(self, part: LatencyLike) -> float:
         """Return the delay in seconds."""
 
 
@@ -48,9 +48,9 @@ class Percentile(Delay):
     def __post_init__(self) -> None:
         _check.share(self.p, "the percentile of a delay", ends=False)
 
-    def of(self, part: Latency) -> float:
+    def of(self, part: LatencyLike) -> float:
         """Return the delay in seconds."""
-        return part.quantile(self.p)
+        return latency_of(part, "part").quantile(self.p)
 
 
 p50, p75, p90, p95, p99, p999 = (Percentile(p) for p in (0.5, 0.75, 0.9, 0.95, 0.99, 0.999))
@@ -74,7 +74,7 @@ class Min(Delay):
             raise InputError(f"{type(self).__name__} needs at least one delay, as a percentile or in seconds")
         object.__setattr__(self, "options", tuple(map(_checked_delay, options)))
 
-    def of(self, part: Latency) -> float:
+    def of(self, part: LatencyLike) -> float:
         """Return the delay in seconds."""
         return min(_delay_seconds(option, part) for option in self.options)
 
@@ -83,7 +83,7 @@ class Min(Delay):
 class Max(Min):
     """The longest of several delays, such as Cassandra's ``MAX(99p,5ms)``."""
 
-    def of(self, part: Latency) -> float:
+    def of(self, part: LatencyLike) -> float:
         """Return the delay in seconds."""
         return max(_delay_seconds(option, part) for option in self.options)
 
@@ -120,6 +120,9 @@ def hedged(
     part: LatencyLike, after: Delay | float | str, backup: LatencyLike | None = None, cancel: Cancel = "none"
 ) -> "Hedged":
     """Return the latency of a request that is sent a second time if the first response is late.
+
+    The two replicas are assumed to be slow independently. Real ones often stall together, so the real p99.99 can be
+    several times this result. To allow for that, take `part` and `backup` from `correlated` or `common_shock`.
 
     Parameters
     ----------
@@ -370,7 +373,7 @@ def _checked_delay(after: Any) -> Delay | float:
     )
 
 
-def _delay_seconds(after: Delay | float, part: Latency) -> float:
+def _delay_seconds(after: Delay | float, part: LatencyLike) -> float:
     return after.of(part) if isinstance(after, Delay) else after
 
 

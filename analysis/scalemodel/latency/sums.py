@@ -17,7 +17,7 @@ from ..display import format_time
 from ..errors import InputError, InputTypeError
 from ._kernels import panels as kernels
 from .base import Latency, Values, Variable, same_as, same_time_groups, stacked, tails_at, union, with_coarse_part
-from .data import Discrete, merged_discrete
+from .data import Discrete, is_from_scipy, latency_of, merged_discrete
 from .dependence import Shared, expected_tails, tails_of_sum_given
 from .families import Constant, Erlang, Exponential, Gamma
 from .table import Tabulated, build, spanning_times, tabulate
@@ -39,6 +39,8 @@ def add(a: Latency, b: Any) -> Latency:
     if isinstance(_check.in_seconds(b), Real):
         seconds = _check.duration(b, "a constant added to a latency")
         return a if seconds == 0 else Affine.of(a, 1.0, seconds)
+    if is_from_scipy(b):
+        b = latency_of(b, "each part of a sum")
     if not isinstance(b, Latency):
         raise InputTypeError(
             f"only a latency or a number of seconds, such as 3 * ms, can be added to a latency (got {b!r})"

@@ -21,7 +21,7 @@ import numpy as np
 from .._base.arrays import Bools
 from .._base.check import duration, nearest, number, positive, quoted, whole
 from ..errors import InputError, InputTypeError
-from ..latency.data import is_measured, latency_of
+from ..latency.data import is_latency_like, latency_of
 
 if TYPE_CHECKING:
     from .diagram import Diagram
@@ -195,12 +195,11 @@ class Node(Expression):
         for label in ("read_capacity", "write_capacity"):
             object.__setattr__(self, label, positive(getattr(self, label), f"{label} of node {name}"))
         object.__setattr__(self, "cost", number(self.cost, f"cost of node {name}"))
-        if self.latency is not None and not callable(getattr(self.latency, "sf", None)):
-            label = f"latency of node {name}"
-            if is_measured(self.latency):
-                object.__setattr__(self, "latency", latency_of(self.latency, label))
-            else:
-                object.__setattr__(self, "latency", duration(self.latency, label, " in seconds, or a Latency"))
+        label = f"latency of node {name}"
+        if is_latency_like(self.latency):
+            object.__setattr__(self, "latency", latency_of(self.latency, label))
+        elif self.latency is not None and not callable(getattr(self.latency, "sf", None)):
+            object.__setattr__(self, "latency", duration(self.latency, label, " in seconds, or a Latency"))
 
     def __hash__(self) -> int:
         return hash(self.name)

@@ -4,7 +4,7 @@ DynamoDB is a variant with a leader, two followers and two kinds of reads.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any, Literal
@@ -15,7 +15,7 @@ from .._base import check as _check
 from .._base.lazy import pd, scipy
 from ..errors import InputError, InputTypeError
 from ..latency import Constant, Latency
-from ..latency.data import LatencyLike, are_percentiles, convert_latencies, is_measured, latency_of
+from ..latency.data import LatencyLike, are_percentiles, convert_latencies, is_latency_like, is_measured, latency_of
 from ..latency.families import warn_about_mapped_weights
 from .replicated import Replicated
 from .staleness import Legs, Setting
@@ -299,7 +299,7 @@ def _checked_leg(argument: Any, name: str, n: int) -> Leg:
             f"{name} has {n} times for {n} replicas: pass [Constant(t) for t in seconds] for one time per replica, "
             "or Empirical(x) for samples"
         )
-    if isinstance(argument, Latency | Mapping) or is_measured(argument):
+    if is_latency_like(argument):
         return latency_of(argument, name)
     if argument is None or isinstance(argument, str) or not isinstance(argument, Iterable):
         raise InputTypeError(
@@ -309,7 +309,7 @@ def _checked_leg(argument: Any, name: str, n: int) -> Leg:
     if len(legs) != n:
         raise InputError(f"{name} has {len(legs)} latencies for {n} replicas: give one, or one per replica")
     for leg in legs:
-        if not (isinstance(leg, Latency | Mapping) or is_measured(leg)):
+        if not is_latency_like(leg):
             raise InputTypeError(
                 f"{name} must contain only latencies, such as Exponential(5 * ms) (got {_check.quoted(leg)})"
             )

@@ -197,7 +197,9 @@ def _equilibrium_hedge(
         previous_extra_load = extra_load
         extra_load = latency.extra_load
         if abs(extra_load - previous_extra_load) <= 1e-12:
-            return LoadedHedge(utilisation=utilisation, plain=response(utilisation), law=latency, loaded=load)
+            return LoadedHedge(
+                utilisation=utilisation, plain=latency_of(response(utilisation), "response"), law=latency, loaded=load
+            )
     return None
 
 

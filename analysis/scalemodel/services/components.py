@@ -15,6 +15,7 @@ from .._base.reprs import summarised
 from ..capacity.lag_scaling import LagScaler
 from ..errors import InputError
 from ..latency import Constant, Latency
+from ..latency.data import convert_latencies
 from ..stores.connection_limits import Pools
 
 Kind = Literal["service", "store", "cache", "queue"]
@@ -64,6 +65,7 @@ class Call:
     caller: str = ""
 
     def __post_init__(self) -> None:
+        convert_latencies(self, "latency")
         _check.share(self.share, f"share of the call of {self.to}")
         _check.whole(self.times, f"times of the call of {self.to}", 1, 1_000_000)
 
@@ -296,6 +298,7 @@ class Part:
     _on_demand_ratio: float = field(default=1.0, compare=False, repr=False)
 
     def __post_init__(self) -> None:
+        convert_latencies(self, "latency", "usual_latency", "delivery_delay")
         if not isinstance(self.pools, FrozenMapping):
             sizes = {name: _check.whole(size, f"pool of {self.name}", 1) for name, size in self.pools.items()}
             object.__setattr__(self, "pools", FrozenMapping(sizes))

@@ -21,7 +21,7 @@ from ...._io.files import HeldData
 from ....display import Shown, format_time
 from ....errors import InputError, InputTypeError, prefixed
 from ....latency import Latency
-from ....latency.data import latency_of
+from ....latency.data import is_from_scipy, latency_of
 from ....topology import Topology
 from ....workload.traced import Recording, first_rows
 from ..tables.observed import SAMPLED_KINDS
@@ -44,6 +44,8 @@ DATA_ADVICE = {
 
 def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
     """Return some tables, or the value of a key, with copies of the frames, columns and models in them."""
+    if is_from_scipy(value):
+        value = latency_of(value, ".".join(path))
     if path[-1:] == ("cpu",) and is_dataclass(value):
         return _cpu_table(value)
     if path[-1:] == ("observed",) and _check.is_frame(value):

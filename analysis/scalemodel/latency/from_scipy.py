@@ -1,0 +1,131 @@
+"""A frozen SciPy distribution as a latency."""
+
+import copy
+import math
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Any
+
+import numpy as np
+
+from .._base.arrays import Floats
+from .._base.lazy import scipy
+from .._base.reprs import call_text, scipy_repr
+from .._base.same_time import SAME_TIME
+from ..errors import InputError, InputTypeError
+from .base import Latency, invert
+
+_MAX_INTEGRATED_TAIL = 1e-2  # above this probability, 1 - cdf has enough digits
+_CDF_ROUNDING = 1e-14
+
+# A rule for integrals from 0 to infinity: the trapezoidal rule after the substitution x = exp(2 sinh(u)).
+_STEP = 1 / 16
+_STEPS = np.arange(-3.25, 4.25, _STEP)
+_NODES = np.exp(2 * np.sinh(_STEPS))
+_WEIGHTS = 2 * _STEP * np.cosh(_STEPS) * _NODES
+
+
+@dataclass(frozen=True, repr=False)
+class SciPyLatency(Latency):
+    """A continuous SciPy distribution of seconds.
+
+    It holds the parameters, because a frozen distribution equals only itself and carries a random state.
+    """
+
+    family: Any
+    """A name in `scipy.stats`, or any other `rv_continuous`."""
+    arguments: tuple[float, ...]
+    keywords: tuple[tuple[str, float], ...]
+
+    @classmethod
+    def of(cls, frozen: Any, name: str) -> "SciPyLatency":
+        """Check a user's distribution, and return its latency."""
+        family = getattr(frozen, "dist", frozen)
+        if isinstance(family, scipy.stats.rv_discrete):
+            raise InputTypeError(f"{name} is a discrete SciPy distribution: pass latency.Empirical(seconds, weights)")
+        if family is frozen or not isinstance(family, scipy.stats.rv_continuous):
+            raise InputTypeError(
+                f"{name} must be a frozen SciPy distribution of one variable: "
+                "call it with its parameters, as in stats.gamma(2, scale=0.001)"
+            )
+        low, _ = frozen.support()
+        if np.ndim(low) or np.isnan(low):
+            raise InputError(f"{name} has invalid SciPy parameters: give one number for each, within its range")
+        if low < 0 and low < -SAME_TIME * frozen.median():
+            raise InputError(f"{name} can be negative: use a distribution that starts at 0, such as stats.truncnorm")
+        if scipy_repr(frozen):
+            family = family.name
+        else:
+            family = copy.copy(family)
+            family.random_state = 0  # stored sweeps compare all attributes
+        keywords = sorted((keyword, float(value)) for keyword, value in frozen.kwds.items())
+        return cls(family, tuple(map(float, frozen.args)), tuple(keywords))
+
+    def __repr__(self) -> str:
+        name = f"scipy.stats.{self.family}" if isinstance(self.family, str) else type(self.family).__name__
+        return call_text(name, self.arguments, dict(self.keywords))
+
+    def _call(self, method: str, *values: Any) -> Any:
+        family = getattr(scipy.stats, self.family) if isinstance(self.family, str) else self.family
+        with np.errstate(all="ignore"):
+            return getattr(family, method)(*values, *self.arguments, **dict(self.keywords))
+
+    @cached_property
+    def support(self) -> tuple[float, float]:
+        """The shortest and the longest latency in seconds; the longest may be infinite."""
+        low, high = self._call("support")
+        return max(float(low), 0.0), float(high)
+
+    @cached_property
+    def _knots(self) -> Floats:
+        return np.array([end for end in self.support if end < math.inf])
+
+    @cached_property
+    def _spread(self) -> float:
+        return float(self._call("median")) - self.support[0]
+
+    @cached_property
+    def _moments(self) -> tuple[float, float]:
+        # Some families report an infinite moment as NaN or as a negative number.
+        mean, variance = (float(moment) if moment >= 0 else math.inf for moment in self._call("stats"))
+        return mean, variance if mean < math.inf else math.inf
+
+    @cached_property
+    def _has_rounded_tail(self) -> bool:
+        """Whether SciPy computes sf as 1 - cdf. Tables need the digits that this loses."""
+        tails = self._call("sf", self._call("isf", np.array([1e-7, 1e-8, 1e-9])))
+        return bool(np.allclose(1 - (1 - tails), tails, rtol=1e-13, atol=0))
+
+    def _tails(self, t: Floats, left: bool = False) -> tuple[Floats, Floats]:
+        above = self._call("sf", t)
+        if self._has_rounded_tail and (is_small := (above < _MAX_INTEGRATED_TAIL) & (t < self.support[1])).any():
+            rounded = above[is_small]
+            integrated = self._integrated_tail(t[is_small])  # inexact if the density has a kink after t
+            above[is_small] = np.where(np.abs(integrated - rounded) < _CDF_ROUNDING, integrated, rounded)
+        return self._call("cdf", t), above
+
+    def _integrated_tail(self, t: Floats) -> Floats:
+        low, high = self.support
+        if high < math.inf:
+            scales = high - t
+            nodes = _NODES / (1 + _NODES)
+            weights = _WEIGHTS / (1 + _NODES) ** 2
+        else:
+            scales = (t - low) / 10
+            nodes = _NODES
+            weights = _WEIGHTS
+        with np.errstate(over="ignore"):
+            return scales * (self._pdf(t[:, None] + scales[:, None] * nodes) @ weights)
+
+    def _pdf(self, t: Floats) -> Floats:
+        return np.fmax(self._call("pdf", t), 0.0)  # an overflow far in the tail gives NaN
+
+    def _quantile(self, p: Floats, q: Floats) -> Floats:
+        times = np.empty(len(p))
+        in_upper_tail = q < 0.5
+        is_lost = (q > 0) & (q < 1e-9)  # many families compute isf(q) as ppf(1 - q)
+        times[~in_upper_tail] = self._call("ppf", p[~in_upper_tail])
+        times[in_upper_tail & ~is_lost] = self._call("isf", q[in_upper_tail & ~is_lost])
+        if is_lost.any():
+            times[is_lost] = invert(self, p[is_lost], q[is_lost])
+        return np.maximum(times, 0.0)
