@@ -2,11 +2,29 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 from decimal import Decimal, InvalidOperation
-from typing import Any
+from typing import Any, overload
 
+import numpy as np
+from numpy.typing import ArrayLike
+
+from ._base.arrays import Floats
 from ._base.check import LIKELY_UP as LIKELY_UP
-from ._base.check import duration, duration_field, labelled, nearest, positive, quoted, share, unavailability
+from ._base.check import (
+    array_of,
+    broadcast,
+    duration,
+    duration_field,
+    is_series,
+    labelled,
+    nearest,
+    positive,
+    quoted,
+    seconds,
+    share,
+    unavailability,
+)
 from ._base.mapping import FrozenMapping
 from ._base.same_time import SAME_TIME
 from .errors import InputError, InputTypeError
@@ -50,16 +68,37 @@ def write_stalls_per_year(failovers_per_year: float, stalling_replicas: int) -> 
     return failovers_per_year + (stalling_replicas - 1) * min(failovers_per_year, MAX_CRASHES_PER_YEAR)
 
 
-def down_from_mtbf(mtbf: float, mttr: float) -> float:
+@overload
+def down_from_mtbf(mtbf: float | timedelta, mttr: float | timedelta) -> float: ...
+@overload
+def down_from_mtbf(mtbf: ArrayLike | timedelta, mttr: ArrayLike | timedelta) -> float | Floats: ...
+def down_from_mtbf(mtbf: Any, mttr: Any) -> float | Floats:
     """Return the unavailability for a mean uptime and a mean repair time in seconds: ``mttr / (mtbf + mttr)``.
+
+    Arrays are broadcast against each other.
 
     Examples
     --------
     >>> down_from_mtbf(mtbf=999 * 3600, mttr=3600)
     0.001
+    >>> down_from_mtbf([9 * 3600, 99 * 3600], 3600)
+    array([0.1 , 0.01])
     """
-    repair = duration(mttr, "mttr", may_be_zero=False)
-    return repair / (duration(mtbf, "mtbf", may_be_zero=False) + repair)
+    if is_series(mtbf) and is_series(mttr) and mttr.index.is_unique and set(mtbf.index) == set(mttr.index):
+        mttr = mttr.loc[mtbf.index]
+    repair, uptime = broadcast(mttr=_positive_times(mttr, "mttr"), mtbf=_positive_times(mtbf, "mtbf"))
+    down = repair / (uptime + repair)
+    return down if down.ndim else float(down)
+
+
+def _positive_times(values: Any, name: str) -> Floats:
+    """Return one time, or an array of times, in seconds."""
+    if not array_of(values, name).ndim:
+        return np.array(duration(values, name, may_be_zero=False))
+    times = seconds(values, name)
+    for extreme in (times.min(initial=1.0), times.max(initial=1.0)):
+        duration(float(extreme), name, may_be_zero=False)
+    return times
 
 
 def down_from_afr(afr: float, mttr: float) -> float:

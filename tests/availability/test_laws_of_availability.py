@@ -87,6 +87,7 @@ def worn_disks(draw, time, unit):
 
 TIMED_CALLS = {
     "down_from_mtbf": lambda draw, time, unit: av.down_from_mtbf(time(1000 * draw()), time(draw())),
+    "arrays of times": lambda draw, time, unit: av.down_from_mtbf([time(1000), time(draw())], time(draw())),
     "down_from_afr": lambda draw, time, unit: av.down_from_afr(afr(draw, unit), time(draw() * LONG)),
     "Maintenance": maintenance_without_a_pause,
     "error_budget": budget_that_is_just_spent,
@@ -150,6 +151,11 @@ FORMS = {
         av.composed_unavailability(SITE, down) for down in forms({"us": p, "eu": 0.1, "asia": 0.2, "login": "99%"})
     ],
     "k of n": lambda n, p: [av.k_of_n_unavailability(2, down) for down in ([p, 0.1, 0], pd.Series([0, 0.1, p]))],
+    "arrays of times": lambda n, p: [
+        [av.down_from_mtbf(100, n), av.down_from_mtbf(1000, 10)],
+        av.down_from_mtbf(np.array([100, 1000]), pd.to_timedelta([n, 10], "s")),
+        av.down_from_mtbf(pd.Series({"a": 100, "b": 1000}), pd.Series({"b": 10, "a": n})),
+    ],
     "an SLA": lambda n, p: [av.down_from_sla(f"{100 - n}%"), chance(f"{n}%", "down"), n / 100],
     "counts": lambda n, p: [
         av.replica_counts("99.9%", Failures(p), counts, [1]).best for counts in ([1, 3, 5], np.array([5, 3, 1]))
@@ -171,6 +177,20 @@ def assert_all_agree(call, seed):
 @pytest.mark.parametrize("name", FORMS)
 def test_order_and_form(name, seed):
     assert_all_agree(FORMS[name], seed)
+
+
+@pytest.mark.parametrize("time", [0, -1, math.nan, math.inf])
+def test_an_array_of_times_is_checked_like_one_time(time):
+    for mtbf in (time, [100, time]):
+        with pytest.raises(ValueError, match="mtbf must be"):
+            av.down_from_mtbf(mtbf, 1)
+
+
+@pytest.mark.parametrize("n", [1, 3, 60])
+def test_swapped_arguments_of_k_of_n_name_the_call_that_was_meant(n):
+    with pytest.raises(ValueError, match=rf"did you mean k_of_n_unavailability\(1, 0.01, n={n}\)"):
+        av.k_of_n_unavailability(1, n, 0.01)
+    assert av.k_of_n_unavailability(1, 1, n) == 1
 
 
 # --- two routes -------------------------------------------------------------------------------------------------------

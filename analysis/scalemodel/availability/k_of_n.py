@@ -7,7 +7,18 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base.arrays import Bools, Floats
-from .._base.check import LIKELY_UP, broadcast, floats, integers, question_availabilities, share, shares, whole
+from .._base.check import (
+    LIKELY_UP,
+    array_of,
+    broadcast,
+    floats,
+    integers,
+    question_availabilities,
+    quoted,
+    share,
+    shares,
+    whole,
+)
 from ..errors import InputError
 from ._kernels import k_of_n as kernels
 
@@ -56,6 +67,11 @@ def k_of_n_unavailability(k: int, p_down: ArrayLike, n: int | None = None) -> fl
     Barlow and Heidtmann, "Computing k-out-of-n system reliability", IEEE Transactions on Reliability R-33 (1984).
     """
     down = floats(p_down, "p_down")
+    if n is not None and not down.ndim and float(down).is_integer() and down >= 1 and _are_probabilities(n):
+        raise InputError(
+            f"the arguments must be in the order k, p_down, n (got p_down={down:g}); did you mean "
+            f"k_of_n_unavailability({k}, {quoted(n)}, n={down:g})?"
+        )
     question_availabilities(down, "p_down")
     if n is not None:
         return _identical_nodes_unavailability(k, down, n)
@@ -77,6 +93,12 @@ def k_of_n_unavailability(k: int, p_down: ArrayLike, n: int | None = None) -> fl
     if probabilities.min() == 0.0:
         refuse_zero(probabilities, (rows > 0).sum(axis=1) > rows.shape[1] - k)
     return float(probabilities[0]) if down.ndim == 1 else probabilities
+
+
+def _are_probabilities(values: Any) -> bool:
+    """Return whether values are probabilities that cannot be a number of nodes."""
+    array = array_of(values, "n")
+    return array.dtype.kind == "f" and bool(((array >= 0) & (array < 1)).all())
 
 
 def _identical_nodes_unavailability(k: int, down: Floats, n: int) -> float | Floats:
