@@ -4,6 +4,7 @@ import json
 from fractions import Fraction
 from functools import partial
 from itertools import pairwise, product
+from uuid import UUID
 
 import numpy as np
 import pandas as pd
@@ -20,7 +21,7 @@ from support.laws import (
 )
 
 import scalemodel.placement as pl
-from scalemodel.errors import InputError
+from scalemodel.errors import InputError, InputTypeError
 from scalemodel.hashing import ALGORITHMS, hash_keys, key_bytes, prepare
 from scalemodel.placement import BoundedLoad, Crush, HashRing, Limits, TabletPlacement, Tablets, Topology
 from scalemodel.topology import RoundTrips
@@ -191,6 +192,33 @@ def test_the_form_of_weights(name):
     assert owners(scheme(pd.Series(WEIGHTS))) == expected
 
 
+@for_every_scheme
+def test_a_single_key_is_a_list_of_one(scheme):
+    placement = scheme(NAMES)
+    for key in ("user:42", b"user:1", "", np.str_("x"), 42, np.int64(7)):
+        assert type(placement.lookup(key)) is int
+        assert placement.lookup(key) == placement.lookup([key])[0]
+    hashes = hash_keys(KEYS[:5])
+    assert [placement.lookup(key, hashed=True) for key in hashes] == placement.lookup(hashes, hashed=True).tolist()
+    for keys in (UUID(int=1), [UUID(int=1)], pd.Series([UUID(int=1)])):
+        with pytest.raises(InputTypeError, match=r"str\(key\) or key.bytes"):
+            placement.lookup(keys)
+
+
+@for_every_scheme
+def test_a_list_of_nodes_is_one_call_for_each(scheme):
+    placement = scheme(SIX)
+    assert placement.add(["h", "g"], zone="x").state() == placement.add("h", zone="x").add("g", zone="x").state()
+    assert placement.remove(pd.Series(["f", "e"])).state() == placement.remove("f").remove("e").state()
+    assert placement.add([]) == placement.remove([]) == placement
+
+
+def test_the_nodes_of_a_list_share_their_weight_and_domains():
+    assert repr(RING.add(np.array(["g", "h"]), 2, zone="x")) == repr(RING.add("g", 2, zone="x").add("h", 2, zone="x"))
+    with pytest.raises(InputTypeError, match="zone must be one value"):
+        RING.add(["g", "h"], zone=["x", "y"])
+
+
 def test_other_mappings_are_not_read_as_lists():
     with pytest.warns(UserWarning, match="only the keys of zones"):
         assert Topology.grid(6, zones={"x": 2, "y": 4}) == Topology.grid(6, zones=["x", "y"])
@@ -208,6 +236,10 @@ def forms(mapping):
 FORMS = {
     "join_cost": lambda n: [
         np.sort(shown(pl.join_cost(n, *sizes)).to_frame().iloc[:, 1:], axis=0) for sizes in [(1e9, 1e12), (1e12, 1e9)]
+    ],
+    "arrays of sizes": lambda n: [
+        pl.expected_peak_to_mean([[1], [n]], pd.Series([1, 16]))[1],
+        [pl.expected_peak_to_mean(n, vnodes) for vnodes in (1, 16)],
     ],
     "unused nodes": lambda n: [pl.transaction_fan_out(shares, n).law for shares in ([0.2, 0.8], [0.8, 0, 0.2])],
     "reweights": lambda n: [

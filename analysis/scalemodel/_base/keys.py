@@ -59,6 +59,7 @@ def key_column(keys: Any) -> KeyColumn:
         return _from_numpy(np.asanyarray(keys))
     if isinstance(keys, Sequence):
         return _from_sequence(keys)
+    _refuse_uuids([keys])
     raise InputTypeError(f"{KEY_TYPES_MESSAGE} (got {type(keys).__name__})")
 
 
@@ -175,6 +176,7 @@ def _from_sequence(keys: Sequence[Any]) -> KeyColumn:
                     return pa.array(keys, pa.large_string() if text_type is str else pa.large_binary())
             return keys
     _refuse_missing(pd.isna(np.fromiter(keys, object)).sum(), len(keys))
+    _refuse_uuids(keys)
     type_names = " and ".join(sorted(key_type.__name__ for key_type in key_types))
     raise MalformedKeys(f"{KEY_TYPES_MESSAGE}, all of one type (got {type_names})")
 
@@ -207,6 +209,14 @@ def _from_arrow(keys: Any, is_categorical: bool = False) -> KeyColumn:
     if isinstance(keys, pa.ChunkedArray):
         keys = keys.combine_chunks()
     return keys.to_numpy() if is_integer else keys
+
+
+def _refuse_uuids(keys: Sequence[Any]) -> None:
+    if are_uuids(keys):
+        raise MalformedKeys(
+            "the text and the bytes of a UUID have different hashes and nodes: pass str(key) or key.bytes, whichever "
+            "your client sends"
+        )
 
 
 def _refuse_missing(count: int, total: int) -> None:

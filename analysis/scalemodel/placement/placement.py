@@ -4,13 +4,13 @@ import inspect
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, fields
-from typing import Any, Literal, Self, get_args, get_origin
+from typing import Any, Literal, Self, get_args, get_origin, overload
 
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.arrays import Bools, Floats, Ints, Words
-from .._base.check import labelled, nearest, one_of, quoted, whole
+from .._base.arrays import ArrayData, Bools, Floats, Ints, Words
+from .._base.check import is_column, labelled, nearest, one_of, quoted, whole
 from ..errors import InputError, InputTypeError
 from ..hashing import hash_keys
 from ..streams import random_keys
@@ -72,12 +72,16 @@ class Placement(ABC):
         ]
         return ", ".join([type(self).__name__, f"{len(self.nodes)} nodes", *options])
 
-    def lookup(self, keys: Any, hashed: bool = False) -> Positions:
-        """Return the node of each key.
+    @overload
+    def lookup(self, keys: str | bytes | int | np.integer, hashed: bool = False) -> int: ...  # type: ignore[overload-overlap]
+    @overload
+    def lookup(self, keys: Any, hashed: bool = False) -> Positions: ...
+    def lookup(self, keys: Any, hashed: bool = False) -> Positions | int:
+        """Return the node of each key, or of a single key.
 
         Parameters
         ----------
-        keys : sequence of int, str or bytes, length m
+        keys : int, str or bytes, or a sequence of m of these
             Any keys that `scalemodel.hashing.hash_keys` accepts. Most schemes hash an integer as 8 bytes, so pass
             text if the real client sends text.
         hashed : bool
@@ -85,9 +89,12 @@ class Placement(ABC):
 
         Returns
         -------
-        int32[m]
+        int32[m] or int
             Indices into `nodes`.
         """
+        if isinstance(keys, (str, bytes, int, np.integer)):
+            batch = np.array([whole(keys, "a hashed key", 0)], np.uint64) if hashed else [keys]
+            return int(self._lookup(self._hashes(batch, hashed))[0])
         return self._lookup(self._hashes(keys, hashed))
 
     def replicas(self, keys: Any, n: int, spread: str | None = None, hashed: bool = False) -> Positions:
@@ -117,25 +124,38 @@ class Placement(ABC):
         domains = self._domains(n, spread)
         return self._replicas(self._hashes(keys, hashed), n, domains)
 
-    def add(self, node: str, weight: float = 1.0, **places: str) -> Self:
+    def add(self, node: str | Sequence[str] | ArrayData, weight: float = 1.0, **places: str) -> Self:
         """Return a new placement with one more node. If the topology has levels, pass the node's domain for each.
+
+        The nodes of a list join in its order, all with the same weight and domains.
 
         Raises
         ------
         InputError
             If the node already exists, its weight is not positive, or a domain is missing.
         """
-        return self._with(self.topology.add(node, weight, **places))
+        for name, value in {"weight": weight, **places}.items():
+            if is_column(node) and (is_column(value) or isinstance(value, Mapping)):
+                raise InputTypeError(
+                    f"{name} must be one value for all new nodes (got {quoted(value)}): add each alone"
+                )
+        placement = self
+        for name in _node_list(node):
+            placement = placement._with_node(name, weight, **places)
+        return placement
 
-    def remove(self, node: str) -> Self:
-        """Return a new placement without the given node.
+    def remove(self, node: str | Sequence[str] | ArrayData) -> Self:
+        """Return a new placement without the given node. The nodes of a list leave in its order.
 
         Raises
         ------
         InputError
             If the node does not exist or is the only node.
         """
-        return self._with(self.topology.remove(node))
+        placement = self
+        for name in _node_list(node):
+            placement = placement._without_node(name)
+        return placement
 
     def with_seed(self, seed: int) -> Self:
         """Return an independent placement of the same kind over the same nodes."""
@@ -182,6 +202,14 @@ class Placement(ABC):
     @abstractmethod
     def _lookup(self, hashes: Words) -> Positions:
         """Return the node of each hashed key."""
+
+    def _with_node(self, node: str, weight: float, **places: str) -> Self:
+        """Return the placement with one more node."""
+        return self._with(self.topology.add(node, weight, **places))
+
+    def _without_node(self, node: str) -> Self:
+        """Return the placement without one node."""
+        return self._with(self.topology.remove(node))
 
     def _with(self, topology: Topology | None = None, **changes: Any) -> Self:
         """Return the same scheme over another topology, or with other fields."""
@@ -262,6 +290,11 @@ class Placement(ABC):
 
     def _domains(self, n: int, spread: str | None) -> Ints:
         return domains_for(self.topology, n, spread)
+
+
+def _node_list(names: Any) -> list[str]:
+    """Return one name, or a column of names, as a list."""
+    return np.asarray(names, object).tolist() if is_column(names) else [names]
 
 
 def checked_hashes(keys: Any) -> Words:

@@ -11,12 +11,13 @@ Devroye, "Non-Uniform Random Variate Generation" (1986), chapter V.2 (spacings a
 
 from collections.abc import Callable
 from functools import cache
+from typing import Any, overload
 
 import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base.arrays import Floats
-from .._base.check import share, shares, whole
+from .._base.check import array_of, broadcast, share, shares, whole
 from .._base.lazy import scipy
 from ..errors import InputError
 from ..topology import MOST_NODES
@@ -51,10 +52,14 @@ def share_quantile(p: ArrayLike, nodes: int, vnodes: int) -> Floats:
     return n * scipy.stats.beta.ppf(p, k, (n - 1) * k) if n > 1 else np.ones(p.shape)
 
 
-def expected_peak_to_mean(nodes: int, vnodes: int) -> float:
+@overload
+def expected_peak_to_mean(nodes: int, vnodes: int) -> float: ...
+@overload
+def expected_peak_to_mean(nodes: ArrayLike, vnodes: ArrayLike) -> float | Floats: ...
+def expected_peak_to_mean(nodes: Any, vnodes: Any) -> float | Floats:
     """Return the expected peak-to-mean ratio of a ring with n nodes and k vnodes: E[max of n Gamma(k)] / k.
 
-    With one point per node it is the harmonic number H_n.
+    With one point per node it is the harmonic number H_n. Arrays are broadcast against each other.
 
     HAProxy's ``hash-type consistent`` sends a request to the nearest point in either direction, so its ring is as
     balanced as one with twice the points. Use 32 vnodes per unit of server weight.
@@ -63,7 +68,13 @@ def expected_peak_to_mean(nodes: int, vnodes: int) -> float:
     --------
     >>> round(expected_peak_to_mean(100, 1), 3), round(expected_peak_to_mean(100, 160), 3)
     (5.187, 1.21)
+    >>> expected_peak_to_mean(100, [1, 160]).round(3)
+    array([5.187, 1.21 ])
     """
+    node_counts, vnode_counts = broadcast(nodes=array_of(nodes, "nodes"), vnodes=array_of(vnodes, "vnodes"))
+    if node_counts.ndim:
+        peaks = map(expected_peak_to_mean, node_counts.ravel().tolist(), vnode_counts.ravel().tolist())
+        return np.fromiter(peaks, np.float64).reshape(node_counts.shape)
     n, k = _checked_sizes(nodes, vnodes)
     gamma = scipy.stats.gamma(k)
     upper_limit = float(gamma.isf(1e-18 / n))

@@ -79,14 +79,14 @@ class Buckets(Placement):
         nodes = repr(self.size) if self.size > MAX_NAMED_BUCKETS else f"topology={self.topology!r}"
         return f"{type(self).__name__}({', '.join([nodes, *options])})"
 
-    def remove(self, node: str) -> Self:
+    def _without_node(self, node: str) -> Self:
         """Return a new placement without the last node. No other node can be removed."""
         if self.topology.index(node) != len(self.nodes) - 1:
             raise InputError(
                 f"{type(self).__name__} can remove only its last node, {self.nodes[-1]!r} (got {node!r}); use "
                 "HashRing or Rendezvous to remove any node"
             )
-        return super().remove(node)
+        return super()._without_node(node)
 
     def _exact_ownership(self, replicas: int, domains: Ints, spread: str | None) -> Floats | None:
         return None if replicas > 1 and spread else np.full(self.size, 1 / self.size)

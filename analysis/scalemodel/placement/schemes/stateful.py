@@ -76,14 +76,14 @@ class StatefulBuckets(Placement):
         empty_text = f", {len(self.removed)} empty buckets" if self.removed else ""
         return super().description + empty_text
 
-    def add(self, node: str, weight: float = 1.0, **places: str) -> Self:
+    def _with_node(self, node: str, weight: float, **places: str) -> Self:
         """Return a new placement with one more node, in the most recently emptied bucket or the next unused one."""
         bucket = self.removed[-1] if self.removed else self.used
         return self._with(
             self.topology.add(node, weight, **places), buckets=(*self.buckets, bucket), removed=self.removed[:-1]
         )
 
-    def remove(self, node: str) -> Self:
+    def _without_node(self, node: str) -> Self:
         """Return the placement without a node; its bucket stays empty until a new node takes it."""
         topology = self.topology.remove(node)
         emptied_bucket = self.buckets[self.topology.index(node)]
@@ -152,11 +152,11 @@ class BoundedBuckets(StatefulBuckets):
         requested_capacity = max(16, 2 * len(self.nodes)) if capacity is None else capacity
         object.__setattr__(self, "capacity", whole(requested_capacity, "capacity", self.used, MAX_BUCKETS))
 
-    def add(self, node: str, weight: float = 1.0, **places: str) -> Self:
+    def _with_node(self, node: str, weight: float, **places: str) -> Self:
         """Return a new placement with one more node. A bucket must be free."""
         if len(self.nodes) == self.capacity:
             raise InputError(
                 f"cannot add {node!r} because all {self.capacity} buckets are in use; create a placement with a "
                 "larger capacity (this moves nearly all keys)"
             )
-        return super().add(node, weight, **places)
+        return super()._with_node(node, weight, **places)

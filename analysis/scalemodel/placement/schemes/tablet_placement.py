@@ -135,12 +135,12 @@ class TabletPlacement(Placement):
 
     # --- changes ----------------------------------------------------------------------------------------------------
 
-    def add(self, node: str, weight: float = 1.0, **places: str) -> Self:
+    def _with_node(self, node: str, weight: float, **places: str) -> Self:
         """Return a new placement with one more node, which takes over tablets until it has its fair share."""
         topology = self.topology.add(node, weight, **places)
         return self._with(topology)._with_tablets_moved_to([node])
 
-    def remove(self, node: str) -> Self:
+    def _without_node(self, node: str) -> Self:
         """Return a new placement without the given node. Its replicas move to the least loaded nodes.
 
         Raises
