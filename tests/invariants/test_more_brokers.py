@@ -1,4 +1,4 @@
-"""More brokers are never busier, and a true list of a ring's nodes has that ring's handover."""
+"""Added brokers take their share, and a true list of a ring's nodes has that ring's handover."""
 
 import math
 import random
@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 
 from scalemodel.cluster.placing import partitioned
+from scalemodel.cluster.striped import reassigned
 from scalemodel.placement import CassandraRing
 from scalemodel.plan import Model, Plan
 from scalemodel.topology import Topology
@@ -66,16 +67,40 @@ def test_unequal_zones_that_were_observed_may_have_been_even():
 @pytest.mark.slow(after=1)
 @pytest.mark.weekly(after=8)
 @pytest.mark.parametrize("seed", range(40))
-def test_one_more_broker_is_never_busier(seed):
+def test_one_more_broker_takes_its_share(seed):
+    """A zone failure is left out, because a larger zone hands over more leaders."""
     rng = random.Random(seed)
     brokers = rng.randint(3, 13)
     keys = rng.choice([6, 12, 25, 36, 50, 72, 200]), rng.choice([1, 5]), 60e6
     plan = observed_log(brokers, *keys, replicas=rng.choice([2, 3]), cpu=0.4, network=240e6 / brokers)
     plans = [plan.replace(nodes=brokers + added) for added in range(5)]
     for resource in ("network out", "CPU"):
-        for lost in (None, "node", "zone"):
+        for lost in (None, "node"):
             uses = np.array([use(larger, lost, resource) for larger in plans])
             assert (uses[1:] <= 1.001 * uses[:-1]).all(), (resource, lost, uses)
+    most_leaders = np.ceil(keys[0] / np.arange(brokers, brokers + 5))
+    assert [use(larger) / use(plan) for larger in plans] == pytest.approx(most_leaders / most_leaders[0], rel=0.01)
+
+
+def test_two_more_brokers_help_three_zones():
+    plan = observed_log(3, 120)
+    assert use(plan.replace(nodes=5)) == pytest.approx(use(plan) * 3 / 5, rel=0.01)
+
+
+@pytest.mark.parametrize(("racks", "replicas"), [(2, 3), (3, 2), (4, 3), (5, 2), (6, 3)])
+def test_one_more_broker_gives_no_broker_more_replicas(racks, replicas):
+    sizes = [tuple(np.bincount(np.arange(brokers) % racks).tolist()) for brokers in range(max(racks, 3), 3 * racks + 2)]
+    layouts = [reassigned((size,), (replicas,), 12, 1, 3).members for size in sizes]
+    most_replicas = [np.bincount(members.ravel()).max() for members in layouts]
+    assert most_replicas == sorted(most_replicas, reverse=True)
+    for size, members in zip(sizes, layouts, strict=True):
+        assert {len(set(row)) for row in np.repeat(np.arange(racks), size)[members]} == {min(racks, replicas)}
+
+
+def test_three_more_brokers_help_six_racks():
+    plan = observed_log(6, 180, zones=6)
+    for resource in ("network out", "network in"):
+        assert use(plan.replace(nodes=9), None, resource) / use(plan, None, resource) == pytest.approx(6 / 9, rel=0.05)
 
 
 @pytest.mark.parametrize(("brokers", "partitions"), [(5, 72), (8, 200), (11, 200)])

@@ -69,27 +69,13 @@ def reassigned(
     topic_count: int,
     observed_brokers: int | None,
 ) -> Shards:
-    """Place partitions with even leaders on the brokers of each region, which are numbered zone by zone.
-
-    Brokers that were added since an observation stay empty until every rack has as many. A larger rack would
-    otherwise hand more leaders to the smaller ones when it fails.
-    """
-    used = [list(sizes) for sizes in zones]
-    for sizes, copies in zip(used, replicas, strict=True):
-        while (
-            max(sizes) > min(sizes) > 0 and sum(sizes) > copies and sum(map(sum, used)) > (observed_brokers or math.inf)
-        ):
-            sizes[max(range(len(sizes)), key=lambda rack: (sizes[rack], rack))] -= 1
-    used_zones = tuple(map(tuple, used))
+    """Place partitions with even leaders on the brokers of each region, which are numbered zone by zone."""
     has_small_topics = partition_count <= topic_count * (observed_brokers or 0)
-    shards, zone = partitioned(used_zones, replicas, partition_count, mixes_zones=True)
+    shards, zone = partitioned(zones, replicas, partition_count, mixes_zones=True)
     if replicas[0] > 1:
-        shards = _with_random_followers(
-            shards, zone[: sum(used_zones[0])], replicas[0], has_small_topics=has_small_topics
-        )
-    rack = zone + np.repeat(np.cumsum([0, *map(len, zones[:-1])]), list(map(sum, used_zones)))
-    unused_brokers = np.concatenate(zones) - np.concatenate(used_zones)
-    broker = rack.argsort(kind="stable").argsort(kind="stable") + (unused_brokers.cumsum() - unused_brokers)[rack]
+        shards = _with_random_followers(shards, zone[: sum(zones[0])], replicas[0], has_small_topics=has_small_topics)
+    rack = zone + np.repeat(np.cumsum([0, *map(len, zones[:-1])]), list(map(sum, zones)))
+    broker = rack.argsort(kind="stable").argsort(kind="stable")
     return Shards(broker[shards.members], shards.share)
 
 
