@@ -8,6 +8,7 @@ from typing import Any
 
 from ..._io.files import read_toml
 from ..file import read_tables
+from ..file.descriptions.observed_drift import HISTORY_KEYS
 from ..file.inputs.differences import KeyValue, differences, flattened, value_text
 from ..infrastructure.documents import is_infrastructure_file
 from .targets import ChangedValue
@@ -36,7 +37,7 @@ def _in_long_form(inputs: Mapping[str, KeyValue], other_inputs: Mapping[str, Key
     """Return the inputs with `events.NAME` as `events.NAME.times`, where the other version has a table."""
     long_form_inputs = {}
     for key, value in inputs.items():
-        inner_key = SHORT_FORMS.get(key.partition(".")[0])
+        inner_key = "file" if key in HISTORY_KEYS else SHORT_FORMS.get(key.partition(".")[0])
         is_short = inner_key and key not in other_inputs and any(other.startswith(f"{key}.") for other in other_inputs)
         long_form_inputs[f"{key}.{inner_key}" if is_short else key] = value
     return long_form_inputs

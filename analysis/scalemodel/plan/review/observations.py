@@ -9,7 +9,13 @@ from ...errors import InputError
 from ..cluster_model.design.calibration import Calibration
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
 from ..file.descriptions.observed_design import observed_numbers, value_of
-from ..file.descriptions.observed_drift import MAX_DRIFT, changed_design_values, drifts, missing_context
+from ..file.descriptions.observed_drift import (
+    MAX_DRIFT,
+    changed_design_values,
+    drifts,
+    history_options,
+    missing_context,
+)
 from ..file.inputs.differences import flattened
 from ..file.inputs.editing import BaseDescription
 from ..file.tables.observed import MEASUREMENTS, NOT_SET
@@ -102,6 +108,8 @@ def moved_corrections(old: Version, new: Version) -> Iterator[Problem]:
         context = missing_context(before, changed_design_values(before, after))
         if before.design.nodes != after.design.nodes:  # a listing of the nodes has changed
             context = {"nodes": before.design.nodes} | context
+        if not context and history_options(before) != history_options(after):  # the same cluster, better described
+            continue
         table = component.observed_table
         remedy = f"Add {context_lines(context)} to [{table}]" if context else f"State the measured design in [{table}]"
         yield Problem(

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
+from ...._base.mapping import without_none
 from ....display import format_bytes
 from ....errors import InputError
 from ....stores.any_store import CONTENTION_KEY
@@ -30,6 +31,9 @@ FILE_KEYS = (["cluster", "from"], ["cluster", "machines"], ["workload", "trace"]
 
 KEYS_WITHOUT_CONTEXT = (*LOAD_SHAPE_KEYS, "workload.rate", CONTENTION_KEY)
 """Keys whose change never makes the observed design another one."""
+
+HISTORY_KEYS = ("workload.history", "workload.data_history")
+"""Keys that are a file, or a table with a file and the options for reading it."""
 
 OPTIONAL_TABLES = ("cache", "clients", "quorum")
 """Tables that are invalid when empty, so that a context removes them whole."""
@@ -145,12 +149,25 @@ def _old_value(calibration: Calibration, key: str) -> Any:
 
 def changed_design_values(old: Calibration, new: Calibration) -> dict[str, Any]:
     """Return the keys in which two observed designs differ, with their new values. None stands for a removed key."""
-    old_values = dict(flattened(old.design_tables))
-    new_values = dict(flattened(new.design_tables))
+    old_values = _design_values(old)
+    new_values = _design_values(new)
     changed_keys = (key for key in old_values | new_values if old_values.get(key) != new_values.get(key))
     return {
         key: new_values.get(key) for key in changed_keys if key not in old_values or key.split(".")[:2] not in FILE_KEYS
     }
+
+
+def _design_values(calibration: Calibration) -> dict[str, Any]:
+    """Return the keys of an observed design. A history is one value, whatever options it has."""
+    tables = calibration.design_tables
+    values = {key: value for key, value in flattened(tables) if not key.startswith(HISTORY_KEYS)}
+    return values | without_none({key: value_of(tables, key) for key in HISTORY_KEYS})
+
+
+def history_options(calibration: Calibration) -> dict[str, Any]:
+    """Return the keys that say how the histories of an observed design are read."""
+    values = flattened(calibration.design_tables)
+    return {key: value for key, value in values if key.rpartition(".")[0] in HISTORY_KEYS and not key.endswith(".file")}
 
 
 def context_of_change(
