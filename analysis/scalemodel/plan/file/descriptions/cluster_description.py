@@ -220,7 +220,7 @@ class ClusterDescription(BaseDescription):
 
     @property
     def _calibrated(self) -> tuple[CalibratedComponent, ...]:
-        return calibrated_cluster(Model(self.design, self.workload))
+        return () if self.design.node.calibration is None else calibrated_cluster(Model(self.design, self.workload))
 
     @property
     def _rates(self) -> Mapping[str, float]:

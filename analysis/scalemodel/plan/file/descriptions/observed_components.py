@@ -232,7 +232,8 @@ def calibrated_components(
         kind = COMPONENT_TABLES[part.kind]
         table_key = f"{kind}.{name}"
         if isinstance(part.rules, StoreRules):
-            components += calibrated_cluster(Model(part.rules.design, part.rules.workload), name, table_key)
+            if part.rules.design.node.calibration is not None:
+                components += calibrated_cluster(Model(part.rules.design, part.rules.workload), name, table_key)
         elif table_key in pools:
             machine = machine_of(tables[kind][name], tables[kind][name].get("machine"))
             components.append(CalibratedComponent(name, pools[table_key], machine, table=table_key))
