@@ -10,10 +10,10 @@ from ....display import format_share, format_time
 from ....errors import InputError
 from ....units import years
 from ...values.note import Note, assumed
-from ...values.text import joined, listed, money, per_year
+from ...values.text import joined, listed, money, per_year, sentence
 from ..checks.explanation import CAUSE_LABELS, largest_cause
 from ..checks.measurements import MeasuredCluster
-from ..checks.targets import availability_text
+from ..checks.targets import availability_text, measure_of
 from ..design.clients import client_timeout
 from ..design.design import Design, even_tables
 from ..model import ClusterModel
@@ -37,6 +37,9 @@ CURES = {
 
 TRIAL_ROUND_TRIP = "1 ms"
 """The distance of a region that has no name yet. It is too short to cause timeouts."""
+
+DISTANT_ROUND_TRIP = "70 ms"
+"""A round trip across a continent, which shows the targets that depend on the distance."""
 
 
 def downtime_causes(cluster: ClusterModel, target: float, rebuild: Rebuild[ClusterModel] | None) -> Iterator[str]:
@@ -99,11 +102,56 @@ def more_regions_text(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | No
     availability = availability_text(
         1 - (spread.model.yearly_unavailability or 0.0), target=cluster.limits.availability
     )
-    return f"{subject} would give {availability}{cost}{sizes}."
+    return joined(
+        f"{subject} would give {availability}{cost}{sizes}.",
+        _waiting_text(spread),
+        _missed_targets_text(spread, _in_more_regions(cluster, rebuild, DISTANT_ROUND_TRIP)),
+    )
+
+
+def _waiting_text(spread: ClusterModel) -> str:
+    """Say which requests wait for a leader or a replica outside their client's region. Empty if none do."""
+    design = spread.design
+    tables = even_tables(design)
+    read_fraction = spread.workload.read_fraction
+    sides = []
+    for side, route, share in (("reads", tables.reads, read_fraction), ("writes", tables.writes, 1 - read_fraction)):
+        needs_remote_replica = any(
+            place not in (region, "any") or (count or design.replicas) > design.held[region]
+            for region in design.regions
+            for place, count in design.needed(side, region).items()
+        )
+        if share and (needs_remote_replica or route.check == "majority"):
+            sides.append(side)
+        elif share and "leader" in (route.to, route.check):
+            sides.append(f"some {side}")
+    sides.sort(key=len)  # in "some reads and writes", "some" would seem to cover both
+    return sentence(f"{listed(sides)} would wait for another region") if sides else ""
+
+
+def _missed_targets_text(spread: ClusterModel, distant: ClusterModel | None) -> str:
+    """Name the targets that a cluster in more regions misses at any distance, and those that it misses if distant."""
+    misses = _missed_targets(spread)
+    distant_misses = [text for text in _missed_targets(distant or spread) if text not in misses]
+    sentences = [f"That would miss {listed(misses)}."] if misses else []
+    if distant_misses:
+        verb = "also miss" if misses else "miss"
+        sentences.append(f"Regions {DISTANT_ROUND_TRIP} apart would {verb} {listed(distant_misses)}.")
+    return joined(*sentences)
+
+
+def _missed_targets(cluster: ClusterModel) -> list[str]:
+    return [
+        measure_of(cluster.design, name).promised(getattr(cluster.limits, name))
+        for name in cluster.limits.given
+        if not holds(cluster, [cluster.target(name)])
+    ]
 
 
 @lru_cache(maxsize=8)
-def _in_more_regions(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None) -> ClusterModel | None:
+def _in_more_regions(
+    cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | None, round_trip: str = TRIAL_ROUND_TRIP
+) -> ClusterModel | None:
     """Return a cluster with a copy in a second region, or spread over three if it needs a majority of all replicas.
 
     Return None if the plan cannot have these regions, or if they leave the failure of a region the largest cause.
@@ -117,7 +165,7 @@ def _in_more_regions(cluster: ClusterModel, rebuild: Rebuild[ClusterModel] | Non
     regions = [*design.regions, *(f"region {number + 1}" for number in range(len(design.regions), count))]
     change = {
         "cluster.regions": regions,
-        "cluster.round_trips": [{"between": [regions[0], other], "seconds": TRIAL_ROUND_TRIP} for other in regions[1:]],
+        "cluster.round_trips": [{"between": [regions[0], other], "seconds": round_trip} for other in regions[1:]],
         "cluster.nodes": None if design.placing.partition else factor * design.nodes,
         "placement.replicas": None if design.placing.everywhere else factor * design.replicas,
     }
