@@ -128,8 +128,8 @@ def set_downtimes(
     in_failed_domains = down.T.take(sets.T, axis=1).sum(axis=1, dtype=np.int16)
     fatal_counts = _failure_counts(replicas, node_down) * (np.arange(replicas + 1) >= fatal_count)
     set_loss = fatal_counts.sum(axis=1)[in_failed_domains]
-    key_loss = weights @ set_loss
-    average_key = float(key_loss @ shares)
+    key_loss = (weights @ set_loss).clip(max=1)
+    average_key = min(float(key_loss @ shares), 1.0)
     worst_key = float(key_loss.max())
     if len(sets) == 1 or not average_key:
         return KeyDowntimes(average_key, worst_key, average_key, worst_key, omitted / (average_key or 1.0))
@@ -158,7 +158,7 @@ def set_downtimes(
     ratios = np.sum(others, axis=1) / key.sum()
     # Neighbouring draws come from nearly the same stratum, so their differences show the variance.
     errors = np.linalg.norm(np.diff(others / ratios[:, None] - key), axis=1) / key.sum() / 2**0.5
-    page, some_key = (average_key * ratios.clip(1)).tolist()
+    page, some_key = (average_key * ratios.clip(1)).clip(max=1).tolist()
     error = 0.0 if is_exact else float(errors.max()) + omitted / average_key
     return KeyDowntimes(average_key, worst_key, page, max(some_key, worst_key), error)
 

@@ -10,8 +10,11 @@ from reference.sampled_downtimes import sampled_downtimes
 from scalemodel import Plan
 from scalemodel.availability.many_keys import set_downtimes
 from scalemodel.errors import InputError
+from scalemodel.failures import Failures
 from scalemodel.plan.cluster_model.checks.downtimes import downtimes_of
+from scalemodel.plan.cluster_model.wording.availability_wording import more_regions_text
 from scalemodel.stores.listings import Listing, Member, TokenRange
+from scalemodel.topology import Topology
 from scalemodel.units import hours, minutes, years
 
 REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
@@ -104,6 +107,45 @@ def test_the_downtimes_are_unknown_until_the_partitions_are_stated():
     assert frame["some_key_downtime"][1] > 3 * frame["downtime"][1]
 
 
+@pytest.mark.parametrize(
+    ("system", "nodes", "zones", "placement", "fatal_sets"),
+    [
+        ("cockroachdb", 18, 3, {}, 3 * 6 * 6),
+        ("cockroachdb", 18, 6, {}, 15 * 3 * 3),
+        ("cockroachdb", 18, 1, {}, 18 * 17 / 2),
+        ("cockroachdb", 18, 3, {"spread": "none"}, 18 * 17 / 2),
+        ("cockroachdb", 18, 3, {"partitions": 6}, 6 * 3),
+        ("redpanda", 9, 3, {}, 3 * 3 * 3),
+    ],
+)
+def test_any_two_nodes_of_different_zones_share_one_of_many_partitions(system, nodes, zones, placement, fatal_sets):
+    risks = {"down": {"node": 0.002, "zone": 0}, "failovers_per_year": 0}
+    plan = plan_of(system, nodes, zones, placement={"partitions": 900} | placement, risks=risks)
+    assert downtimes(plan).some_key == pytest.approx(fatal_sets * 0.002**2, rel=0.04)
+
+
+@pytest.mark.parametrize(("system", "is_drawn"), [("elasticsearch", True), ("kafka", False), ("mongodb", False)])
+def test_an_answer_says_that_it_drew_the_placement(system, is_drawn):
+    plan = plan_of(system, 6, placement={"partitions": 24})
+    for texts in (plan.replicas_and_zones().reasons, plan.compare(nodes=[6, 12]).notes):
+        assert ("placed at random" in "".join(texts)) == is_drawn
+
+
+def test_rolling_indices_have_an_unknown_number_of_shards():
+    workload = {"rate": 1000, "read_fraction": 0.1, "object_bytes": 1000, "retention": "7 days"}
+    plan = Plan.of(system="elasticsearch", workload=workload, cluster={"nodes": 6, "zones": 3, "capacity": 20_000})
+    assert downtimes(plan) is None
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_sampled_downtime_is_at_most_the_whole_time(seed):
+    """About 18 of 60 nodes are down, so that some key nearly always is."""
+    topology = Topology.grid(60, zones=3)
+    sets = np.random.default_rng(0).random((300, 60)).argsort(axis=1)[:, :3]
+    down = set_downtimes(sets, np.ones(300), topology.nodes, topology, Failures(node=0.3), 2, 1000, seed)
+    assert 0.98 < down.page <= down.some_key <= 1
+
+
 def test_a_layout_names_its_nodes_unless_all_have_those_of_the_plan():
     answer = plan_of("cockroachdb", 9, regions=REGIONS).replicas_and_zones()
     rows = answer.to_frame()
@@ -168,6 +210,27 @@ def test_a_majority_is_offered_three_regions_and_a_manual_failover_none():
     assert "region failures" in verdict
     assert "would give" not in verdict
     assert "Add regions" not in verdict
+
+
+@pytest.mark.parametrize(
+    ("system", "keys", "sentences"),
+    [
+        ("cassandra", {"targets.read_p99": "25 ms"}, ""),
+        ("cassandra", {"targets.stale_reads": "0%"}, "That would miss stale reads ≤ 0%."),
+        ("cassandra", {"targets.cost": 7_000}, "That would miss cost ≤ 7,000/year."),
+        ("cassandra", {"consistency": "QUORUM"}, "Reads and writes would wait for another region."),
+        (
+            "cockroachdb",
+            {"targets.write_p99": "30 ms"},
+            "Writes and some reads would wait for another region. Regions 70 ms apart would miss write p99 ≤ 30 ms.",
+        ),
+    ],
+)
+def test_more_regions_come_with_their_waits_and_missed_targets(system, keys, sentences):
+    plan = plan_of(system, 6, risks=ONE_REGION_RISKS, targets={"availability": "99.99%"}).with_values(keys)
+    _, offer, rest = more_regions_text(plan._model, plan.evaluate()._decision.rebuild).partition("replicas in all.")
+    assert offer
+    assert rest.strip() == sentences
 
 
 def test_a_zone_and_a_failover_come_with_their_cures():

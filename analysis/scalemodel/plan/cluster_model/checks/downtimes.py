@@ -7,10 +7,12 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from ....cluster import Cluster, Shards
+from ....cluster.scattered import scattered
 from ....cluster.shares import node_shares
 from ....cluster.token_ring import token_ring
 from ....failures import Failures
 from ....stores.placing import num_tokens_of
+from ....stores.tables import has_kafka_placement, is_reassigned
 from ..design.design import Design, even_tables
 from ..design.imbalance import irregular_ring
 from ..state.key_availability import (
@@ -35,12 +37,15 @@ class Downtimes(NamedTuple):
     average_key, page, some_key : float
     relative_error : float
         The relative standard error of a sample, or zero.
+    is_drawn : bool
+        Whether the replicas of the partitions were placed at random.
     """
 
     average_key: float
     page: float
     some_key: float
     relative_error: float
+    is_drawn: bool = False
 
 
 @lru_cache(maxsize=64)
@@ -74,13 +79,15 @@ def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, ca
     cluster = even_tables(table)
     if (shards := _known_shards(table, cluster)) is None:
         return None
+    drawn_shards = _drawn_shards(table, cluster)
+    replica_sets = shards if drawn_shards is None else drawn_shards
     names, topology = placed_nodes(table)
     # Shares of the time that the average key, a page and some key are up, and the key by which a plan is judged.
     uptimes = np.ones(3)
     judged_uptime = 1.0
     error = 0.0
     for needed, columns in [] if cluster.all_or_none or len(shards) == 1 else member_quorums(table, loss, side):
-        members = shards.members[:, columns]
+        members = replica_sets.members[:, columns]
         is_member = np.bincount(members.ravel()) > 0
         nodes, sets = np.flatnonzero(is_member), (is_member.cumsum() - 1)[members]
         # What takes down all of these nodes at once is among the outages of the whole cluster, below.
@@ -89,7 +96,7 @@ def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, ca
             level: down for level, down in failures.levels.items() if level != "region" or spans_regions
         }
         rules = topology, Failures(failures.node * (1 - failures.beta), **levels), needed, page_reads
-        down = set_downtimes(sets, shards.share, names[nodes].tolist(), *rules)
+        down = set_downtimes(sets, replica_sets.share, names[nodes].tolist(), *rules)
         uptimes *= 1 - np.array([down.average_key, down.page, down.some_key])
         judged_nodes = names[cluster.shards.members[loss.shard, columns]].tolist()
         judged_uptime *= 1 - set_downtimes(np.arange(len(columns))[None], np.ones(1), judged_nodes, *rules).worst_key
@@ -101,13 +108,17 @@ def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, ca
     if failovers:
         uptimes *= [1 - _failovers(design, shards, failovers, keys) for keys in (1, page_reads, np.inf)]
     average_key, page, some_key = (1 - uptimes).tolist()
-    return Downtimes(average_key, page, some_key, error)
+    return Downtimes(
+        average_key=average_key, page=page, some_key=some_key, relative_error=error, is_drawn=drawn_shards is not None
+    )
 
 
 def _known_shards(design: Design, cluster: Cluster) -> Shards | None:
     """Return the replica sets of a design, unless a provider or an unstated number of partitions decides them."""
     placing = design.placing
     if placing.hosted or placing.partition or placing.successors:
+        return None
+    if placing.has_rolling_indices and not placing.partitions and design.nodes > design.replicas:
         return None
     if placing.shards or placing.partitions or (design.listed and design.listed.held):
         return cluster.shards if cluster.shards.absent is None or cluster.all_or_none else None
@@ -126,6 +137,23 @@ def _known_shards(design: Design, cluster: Cluster) -> Shards | None:
     ends = np.unique(np.concatenate([ring_ends for _, ring_ends in rings]))
     members = np.hstack([rows[np.searchsorted(ring_ends, ends)] for rows, ring_ends in rings])
     return Shards(members, np.diff(ends, prepend=0))
+
+
+def _drawn_shards(design: Design, cluster: Cluster) -> Shards | None:
+    """Return random replica sets if those of the tables were dealt only for an even load, and so repeat too often."""
+    placing = design.placing
+    partitions = round(placing.searched_shards or placing.partitions or 0)
+    has_fixed_groups = placing.shards and not placing.searched_shards
+    is_new_topic = has_kafka_placement(placing) and not is_reassigned(placing, design.nodes)
+    if (
+        has_fixed_groups
+        or (design.listed and design.listed.held)
+        or (is_new_topic and partitions == len(cluster.shards))
+    ):
+        return None
+    if not design.replicas < design.nodes < partitions * design.replicas or design.replicas == 1:
+        return None  # any balanced placement has the same downtimes
+    return scattered(cluster.shards, cluster.nodes, partitions, apart=placing.apart)
 
 
 def _failovers(design: Design, shards: Shards, of_one_key: float, keys: float) -> float:

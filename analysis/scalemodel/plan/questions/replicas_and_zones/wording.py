@@ -72,7 +72,10 @@ def _other_downtimes_text(analysis: LayoutAnalysis) -> str:
     average_key, page, some_key = (yearly_downtime_text(share, 2) for share in downtimes[:3])
     is_average = average_key == yearly_downtime_text(analysis.current.down, 2)
     average = "" if is_average else f"the average key for {average_key}, "
-    return f"Some key is down for {some_key}, {average}and a page of {counted(analysis.page_reads, 'read')} for {page}."
+    subject = "With partitions placed at random, some key" if downtimes.is_drawn else "Some key"
+    return (
+        f"{subject} is down for {some_key}, {average}and a page of {counted(analysis.page_reads, 'read')} for {page}."
+    )
 
 
 def _cure(analysis: LayoutAnalysis) -> str:

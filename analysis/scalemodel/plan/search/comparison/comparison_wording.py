@@ -376,6 +376,8 @@ def downtime_notes(options: Sequence[EvaluatedOption]) -> Iterator[str]:
             share_texts.append(f"{listed(dict.fromkeys(map(format_share, shares)), 'or')} for a {level}")
     if share_texts:
         yield f"Availability assumes a downtime of {listed(share_texts)} (risks.down)."
+    if any(option.downtimes and option.downtimes.is_drawn for option in options):
+        yield "The downtime of some key assumes partitions that are placed at random."
     if has_regions(options) and not all(down.get("region") for down in downtimes):
         yield "Without risks.down.region, regions are assumed never to fail."
 

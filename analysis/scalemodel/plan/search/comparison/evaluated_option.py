@@ -10,7 +10,7 @@ from ...._base.progress import Watched
 from ...._planner.checks import Check, checks
 from ...._planner.situations import LEVELS, Level
 from ....units import years
-from ...cluster_model.checks.downtimes import downtimes_of
+from ...cluster_model.checks.downtimes import Downtimes, downtimes_of
 from ...cluster_model.checks.remote_clients import remote_misses
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
@@ -199,14 +199,21 @@ class EvaluatedOption(Watched):
         return [nodes for end in guess.ends if (nodes := TriedDesign(cluster).at(end).fewest_nodes())]
 
     @cached_property
-    def some_key_downtime(self) -> float | None:
-        """The seconds per year in which some key of a cluster is down. None if its placement is unknown."""
+    def downtimes(self) -> Downtimes | None:
+        """The downtimes of a cluster that no target judges. None if its placement is unknown."""
         planned = self.evaluation.planned
         if not isinstance(planned, ClusterModel):
             return None
         model = planned.model
-        downtimes = downtimes_of(model.design, model.workload.read_fraction, can_leave=model.clients_can_leave())
-        return downtimes and years * (downtimes.some_key + (1 - downtimes.some_key) * timeout_share(model))
+        return downtimes_of(model.design, model.workload.read_fraction, can_leave=model.clients_can_leave())
+
+    @cached_property
+    def some_key_downtime(self) -> float | None:
+        """The seconds per year in which some key of a cluster is down. None if its placement is unknown."""
+        if self.downtimes is None:
+            return None
+        some_key = self.downtimes.some_key
+        return years * (some_key + (1 - some_key) * timeout_share(self.evaluation.planned.model))
 
     @property
     def has_guessed_writes(self) -> bool:
