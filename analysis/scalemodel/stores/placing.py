@@ -7,6 +7,7 @@ from typing import Any, Literal, NamedTuple, Self
 
 from .._base import check as _check
 from .._base.mapping import FrozenMapping
+from ..cluster.busy_partitions import BusyPartitions, check_busy_partitions
 from ..cluster.tables import Coordinator, Storage
 from ..errors import InputError
 from ..replication import LEVELS, Level
@@ -203,6 +204,8 @@ class Placing:
         Whether Kafka's leaders have been reassigned evenly.
     _observed_brokers : int, optional
         The size at which a log was observed. A larger one has reassigned its partitions, and is no new topic.
+    _busy_partitions : tuple of BusyPartitions
+        The partitions of a log that the plan names among its hot keys.
     has_even_shares : bool
         Whether the nodes are as even as the stated facts allow, with no guess about tokens or leaders.
     has_idle_fetches : bool
@@ -270,9 +273,12 @@ class Placing:
     has_even_shares: bool = field(default=False, repr=False)
     topics: int | None = field(default=None, repr=False)
     _observed_brokers: int | None = field(default=None, repr=False)
+    _busy_partitions: tuple[BusyPartitions, ...] = field(default=(), repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))
+        if self._busy_partitions and self.partitions:
+            check_busy_partitions(self._busy_partitions, self.partitions)
         if self.everywhere and self.hosted:
             raise InputError('placement.replicas must be a number for a hosted store (got "nodes")')
         if self.reads_from == "primary":

@@ -8,6 +8,7 @@ import numpy as np
 from .._base.array_cache import array_cache
 from .._base.arrays import Ints
 from ..cluster import Cluster, HotKey, Limit, Need, Nodes, Route, Shards, groups, overlapping, ranges
+from ..cluster.busy_partitions import with_busy_partitions
 from ..cluster.placing import MAX_RANGES, Spread, partitioned, unequal_groups
 from ..cluster.striped import reassigned, striped
 from . import find_store
@@ -101,6 +102,9 @@ def cluster_tables(
         shards = replace(shards, tokens=min(map(placing.points, map(len, zones), replicas)))
     region_of = np.repeat(np.arange(len(zones)), [sum(region) for region in zones])
     zone_offsets = np.cumsum([0, *(len(region) for region in zones)])
+    zone_of = zone_of + zone_offsets[region_of]
+    if partitions and placing._busy_partitions:
+        shards = with_busy_partitions(shards, zone_of, placing._busy_partitions, partitions)
     capacity = np.full(len(zone_of), np.inf if placing.partition else node_capacity)
     majority = {True: "leaders", False: "", "primaries": "leaders"}.get(placing.elects, placing.elects)
     read_target = {"first": "leader", "replicas": "followers"}.get(placing.reads_from, "any")
@@ -111,7 +115,7 @@ def cluster_tables(
     is_coordinated = placing.has_write_coordinator and not placing.led
     store = find_store(placing.system)
     return Cluster(
-        nodes=Nodes(zone_of + zone_offsets[region_of], region_of, capacity),
+        nodes=Nodes(zone_of, region_of, capacity),
         shards=shards,
         reads=Route(
             reads,

@@ -28,11 +28,16 @@ def test_quiet_topics_are_idle_only_up_to_a_twentieth_of_the_bytes(quiet_topics,
 
 
 def test_small_topics_of_equal_traffic_are_all_busy():
-    assert topics_of([9] * 50) == pytest.approx((50, 500, 3, 0, 1 / 500))
+    assert topics_of([9] * 50) == (50, 500, pytest.approx(3), 0, ())
 
 
-@pytest.mark.parametrize(
-    ("rates", "partitions"), [([100] * 5, 50), ([106, 100, 100, 100, 100], 50), ([107, 100, 100, 100, 100], 42)]
-)
-def test_nearly_equal_topics_keep_their_partitions(rates, partitions):
-    assert topics_of(rates).equal_partitions(6) == partitions
+@pytest.mark.parametrize(("rate", "hot_keys"), [(100, {}), (106, {}), (107, {"0: 10 of 50 partitions": 107 / 507})])
+def test_a_topic_is_named_if_it_is_clearly_busier(rate, hot_keys):
+    topics = topics_of([rate, 100, 100, 100, 100])
+    assert (topics.partitions, dict(topics.hot_keys)) == (50, pytest.approx(hot_keys))
+
+
+def test_busy_topics_after_the_eighth_share_one_entry():
+    hot_keys = topics_of([*[100] * 20, *range(300, 310)]).hot_keys
+    assert (len(hot_keys), hot_keys[0][0]) == (9, "29: 10 of 300 partitions")
+    assert hot_keys[-1] == ("other topics: 20 of 300 partitions", pytest.approx(601 / 5045))

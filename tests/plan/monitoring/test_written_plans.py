@@ -10,7 +10,7 @@ from scalemodel.plan import Metrics, Model, Plan, export, read_plan
 from scalemodel.plan.file.starters.starters import store_kind
 from scalemodel.plan.monitoring.survey import Log, Peak, Survey, TimeSeries
 from scalemodel.plan.monitoring.survey_plan import _PlanWriter
-from scalemodel.plan.monitoring.topics import BusyTopics
+from scalemodel.plan.monitoring.topics import BusyTopics, _hot_keys
 
 TIMES = 1.79e9 + 300.0 * np.arange(50)
 
@@ -67,14 +67,40 @@ def bytes_sent(folder, brokers, topics, led_share, sizes):
     return [led_share * use / today for use in uses]
 
 
+def topics_with(partitions, rates):
+    names = [f"shop.topic{number}" for number in range(len(rates))]
+    hot_keys = tuple(_hot_keys(names, np.array(rates), np.array(partitions)))
+    return BusyTopics(len(partitions), sum(partitions), 3.0, 0, hot_keys)
+
+
+def test_the_other_partitions_spread_beside_a_busy_one(tmp_path):
+    """The busiest of n brokers has 9% + 91% / n of the bytes, less the partition that the busy one displaces."""
+    shares = bytes_sent(tmp_path, 6, topics_with([1, *[12] * 10], [9, *[9.1] * 10]), 0.09 + 0.91 / 6, (9, 18))
+    assert shares == pytest.approx([0.09 + 0.91 / 9, 0.09 + 0.91 / 18], abs=0.01)
+    plan = read_plan(tmp_path / "plan.toml").replace(**{"cluster.network": 1e9})
+    model = Model(plan.design, plan.workload)
+    healthy, degraded = (model.under(1e4, lost).resources["network out"] for lost in (None, "node"))
+    assert 1.12 < degraded / healthy < 1.33  # it takes over a fifth to a half of another broker's partitions
+
+
+def test_the_busy_partitions_of_a_topic_have_different_leaders(tmp_path):
+    (share,) = bytes_sent(tmp_path, 4, topics_with([4, 120], [72, 28]), 1 / 4, (12,))
+    assert 0.18 <= share <= 0.18 + 0.28 / 12 + 0.003
+
+
+def test_brokers_that_were_balanced_by_bytes_gain_nothing_from_a_guess(tmp_path):
+    shares = bytes_sent(tmp_path, 6, topics_with([1, 120], [9, 91]), 1 / 6, (3, 60))
+    assert shares == pytest.approx([1 / 3, 0.09], rel=0.01)
+
+
 def test_a_dominant_topic_keeps_its_leaders_busy(tmp_path):
     """One of 11 topics has 80% of the bytes in its six partitions."""
-    assert min(bytes_sent(tmp_path, 6, BusyTopics(11, 66, 3.0, 0, 0.8 / 6), 1 / 6, (12, 18))) >= 0.8 / 6
-    assert "stand for 66 unequal ones" in (tmp_path / "plan.toml").read_text(encoding="utf-8")
+    assert min(bytes_sent(tmp_path, 6, topics_with([6] * 11, [80, *[2] * 10]), 1 / 6, (12, 18))) >= 0.8 / 6
+    assert read_plan(tmp_path / "plan.toml").value("placement.partitions") == 66
 
 
 def test_equal_topics_gain_from_more_brokers(tmp_path):
-    shares = bytes_sent(tmp_path, 6, BusyTopics(11, 66, 3.0, 0, 1 / 66), 1 / 6, (12, 18))
+    shares = bytes_sent(tmp_path, 6, topics_with([6] * 11, [1] * 11), 1 / 6, (12, 18))
     assert shares == pytest.approx([6 / 66, 4 / 66], rel=0.01)
 
 
@@ -86,7 +112,7 @@ def test_no_broker_is_less_busy_than_the_busiest_partition(tmp_path, seed):
     partitions = [generator.choice([1, 3, 6, 12, 30]) for _ in range(generator.randint(2, 8))]
     rates = [math.exp(generator.gauss(0, 1.5)) for _ in partitions]
     busiest = max(rate / count for rate, count in zip(rates, partitions, strict=True)) / sum(rates)
-    topics = BusyTopics(len(partitions), sum(partitions), 3.0, 0, busiest)
+    topics = topics_with(partitions, rates)
     shares = bytes_sent(tmp_path, brokers, topics, max(busiest, 1 / brokers), (brokers + 1, 2 * brokers, 60))
     assert min(shares) >= 0.99 * busiest
 

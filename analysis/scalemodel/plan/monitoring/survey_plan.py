@@ -8,7 +8,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from ..._io.toml import comment, printable, quoted
+from ..._io.toml import comment, printable, quoted, toml
 from ...display import format_count, format_time
 from ...measured.prometheus_server import PrometheusServer
 from ...units import days
@@ -297,6 +297,8 @@ class _PlanWriter:
                 yield Line("groups", groups, "bytes out per byte in, rounded up")
             else:
                 yield _marked("groups", 1, "consumer groups that read every message")
+            for name, share in survey.log.busy.hot_keys if survey.log.busy else ():
+                yield Line(f"hot_keys.{toml(name)}", f"{100 * share:.4g}%", "of the bytes")
         elif survey.read_fraction is None:
             yield _marked("read_fraction", f"{self._read_fraction:.0%}", "the exporter does not count reads")
         else:
@@ -335,15 +337,11 @@ class _PlanWriter:
         if self._replicas_line:
             yield self._replicas_line
         if (busy := self.survey.log.busy) is not None:
-            partitions = busy.equal_partitions(self.survey.peak.nodes)
             meaning = "of all topics, without Kafka's own"
-            if partitions < busy.partitions:
-                total = busy.partitions + busy.idle_partitions
-                meaning = f"stand for {total:,} unequal ones; the busiest has {busy.busiest_share:.1%} of the bytes"
-            elif busy.idle_partitions:
+            if busy.idle_partitions:
                 meaning = f"of the busy topics; {busy.idle_partitions:,} idle ones also count towards a broker's limit"
-            yield Line("partitions", partitions, meaning)
-            yield Line("topics", math.ceil(busy.topics * partitions / busy.partitions), "assumed to be equally busy")
+            yield Line("partitions", busy.partitions, meaning)
+            yield Line("topics", busy.topics, "assumed to be equally large")
         if self.survey.max_data and not self.survey.evicts and self.kind.store.has_reserve:
             yield Line("max_fill", "100%", "maxmemory already excludes the reserve")
         copies = self.survey.nodes if self.kind.has_full_copies else self._measured_replicas or 1

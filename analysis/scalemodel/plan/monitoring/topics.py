@@ -1,6 +1,6 @@
 """The topics of a log that carry its traffic, read from Prometheus."""
 
-import math
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import numpy as np
@@ -19,28 +19,21 @@ MAX_IDLE_SHARE = 0.05
 MAX_EQUAL_RATIO = 1.05
 """Partitions are equal if the busiest gets at most this ratio of their mean. This is an assumption."""
 
+MAX_NAMED_TOPICS = 8
+"""The busiest topics that a plan names. Any others above the mean share one entry."""
+
 
 class BusyTopics(NamedTuple):
     """The busy topics with their partitions, the mean replicas of a produced byte, and the other partitions.
 
-    `busiest_share` is the share of all bytes that one partition of the busiest topic gets.
+    `hot_keys` has the topics whose partitions are busier than the mean, as the entries of `workload.hot_keys`.
     """
 
     topics: int
     partitions: int
     replicas: float
     idle_partitions: int
-    busiest_share: float = 0.0
-
-    def equal_partitions(self, brokers: int) -> int:
-        """Return the number of equal partitions that stand for the real ones: none is less busy than the busiest.
-
-        Each broker leads a whole number of them. Otherwise, a resize would remove a rounding that was never observed.
-        """
-        if self.partitions * self.busiest_share <= MAX_EQUAL_RATIO:
-            return self.partitions
-        count = math.floor(1 / self.busiest_share + 1e-9)
-        return count if count < brokers else count - count % brokers
+    hot_keys: tuple[tuple[str, float], ...] = ()
 
 
 def busy_topics(
@@ -74,8 +67,21 @@ def busy_topics(
         partitions=int(counts[~is_idle].sum()),
         replicas=float(shares @ [replicas[topic] for topic in partitions]),
         idle_partitions=int(counts[is_idle].sum()),
-        busiest_share=float((shares / counts).max()),
+        hot_keys=tuple(_hot_keys(np.array(list(partitions))[~is_idle].tolist(), shares[~is_idle], counts[~is_idle])),
     )
+
+
+def _hot_keys(topics: list[str], rates: Floats, partitions: Floats) -> Iterator[tuple[str, float]]:
+    shares = rates / rates.sum()
+    per_partition = shares / partitions
+    hot_count = int((per_partition * partitions.sum() > MAX_EQUAL_RATIO).sum())
+    hottest_first = np.argsort(-per_partition, kind="stable")[:hot_count].tolist()
+    rows_by_name: dict[str, list[int]] = {}
+    for rank, row in enumerate(hottest_first):
+        name = topics[row].replace(".", "_") if rank < MAX_NAMED_TOPICS else "other topics"  # a dot would split the key
+        rows_by_name.setdefault(name, []).append(row)
+    for name, rows in rows_by_name.items():
+        yield f"{name}: {partitions[rows].sum():.0f} of {partitions.sum():.0f} partitions", float(shares[rows].sum())
 
 
 def _is_idle(shares: Floats, partitions: Floats) -> Bools:

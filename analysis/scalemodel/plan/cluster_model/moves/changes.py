@@ -166,6 +166,9 @@ def partitions_move(current: Design, count: int) -> ClassedMove:
     placing = current.placing
     if placing.searched_shards:
         return ClassedMove(moves.PARTITIONS, "the data must be reindexed")
+    if placing._busy_partitions and count > (placing.partitions or 0):
+        tradeoff = f"the busiest topics must get more partitions in proportion; {MORE_LOG_PARTITIONS.tradeoff}"
+        return MORE_LOG_PARTITIONS._replace(tradeoff=tradeoff)
     return MORE_LOG_PARTITIONS if placing.sequential and count > (placing.partitions or 0) else REPARTITIONING
 
 

@@ -517,6 +517,8 @@ class ClusterWording:
         share = hottest_key(self.cluster)[0]
         popularity = self.cluster.workload.popularity
         pieces = math.ceil(share - 1e-9)
+        if pieces <= 1 and self.cluster.design.placing._busy_partitions:
+            return "add partitions to the busiest topic (workload.hot_keys)"
         if pieces <= 1:
             return "split the data over several clusters"
         later_pieces = math.ceil(share * (1 + self.cluster.workload.growth) - 1e-9)

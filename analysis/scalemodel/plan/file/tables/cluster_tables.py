@@ -6,6 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, ConfigDict, Field
 
+from ....cluster.busy_partitions import split_hot_keys
 from ....cluster.striped import check_topics
 from ....errors import InputError
 from ....stores import read_nodes, store_of
@@ -176,6 +177,10 @@ class PlanTables(StrictTable):
             zones = replicas // max(len(regions), 1)  # a provider keeps the replicas of a partition apart
         placing = placement.build(_scheme_options(placement), self._system)
         _check_topics(placing)
+        hot_keys = self.workload.hot_keys
+        if placing.sequential and placing.partitions:
+            busy_partitions, hot_keys = split_hot_keys(hot_keys)
+            placing = replace(placing, _busy_partitions=busy_partitions)
         if placing.reads_from == "all_shards" and self.workload.retention is not None:
             placing = replace(placing, has_rolling_indices=True)
         if self.workload.data is not None and not placing.in_memory:  # a size on disk includes the indices
@@ -218,7 +223,7 @@ class PlanTables(StrictTable):
             sent_from=by_region(self.workload.regions, regions, "workload.regions", default=0.0),
             zone_names=zone_names,
             listing=listing and listing._with_num_tokens(placing.options.get("num_tokens")),
-            hot_keys=self.workload.hot_keys,
+            hot_keys=hot_keys,
             others=tuple(table.build(name) for name, table in self.tables.items()),
             item_bytes=self.workload.with_trace().object_bytes or 1.0,
             unit_prices=cluster.unit_prices,

@@ -72,6 +72,8 @@ def _layout_text(balance: BalanceAnalysis) -> str:
     placing = design.placing
     if empty := balance.empty_primaries:
         return f"{empty:,} of the {len(balance.utilisations):,} primaries {'has' if empty == 1 else 'have'} no slots."
+    if placing._busy_partitions:
+        return "Some partitions are busier than the others (workload.hot_keys)."
     if evening_partitions(design):
         owners = "shards" if design.in_groups else "nodes"
         return f"The number of partitions, {placing.partitions:,}, is not a multiple of the {owners}."

@@ -1,0 +1,86 @@
+"""A log whose topics are not equally busy."""
+
+import random
+
+import numpy as np
+import pytest
+
+from scalemodel import Plan
+from scalemodel.cluster.busy_partitions import BusyPartitions, with_busy_partitions
+from scalemodel.cluster.striped import reassigned
+from scalemodel.errors import InputError
+from scalemodel.plan import Model
+
+
+def log(hot_keys, brokers=6, partitions=120, **tables):
+    return Plan.of(
+        system="kafka",
+        workload={"rate": 60_000, "object_bytes": 1000, "hot_keys": hot_keys},
+        cluster={"nodes": brokers, "zones": 3} | ({} if "observed" in tables else {"capacity": 100_000}),
+        placement={"partitions": partitions},
+        **tables,
+    )
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_busy_partitions_keep_the_counts_and_the_zones_of_a_layout(seed):
+    choose = random.Random(seed).choice
+    racks = choose([(5,), (2, 2), (2, 2, 2), (4, 3, 3), (2, 2, 2, 2)])
+    partitions = choose([20, 61, 200])
+    busy = [BusyPartitions(choose([1, 4, 9]), partitions, share) for share in (0.5, 0.1)]
+    zone = np.repeat(np.arange(len(racks)), racks)
+    before = reassigned((racks,), (choose([1, 2, 3]),), partitions, 1, None)
+    after = with_busy_partitions(before, zone, busy, partitions)
+    assert (zone[after.members] == zone[before.members]).all()
+    assert (np.bincount(after.members.ravel()) == np.bincount(before.members.ravel())).all()
+    assert np.diff(np.sort(after.members)).all()
+    assert after.share.sum() == pytest.approx(1)
+    assert np.isclose(after.share, 0.5 / busy[0].partitions).sum() >= busy[0].partitions
+    led_share = np.bincount(after.members[:, 0], after.share).max()
+    assert led_share <= 1 / len(zone) + 2 * after.share.max()
+
+
+def test_no_added_broker_makes_a_log_with_a_busy_topic_busier():
+    observed = {"rate": 60_000, "nodes": 4, "replicas": 3, "cpu": 0.5}
+    plan = log({"orders: 4 of 120 partitions": 0.72}, 4, observed=observed)
+    plans = [plan.replace(nodes=brokers) for brokers in range(4, 16)]
+    uses = np.array([Model(plan.design, plan.workload).under(60_000).utilisation.median for plan in plans])
+    assert (uses[1:] <= 1.001 * uses[:-1]).all()
+
+
+def test_a_message_key_stays_a_key():
+    design = log({"user-42": 0.2, "orders: 6 of 120 partitions": 0.54}).design
+    assert dict(design.hot_keys) == {"user-42": 0.2}
+    assert np.sort(design.tables.shards.share)[-7:] == pytest.approx([0.46 / 114, *[0.09] * 6])
+
+
+@pytest.mark.parametrize(("partitions", "share"), [(60, 0.5), (120, 0.5), (239, 0.5), (240, 0.25)])
+def test_a_busy_topic_gains_whole_partitions_in_proportion(partitions, share):
+    plan = log({"orders: 1 of 120 partitions": 0.5}, partitions=partitions)
+    assert plan.design.tables.shards.share.max() == pytest.approx(share)
+
+
+@pytest.mark.parametrize(("share", "holds"), [(0.7, True), (0.8, False)])
+def test_the_busiest_partition_counts_against_the_15_mb_per_second_of_express(share, holds):
+    plan = Plan.of(
+        system="msk",
+        workload={"rate": 20_000, "object_bytes": 1000, "hot_keys": {"orders: 1 of 60 partitions": share}},
+        cluster={"nodes": 6, "zones": 3, "machine": "express.m7g.4xlarge"},
+        placement={"partitions": 60},
+    )
+    assert plan.evaluate().holds == holds
+
+
+@pytest.mark.slow
+def test_more_partitions_are_advised_for_a_topic_that_no_broker_can_lead():
+    option = log({"orders: 1 of 120 partitions": 0.8}, targets={"utilisation": 0.7}).evaluate().recommended
+    assert option.change["placement.partitions"] >= 240
+    assert "busiest topics" in "".join(option.tradeoffs)
+
+
+@pytest.mark.parametrize(
+    "hot_keys", [{"a: 120 of 120 partitions": 0.5}, {"a: 1 of 120 partitions": 0.5, "b: 1 of 120 partitions": 0.5}]
+)
+def test_the_named_topics_must_leave_something_for_the_others(hot_keys):
+    with pytest.raises(InputError, match="hot_keys"):
+        log(hot_keys)
