@@ -117,7 +117,7 @@ class Request:
         object.__setattr__(self, "calls", tuple(map(tuple, self.calls)))
         if self.users is not None:
             _check.whole(self.users, f"users of {self.name}", 1, 1_000_000)
-        _check.number(self.think_time, f"think_time of {self.name}", hint=" of seconds")
+        _check.duration_field(self, "think_time", f"think_time of {self.name}")
 
 
 class StoreResponse(NamedTuple):

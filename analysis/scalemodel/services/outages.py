@@ -124,12 +124,14 @@ def after_outage(
     >>> after_outage(shop, "web", seconds=5, within=100).title  # three attempts each: up to 1000 / 3 = 333/s
     'Shop at the mean load, web down for 5 s: GET / has not recovered 1.7 min later.'
     """
+    seconds = _check.duration(seconds, "seconds", " of the outage", may_be_zero=False)
+    within = _check.duration(within, "within", may_be_zero=False)
     start = max(_LEAD_IN_SHARE * within, seconds / 2)
-    outage = Outage(component, start, _check.positive(seconds, "seconds", " of the outage"))
+    outage = Outage(component, start, seconds)
     actual_situation = situation or SystemSituation("today", "mean", 1.0)
     if component in system.parts and not nodes_left(system.parts[component], actual_situation.lost):
         raise InputError(f"{component} has no node left {actual_situation.when}: simulate its outage with all nodes up")
-    duration = start + seconds + _check.positive(within, "within", " of seconds")
+    duration = start + seconds + within
     simulated = simulate(
         system, actual_situation, outage=outage, duration=duration, seeds=seeds, executor=executor, progress=progress
     )
