@@ -1,5 +1,7 @@
 """When two times are the same, although rounding has made their floats differ: 0.1 + 0.2 and 0.3."""
 
+from typing import Any
+
 import numpy as np
 from numpy.typing import ArrayLike
 
@@ -19,3 +21,14 @@ def clock_rounding(timestamps: ArrayLike) -> float:
     """
     readings = np.asarray(timestamps, dtype=np.float64)
     return 2 * float(np.spacing(max(readings.max(initial=0.0), -readings.min(initial=0.0))))
+
+
+def just_under(durations: Any, timestamps: ArrayLike) -> Any:
+    """Shorten durations by their rounding, so that one that ends at a reading of this clock has passed by then.
+
+    Examples
+    --------
+    >>> 0.1 + 0.2 <= 0.3, 0.1 + just_under(0.2, [0.1, 0.3]) <= 0.3
+    (False, True)
+    """
+    return durations * (1 - SAME_TIME) - clock_rounding(timestamps)

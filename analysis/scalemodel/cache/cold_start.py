@@ -146,7 +146,7 @@ class WarmUp(Shown):
 
     @property
     def extra_requests(self) -> float:
-        """Number of origin requests above the steady load during the warm-up, which is the objects refetched."""
+        """Number of objects fetched to fill the cache again. A warm cache would have missed some of them too."""
         return float(self.lost * (self.counts @ self.hits))
 
     @property

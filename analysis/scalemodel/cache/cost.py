@@ -1,7 +1,7 @@
 """The cache size that minimises the combined cost of memory and misses."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import numpy as np
 
@@ -12,7 +12,10 @@ from ..display import Shown, axes, format_share
 from ..errors import InputTypeError
 from ..units import GiB, years
 from .curve import MissRatioCurve, format_size, size_axis
-from .replay import By
+from .replay import By, whole_sizes
+
+SMALLER_SIZES_PER_DOUBLING = 8
+"""The resolution of the search below the first size of a curve."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -40,6 +43,7 @@ class CacheCost(Shown):
     miss_ratios: Floats
     without_cache: float
     compulsory: float
+    _is_thinned: bool = field(default=False, repr=False)
 
     @property
     def total(self) -> Floats:
@@ -80,9 +84,11 @@ class CacheCost(Shown):
         return f"Lowest cost at {format_size(self.best, self.by)}: {cost_text}{note if self.compulsory > 0.05 else ''}"
 
     def to_frame(self) -> "pd.DataFrame":
-        """Return one row per size: up to 50 evenly spread sizes, and the best one."""
-        grid_indices = np.searchsorted(self.sizes, np.geomspace(max(self.sizes[0], 1), self.sizes[-1], 50))
-        indices = np.unique(np.append(grid_indices.clip(0, len(self.sizes) - 1), self._best_index))
+        """Return one row for each chosen size, or for up to 50 evenly spread default sizes and the best one."""
+        indices = np.argsort(self.sizes, kind="stable")
+        if self._is_thinned:
+            grid_indices = np.searchsorted(self.sizes, np.geomspace(max(self.sizes[0], 1), self.sizes[-1], 50))
+            indices = np.unique(np.append(grid_indices.clip(0, len(self.sizes) - 1), self._best_index))
         columns = {f"size_{self.by}": self.sizes, "miss_ratio": self.miss_ratios}
         columns |= {"memory": self.memory, "origin": self.origin, "total": self.total}
         return pd.DataFrame({name: values[indices] for name, values in columns.items()})
@@ -125,7 +131,8 @@ def cache_cost(
     bytes_per_object : float
         Size of one object including overhead, used if the curve is sized in objects.
     sizes : sequence of int, optional
-        Cache sizes to evaluate. By default, those of the curve.
+        Cache sizes to evaluate. By default, those of the curve. If the first default size of a formula is the
+        cheapest, smaller sizes are evaluated too.
 
     Examples
     --------
@@ -142,18 +149,33 @@ def cache_cost(
     memory_price = _check.number(memory_price, "memory_price")
     origin_price = _check.number(origin_price, "origin_price")
     bytes_per_unit = _check.positive(bytes_per_object, "bytes_per_object") if curve.by == "objects" else 1.0
-    cache_sizes = curve.sizes
-    if sizes is not None:
-        cache_sizes = np.array([_check.whole(size, "the cache size", 1, 2**62) for size in sizes])
     uncached_cost = rate * years / 12 / 1e6 * origin_price
-    ratios = curve.at(cache_sizes)
-    memory_costs = cache_sizes * bytes_per_unit / GiB * memory_price
-    return CacheCost(
-        sizes=cache_sizes,
-        memory=memory_costs,
-        origin=ratios * uncached_cost,
-        by=curve.by,
-        miss_ratios=ratios,
-        without_cache=uncached_cost,
-        compulsory=curve.compulsory,
-    )
+
+    def cost_at(cache_sizes: Ints) -> CacheCost:
+        ratios = curve.at(cache_sizes)
+        return CacheCost(
+            sizes=cache_sizes,
+            memory=cache_sizes * bytes_per_unit / GiB * memory_price,
+            origin=ratios * uncached_cost,
+            by=curve.by,
+            miss_ratios=ratios,
+            without_cache=uncached_cost,
+            compulsory=curve.compulsory,
+            _is_thinned=sizes is None and (curve.steps or curve._is_continuous),
+        )
+
+    if sizes is not None:
+        return cost_at(np.array(whole_sizes(sizes)))
+    cost = cost_at(curve.sizes)
+    if cost.best > curve.sizes[0]:
+        return cost
+    if curve._is_continuous:
+        count = round(SMALLER_SIZES_PER_DOUBLING * np.log2(cost.best)) + 1
+        wider_cost = cost_at(np.union1d(whole_sizes(np.geomspace(1, cost.best, count)), curve.sizes))
+        return wider_cost if wider_cost.pays else cost
+    if curve.method in ("shards", "minisim") and cost.best > 1:
+        _check.warn(
+            f"the sampled curve begins at {format_size(cost.best, curve.by)}, and a smaller cache can cost less: "
+            "use an exact curve"
+        )
+    return cost

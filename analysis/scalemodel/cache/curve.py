@@ -119,11 +119,14 @@ class MissRatioCurve(Shown):
     steps: bool = False
     count: str = "requests"
     _misses_at: Callable[[int], int] | None = field(default=None, repr=False)
+    _formula: Callable[[float], float] | None = field(default=None, repr=False)
+    _is_continuous: bool = field(default=False, repr=False)  # a formula whose sizes the user did not choose
 
     def at(self, size: ArrayLike) -> Any:
-        """Return the miss ratio at a size or an array of sizes. It is 1 at size 0, and constant beyond the last size.
+        """Return the miss ratio at a size or an array of sizes. It is 1 at size 0.
 
-        If the curve is known only at some sizes, it is interpolated linearly in the logarithm of the size.
+        A curve from a formula evaluates that formula. A curve that is known only at some sizes is interpolated linearly
+        in the logarithm of the size. It is constant beyond its last size, and warns below its first.
         """
         sizes = _check.floats(size, "size")
         if not (sizes >= 0).all():
@@ -131,6 +134,15 @@ class MissRatioCurve(Shown):
         if self.steps:
             index = np.searchsorted(self.sizes, sizes, side="right") - 1
             return np.where(index < 0, 1.0, self.miss_ratios[np.maximum(index, 0)])[()]
+        if self._formula is not None:
+            ratios = {0: 1.0} | dict(zip(self.sizes.tolist(), self.miss_ratios.tolist(), strict=True))
+            ratios |= {other: self._formula(other) for other in set(sizes.ravel().tolist()) - set(ratios)}
+            return np.vectorize(ratios.get, otypes=[float])(sizes)[()]
+        if ((sizes >= 1) & (sizes < self.sizes[0])).any():
+            _check.warn(
+                f"the curve begins at {format_size(self.sizes[0], self.by)}, so the miss ratio of a smaller cache is a "
+                "guess: compute an exact curve with that size in sizes="
+            )
         interpolated = np.interp(np.log(np.maximum(sizes, 1e-9)), np.log(self.sizes), self.miss_ratios)
         extrapolated = 1 - (1 - self.miss_ratios[0]) * sizes / self.sizes[0]
         return np.where(sizes < self.sizes[0], extrapolated, interpolated)[()]
@@ -138,7 +150,7 @@ class MissRatioCurve(Shown):
     def size_for(self, miss_ratio: float) -> int:
         """Return the smallest size on the curve whose miss ratio is at most `miss_ratio`.
 
-        A curve that was replayed at the default sizes is refined between them.
+        A curve that was replayed at the default sizes is refined between them, and one from a formula also below them.
 
         Raises
         ------
@@ -150,9 +162,12 @@ class MissRatioCurve(Shown):
             minimum_text = f"{self.miss_ratios.min():.4g}, including {self.compulsory:.4g} from compulsory misses"
             raise InputError(f"no cache size reaches a miss ratio of {miss_ratio:g}; the minimum is {minimum_text}")
         index = int(np.argmax(is_sufficient))
+        low = int(self.sizes[index - 1]) if index else 0
+        high = int(self.sizes[index])
+        if self._is_continuous:
+            return smallest_enough(lambda size: self.at(size) <= miss_ratio, low, high)
         if (misses_at := self._misses_at) is None or not index:
-            return int(self.sizes[index])
-        low, high = self.sizes[index - 1 : index + 1].tolist()
+            return high
         return smallest_enough(lambda size: misses_at(size) / self.requests <= miss_ratio, low, high)
 
     @cached_property
@@ -175,7 +190,7 @@ class MissRatioCurve(Shown):
     def columns(self) -> dict[str, NDArray]:
         """The table by column."""
         indices = np.arange(len(self.sizes))
-        if len(indices) > GRID_POINTS:
+        if len(indices) > GRID_POINTS and (self.steps or self._is_continuous):
             grid = np.geomspace(max(self.sizes[0], 1), self.sizes[-1], GRID_POINTS)
             indices = np.unique(np.searchsorted(self.sizes, np.floor(grid + 1e-9), side="right") - 1)
         columns = {f"size_{self.by}": self.sizes[indices], "miss_ratio": self.miss_ratios[indices]}
@@ -184,7 +199,7 @@ class MissRatioCurve(Shown):
         return columns
 
     def to_frame(self) -> "pd.DataFrame":
-        """Return the size, miss ratio and confidence band, for at most `GRID_POINTS` sizes."""
+        """Return the size, miss ratio and confidence band, for all chosen sizes or `GRID_POINTS` default ones."""
         return pd.DataFrame(self.columns)
 
     def __str__(self) -> str:

@@ -144,9 +144,8 @@ def expiring_lru(
     read_share = _check.share(read_fraction, "read_fraction")
     if not read_share > 0:
         raise InputError("read_fraction must be above 0, because a cache without reads has no hit ratio (got 0)")
-    ttl_requests = (
-        math.inf if ttl == math.inf else rate * _check.positive(_check.in_seconds(ttl), "ttl", " of seconds, or inf")
-    )
+    ttl = _check.duration(ttl, "ttl", " of seconds, or inf", may_be_zero=False, may_be_infinite=True)
+    ttl_requests = rate * ttl
     counts, p, unit_sizes = population(popularity, object_size)
     if object_size is None:
         refuse_bytes(size, popularity)

@@ -6,6 +6,7 @@ import numpy as np
 
 from .._base import check as _check
 from .._base.lazy import pd
+from .._base.same_time import just_under
 from ..display import Shown, format_share, format_time
 from ..errors import InputError
 from ._kernels import copies
@@ -64,7 +65,7 @@ def delayed_hits(result: CacheResult, fetch_time: float) -> DelayedHits:
     Parameters
     ----------
     result : CacheResult
-        The replay of a trace with timestamps.
+        The replay of a trace with timestamps. Its warm-up is not counted.
     fetch_time : float
         Seconds from a miss until the object is in the cache.
 
@@ -86,13 +87,16 @@ def delayed_hits(result: CacheResult, fetch_time: float) -> DelayedHits:
     trace = result.trace
     if trace.times is None:
         raise InputError("delayed_hits needs a trace with timestamps")
-    fetch_time = _check.positive(fetch_time, "fetch_time", " of seconds")
+    fetch_time = _check.duration(fetch_time, "fetch_time", may_be_zero=False)
     outcomes = np.empty(trace.requests, np.uint8)
-    total_wait = copies.delayed(trace.ids, trace.times, fetch_time, trace.objects, result.hit, outcomes)
-    fetches, hits, delayed = (int(count) for count in np.bincount(outcomes, minlength=3))
-    mean_wait = (total_wait + fetches * fetch_time) / trace.requests
+    rounding = fetch_time - just_under(fetch_time, trace.times)
+    total_wait = copies.delayed(
+        trace.ids, trace.times, fetch_time, rounding, trace.objects, result.warmup, result.hit, outcomes
+    )
+    fetches, hits, delayed = (int(count) for count in np.bincount(outcomes[result.warmup :], minlength=3))
+    mean_wait = (total_wait + fetches * fetch_time) / result.requests
     return DelayedHits(
-        requests=trace.requests,
+        requests=result.requests,
         hits=hits,
         delayed=delayed,
         fetches=fetches,

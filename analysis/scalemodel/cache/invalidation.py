@@ -8,6 +8,7 @@ import numpy as np
 
 from .._base import check as _check
 from .._base.lazy import pd
+from .._base.same_time import just_under
 from ..display import Shown, format_share
 from ..errors import InputError
 from ..workload.trace import TraceLike, as_trace
@@ -119,11 +120,11 @@ def freshness(
     write_effect = strategy_of(strategy)
     if trace.writes is None:
         raise InputError("freshness needs a trace that marks which requests are writes")
+    ttl = _check.duration(ttl, "ttl", may_be_zero=False, may_be_infinite=True)
+    flush_after = _check.duration(flush_after, "flush_after", may_be_zero=False, may_be_infinite=True)
     for value, name in ((ttl, "ttl"), (flush_after, "flush_after")):
-        if value != math.inf:
-            _check.positive(value, name, " of seconds")
-            if trace.times is None:
-                raise InputError(f"{name} needs a trace with timestamps")
+        if value != math.inf and trace.times is None:
+            raise InputError(f"{name} needs a trace with timestamps")
     if flush_after != math.inf and strategy != "write-back":
         raise InputError(f"flush_after applies only to write-back (got strategy {strategy}); omit it")
     capacity = checked_size(trace, POLICIES["lru"], {}, size, by)
@@ -132,7 +133,8 @@ def freshness(
     event_counts = np.zeros(8, np.int64)
     age_and_unflushed_sums = np.zeros(2)
     copies.freshness(
-        trace.ids, sizes, trace.writes, times, trace.objects, capacity, float(ttl), float(flush_after),
+        trace.ids, sizes, trace.writes, times, trace.objects, capacity,
+        just_under(ttl, times), just_under(flush_after, times),
         *write_effect, event_counts, age_and_unflushed_sums, np.zeros(trace.requests, bool),
     )  # fmt: skip
     reads, hits, stale_hits, origin_reads, origin_writes, max_unflushed, final_unflushed, expired = (

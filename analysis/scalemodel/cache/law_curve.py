@@ -1,10 +1,13 @@
 """Miss ratio curves from a popularity distribution, without a trace."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from functools import partial
 
 import numpy as np
 
-from ..workload import ConstantSize, ObjectSize
+from .._base import check as _check
+from ..errors import InputTypeError
+from ..workload import ConstantSize, ObjectSize, Popularity
 from ..workload.popularity import PopularityLike, as_popularity
 from .che_model import che
 from .curve import MissRatioCurve
@@ -41,6 +44,8 @@ def che_curve(
     >>> print(curve.title)
     lru (che): miss ratio 38% at 2.41 GiB, 0% at 763 GiB
     """
+    if _check.is_column(policy):
+        raise InputTypeError("policy must be a name: for several sizes, call che_curve(popularity, sizes=sizes)")
     popularity = as_popularity(popularity)
     size_per_object = 1.0
     if object_size is not None:
@@ -52,9 +57,24 @@ def che_curve(
         curve_sizes = np.unique(np.rint(shares * popularity.n * size_per_object).astype(np.int64))
     else:
         curve_sizes = cache_sizes(sizes)
-    ratios = np.array(
-        [che(popularity, float(size), policy, object_size=object_size).miss_ratio for size in curve_sizes]
-    )
+    model = partial(_che_miss_ratio, popularity, policy, object_size)
     return MissRatioCurve(
-        sizes=curve_sizes, miss_ratios=ratios, policy=policy, method="che", by=by, requests=0, compulsory=0.0
+        sizes=curve_sizes,
+        miss_ratios=np.array([model(size) for size in curve_sizes.tolist()]),
+        policy=policy,
+        method="che",
+        by=by,
+        requests=0,
+        compulsory=0.0,
+        _formula=partial(_up_to_footprint, model, popularity.n * size_per_object),
+        _is_continuous=sizes is None,
     )
+
+
+def _che_miss_ratio(popularity: Popularity, policy: str, object_size: ObjectSize | float | None, size: float) -> float:
+    return che(popularity, size, policy, object_size=object_size).miss_ratio
+
+
+def _up_to_footprint(model: Callable[[float], float], footprint: float, size: float) -> float:
+    """Answer for any size, although `che` takes one far above the number of objects for a mistake."""
+    return model(size) if size < footprint else 0.0

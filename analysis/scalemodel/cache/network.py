@@ -141,7 +141,9 @@ def _parent_ratios(
 def tandem(popularity: PopularityLike, sizes: Sequence[float]) -> CacheNetwork:
     """Approximate LRU caches in series, where each receives the misses of the previous one.
 
-    The model is that of `cache_tree`. Hit ratios are within two percentage points of a replay.
+    The model is that of `cache_tree`. For caches that hold a small share of the objects, hit ratios are within two
+    percentage points of a replay. Larger ones are overrated: with two caches for half of ``Zipf(10_000, 0.8)`` each,
+    the second has 37% hits, and 26% in a replay.
 
     Examples
     --------

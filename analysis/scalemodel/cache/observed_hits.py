@@ -77,6 +77,10 @@ class ObservedHits:
         fewest, most = self.band(use)
         return fewest if self.end == "fewest hits" else most
 
+    def miss_ratio_of(self, size: float) -> float:
+        """Return the miss ratio of another size, with the observed TTL and load."""
+        return 1 - self.at(self.use._replace(size=size))
+
     def band(self, use: CacheUse) -> tuple[float, float]:
         """Return the lowest and the highest likely hit ratio."""
         hit_ratios = [self._solved(use, exponent) for exponent in (FLATTEST_EXPONENT, STEEPEST_EXPONENT)]
@@ -165,20 +169,19 @@ def observed_curve(
         raise InputError(_check.must_be("hit_ratio", "above 0 and below 1, such as 0.87", hit_ratio))
     read_rate = None if rate is None else _check.positive(rate, "rate", f" of {by} read per second")
     reads_per_ttl = math.inf
+    ttl = _check.duration(ttl, "ttl", " of seconds, or inf", may_be_zero=False, may_be_infinite=True)
     if ttl != math.inf:
-        ttl = _check.positive(ttl, "ttl", " of seconds, or inf")
         if read_rate is None:
             raise InputError(f"ttl needs rate: set it to the {by} read per second")
         reads_per_ttl = read_rate * ttl
-    if sizes is None:
-        sizes = [max(round(size * MAX_TESTED_FACTOR**power), 1) for power in np.linspace(-1, 1, CURVE_POINTS)]
-    curve_sizes = cache_sizes(sizes)
+    default_sizes = [max(round(size * MAX_TESTED_FACTOR**power), 1) for power in np.linspace(-1, 1, CURVE_POINTS)]
+    curve_sizes = cache_sizes(default_sizes if sizes is None else sizes)
     observed = ObservedHits(CacheUse(size, reads_per_ttl), hit_ratio)
     uses = [CacheUse(float(other_size), reads_per_ttl) for other_size in curve_sizes]
     high, low = 1 - np.array([observed.band(use) for use in uses]).T
     return MissRatioCurve(
         sizes=curve_sizes,
-        miss_ratios=1 - np.array([observed.at(use) for use in uses]),
+        miss_ratios=np.array([observed.miss_ratio_of(use.size) for use in uses]),
         policy="cache",
         method="one observation",
         by=by,
@@ -186,4 +189,6 @@ def observed_curve(
         compulsory=0.0,
         low=low,
         high=high,
+        _formula=observed.miss_ratio_of,
+        _is_continuous=sizes is None,
     )

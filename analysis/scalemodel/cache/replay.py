@@ -12,13 +12,14 @@ from numpy.typing import NDArray
 from .._base import check as _check
 from .._base.arrays import Ints
 from .._base.lazy import Axes, pd
+from .._base.same_time import just_under
 from ..display import Shown, axes, format_bytes, format_count, format_share
 from ..errors import InputError, InputTypeError
 from ..sweep import sweep as sweep_grid
 from ..workload import Trace
 from ..workload.trace import TraceLike, as_trace
 from ._kernels import copies
-from .admission import Admission, TinyLFU, as_admission
+from .admission import AdaptSize, Admission, TinyLFU, as_admission
 from .policies import Policy, find_policy, find_policy_among
 
 By = Literal["objects", "bytes"]
@@ -240,6 +241,8 @@ def simulate(
     label = describe_policy(eviction_policy, policy_options)
     if admission_policy is not None:
         label += f" + {admission_policy}"
+    if isinstance(admission_policy, AdaptSize) and by == "objects" and trace.sizes is not None:
+        _check.warn("AdaptSize reads the cache size as bytes, so it admits too few objects: pass by='bytes'")
     if isinstance(admission_policy, TinyLFU):
         if eviction_policy.name not in ("lru", "slru"):
             raise InputError(
@@ -295,12 +298,18 @@ def describe_policy(policy: Policy, options: Mapping[str, float]) -> str:
 
 def cache_sizes(sizes: Iterable[int]) -> Ints:
     """Return the cache sizes, validated, sorted and without duplicates."""
-    sorted_sizes = np.array(
-        sorted({_check.whole(size, "the cache size", 1, MAX_CACHE_SIZE) for size in sizes}), np.int64
-    )
+    sorted_sizes = np.unique(whole_sizes(sizes))
     if not len(sorted_sizes):
         raise InputError("sizes must contain at least one cache size")
     return sorted_sizes
+
+
+def whole_sizes(sizes: Iterable[float]) -> list[int]:
+    """Round cache sizes such as those of `np.logspace`. A size below 1 is refused, because it can mean a share."""
+    rounded_sizes = (
+        round(size) if isinstance(size, float | np.floating) and 1 <= size <= MAX_CACHE_SIZE else size for size in sizes
+    )
+    return [_check.whole(size, "the cache size", 1, MAX_CACHE_SIZE) for size in rounded_sizes]
 
 
 def smallest_object(trace: Trace, by: By) -> int:
@@ -357,8 +366,8 @@ def _mark_expired_hits(trace: Trace, ttl: Any, renew: bool, hit: NDArray[np.uint
             )
         ttls = trace.ttls
     else:
-        ttls = np.array([_check.positive(_check.in_seconds(ttl), "ttl", " of seconds")])
-    return int(copies.expire(trace.ids, trace.times, ttls, trace.objects, bool(renew), hit))
+        ttls = np.array([_check.duration(ttl, "ttl", may_be_zero=False, may_be_infinite=True)])
+    return int(copies.expire(trace.ids, trace.times, just_under(ttls, trace.times), trace.objects, bool(renew), hit))
 
 
 def sweep(
@@ -406,7 +415,7 @@ def sweep(
     arguments_by_label = {
         name: {"policy": name} | dict(arguments) | common for name, arguments in policy_arguments.items()
     }
-    checked_sizes = [_check.whole(size, "the cache size", 1, MAX_CACHE_SIZE) for size in sizes]
+    checked_sizes = list(dict.fromkeys(whole_sizes(sizes)))
     for arguments in arguments_by_label.values():  # validate every combination before the first replay
         eviction, options = find_policy_among(arguments["policy"], arguments)
         for size in checked_sizes:

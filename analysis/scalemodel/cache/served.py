@@ -5,6 +5,7 @@ from weakref import WeakKeyDictionary
 import numpy as np
 
 from .._base.arrays import Ints
+from .._base.same_time import just_under
 from ..workload import Trace
 from ..workload.columns import Columns
 from ._kernels.served import served_distances
@@ -33,8 +34,10 @@ class ServedStack:
             for values, initial in zip(self._by_object, (-1, np.inf, np.inf), strict=True)
         ]
         slot_of = self._by_object[0]
-        has_expiry = rows.times is not None and rows.ttls is not None
-        clock = (rows.times, rows.ttls) if has_expiry else (np.zeros(count), np.full(count, np.inf))
+        if rows.times is None or rows.ttls is None:
+            clock = np.zeros(count), np.full(count, np.inf)
+        else:
+            clock = rows.times, just_under(rows.ttls, rows.times)
         columns = rows.keys, rows.operations, np.ones(count, np.int64) if rows.sizes is None else rows.sizes, *clock
         batch_rows = max(MIN_BATCH_ROWS, 2 * len(slot_of))
         parts = []

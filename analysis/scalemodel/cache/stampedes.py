@@ -94,8 +94,8 @@ def stampede(rate: float, ttl: float, fetch_time: float, strategy: str = "plain"
     """
     _check.known(strategy, _STRATEGIES, f"stampede strategy {_check.quoted(strategy)}")
     rate = _check.positive(rate, "rate", " of requests per second")
-    ttl = _check.positive(ttl, "ttl", " of seconds")
-    fetch_seconds = _check.positive(fetch_time, "fetch_time", " of seconds")
+    ttl = _check.duration(ttl, "ttl", may_be_zero=False)
+    fetch_seconds = _check.duration(fetch_time, "fetch_time", may_be_zero=False)
     beta = _check.positive(beta, "beta")
     requests_per_fetch = rate * fetch_seconds
     outcome_by_strategy = {  # regenerations, requests that wait, requests that are served stale
@@ -145,5 +145,5 @@ def expiry_wave(keys: int, rate: float, ttl: float, jitter: float = 0.0) -> floa
     """
     keys = _check.whole(keys, "keys", 1, 2**62)
     rate = _check.positive(rate, "rate", " of requests per second")
-    spread_seconds = _check.share(jitter, "jitter") * _check.positive(ttl, "ttl", " of seconds")
+    spread_seconds = _check.share(jitter, "jitter") * _check.duration(ttl, "ttl", may_be_zero=False)
     return keys * rate if spread_seconds == 0 else keys * -math.expm1(-rate * spread_seconds) / spread_seconds

@@ -7,6 +7,7 @@ import numpy as np
 
 from .. import streams
 from .._base.arrays import Bools, Floats
+from .._base.same_time import just_under
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace
@@ -124,7 +125,7 @@ def _replay_lru(
     event_counts = np.zeros(8, np.int64)
     hit = np.zeros(trace.requests, bool)
     copies.freshness(
-        trace.ids, sizes, is_write, times, trace.objects, capacity, float(lifetime), math.inf,
+        trace.ids, sizes, is_write, times, trace.objects, capacity, just_under(lifetime, times), math.inf,
         stores_on_write, drops_on_write, False, event_counts, np.zeros(2), hit,
     )  # fmt: skip
     return hit, float(event_counts[2] / max(event_counts[1], 1))

@@ -109,8 +109,7 @@ def ttl_cache(
     counts, p, _ = population(popularity)
     rate = _check.positive(rate, "rate", " of requests per second")
     updates_per_second = _check.number(update_rate, "update_rate")
-    if ttl != math.inf:
-        ttl = _check.positive(_check.in_seconds(ttl), "ttl", " of seconds, or inf")
+    ttl = _check.duration(ttl, "ttl", " of seconds, or inf", may_be_zero=False, may_be_infinite=True)
     if ttl == math.inf and not (invalidate and updates_per_second):
         raise InputError(
             "with ttl=inf and no invalidation, entries never expire; set a finite ttl, or invalidate=True and an "

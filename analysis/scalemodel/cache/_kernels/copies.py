@@ -28,23 +28,25 @@ def expire(ids, times, ttls, objects, renew, out):
 
 
 @kernel
-def delayed(ids, times, fetch, objects, hit, state):
+def delayed(ids, times, fetch, rounding, objects, warmup, hit, state):
     """Set ``state`` for each request: 0 for a miss, 1 for a hit, and 2 for a delayed hit on a fetch in progress.
 
-    Return the total seconds that delayed hits wait.
+    Return the total seconds that delayed hits wait after the `warmup`. A wait within `rounding` is none.
     """
     ready = np.full(objects, -np.inf)
     waited = 0.0
     for i in range(len(ids)):
         o = ids[i]
-        if not hit[i] and times[i] >= ready[o]:
+        wait = ready[o] - times[i]
+        if wait > rounding:
+            state[i] = 2
+            if i >= warmup:
+                waited += wait
+        elif hit[i]:
+            state[i] = 1
+        else:
             state[i] = 0
             ready[o] = times[i] + fetch
-        elif times[i] < ready[o]:
-            state[i] = 2
-            waited += ready[o] - times[i]
-        else:
-            state[i] = 1
     return waited
 
 
