@@ -9,6 +9,7 @@ import numpy as np
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.same_time import clock_rounding
 from ..errors import InputError
 from ..latency import Latency
 from ..latency.data import is_from_scipy, latency_of
@@ -17,6 +18,8 @@ from ._kernels.simulator import gaps_to_times
 
 DEFAULT_REQUESTS = 1_000_000
 """The mean number of requests in a run without a given duration."""
+
+_SUMMED_ROUNDINGS = 8  # a response adds several service times and trips to an arrival, and each sum is rounded
 
 Arrivals = float | Latency | Load | Trace | Sequence[float] | Floats
 
@@ -28,6 +31,13 @@ class Source:
     arrivals: float | Latency | Load | Floats
     rate: float
     duration: float
+    recorded_rounding: float = 0.0
+    """The rounding of recorded times in seconds, which remains after their start is subtracted."""
+
+    @property
+    def rounding(self) -> float:
+        """The seconds within which two instants of a run are the same."""
+        return self.recorded_rounding + _SUMMED_ROUNDINGS * clock_rounding(self.duration)
 
     @property
     def steady(self) -> bool:
@@ -60,9 +70,10 @@ class Source:
             times = _check.seconds(arrivals, "arrivals", dates=True).copy()
             if len(times) < 2 or not np.isfinite(times).all() or not (np.diff(times) >= 0).all() or not np.ptp(times):
                 raise InputError("the arrival times are too few or out of order: give increasing times in seconds")
+            rounding = clock_rounding(times)
             times -= times[0]
             duration = duration or float(np.nextafter(times[-1], math.inf))
-            return cls(times[times < duration], np.sum(times < duration) / duration, duration)
+            return cls(times[times < duration], np.sum(times < duration) / duration, duration, rounding)
         rate = _check.positive(arrivals, "arrivals", " of requests per second, a latency, a load or a trace")
         return cls(rate, rate, duration or DEFAULT_REQUESTS / rate)
 
@@ -84,8 +95,8 @@ class Source:
             else:
                 start, stop = (self.duration * i / chunk_count for i in (chunk, chunk + 1))
                 yield self.arrivals.arrivals(stop - start, int(generator.integers(2**62)), start)
-                clock = stop
                 chunk = chunk + 1
+                clock = stop if chunk < chunk_count else self.duration  # the last stop may be rounded down
                 continue
             times = gaps_to_times(gaps, self.arrivals if isinstance(self.arrivals, float) else 1.0, clock)
             yield times if times[-1] < self.duration else times[times < self.duration]

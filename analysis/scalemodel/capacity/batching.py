@@ -166,8 +166,9 @@ class Batching(Shown):
     def response(self) -> Latency:
         """The total response time of a request.
 
-        This is an approximation that treats the parts as independent. Its p99 is between 3% below and 25% above the
-        simulated one, and within 5% for batches of ten requests or more.
+        This is an approximation that treats the parts as independent. Its p99 is within 5% of the simulated one for
+        batches of ten requests or more. For smaller batches, it is up to 25% above, and at a low utilisation up to 30%
+        below. For batches of one request, `MG1` is exact.
         """
         return self.delay + self.waiting + self.service
 

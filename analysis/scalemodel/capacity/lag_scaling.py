@@ -14,6 +14,7 @@ import numpy as np
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.lazy import Axes, pd
+from .._base.same_time import SAME_TIME
 from ..display import PALETTE, Shown, axes, format_time
 from ..errors import InputError
 from ..units import hours
@@ -78,7 +79,7 @@ class LagScaler:
             The number of partitions. KEDA caps the lag so that it requests at most one consumer per partition.
         """
         desired_replicas = lag / self.lag_threshold if partitions is None else min(lag / self.lag_threshold, partitions)
-        if 1 - DEFAULT_SCALE_DOWN.tolerance <= desired_replicas / replicas <= 1 + DEFAULT_SCALE_UP.tolerance:
+        if 1 - DEFAULT_SCALE_DOWN.tolerance <= round(desired_replicas / replicas, 9) <= 1 + DEFAULT_SCALE_UP.tolerance:
             return replicas
         return math.ceil(desired_replicas - 1e-9)
 
@@ -264,30 +265,34 @@ def scale_on_lag(
     controller = Controller(settings, [(0.0, initial_consumers)])  # the desired count has been constant until now
     now = 0.0
     lag = 0.0
-    next_poll = scaler.polling_interval
+    polls = 0
     rows = [(now, lag, initial_consumers, initial_consumers)]
     while now < end:
         service_rate = (
             0.0 if now < outage else capacity / workers * _effective_workers(consumers.ready * workers, partitions)
         )
+        next_poll = (polls + 1) * scaler.polling_interval
         event_times = [
             next_poll,
             end,
             *(ready_at for ready_at, _ in consumers.starting),
             *([outage] if now < outage else []),
         ]
-        next_event = min(event_times)
-        if service_rate > rate and lag and now + lag / (service_rate - rate) < next_event:
-            rows.append((now + lag / (service_rate - rate), 0.0, consumers.total, consumers.ready))
-        lag = max(lag + (rate - service_rate) * (next_event - now), 0.0)
+        same_instant = min(event_times) * (1 + SAME_TIME)
+        next_event = max(time for time in event_times if time <= same_instant)
+        growth = 0.0 if math.isclose(rate, service_rate) else rate - service_rate
+        drained_at = now - lag / growth if growth < 0 else math.inf
+        if lag and drained_at < next_event * (1 - SAME_TIME):
+            rows.append((drained_at, 0.0, consumers.total, consumers.ready))
+        lag = 0.0 if drained_at <= same_instant else lag + growth * (next_event - now)
         now = next_event
         consumers.mark_ready(now)
-        if now == next_poll:
+        if now >= next_poll:
             in_progress = workers / capacity * (service_rate if lag else min(rate, service_rate))
             desired = max(scaler.desired(consumers.total, lag + in_progress, partitions), 1)
             consumers.resize(controller.decide(now, consumers.total, desired), now + scaler.start_delay)
             consumers.mark_ready(now)
-            next_poll += scaler.polling_interval
+            polls += 1
         rows.append((now, lag, consumers.total, consumers.ready))
     times, lags, replicas, ready = map(np.array, zip(*rows, strict=True))
     return ScaledOnLag(
@@ -314,7 +319,7 @@ def consumers_needed(rate: float, capacity: float, workers: int = 1, partitions:
     (16, 24)
     """
     workers = _check.whole(workers, "workers", 1)
-    consumers = math.floor(_check.number(rate, "rate") / _check.positive(capacity, "capacity")) + 1
+    consumers = math.floor(_check.number(rate, "rate") / _check.positive(capacity, "capacity") + 1e-9) + 1
     if partitions is None:
         return consumers
     partitions = _check.whole(partitions, "partitions", 1)

@@ -9,6 +9,7 @@ import numpy as np
 from .._base import check as _check
 from .._base.arrays import Bools, Floats
 from .._base.lazy import Axes, pd
+from .._base.same_time import SAME_TIME, clock_rounding
 from ..display import PALETTE, Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
 from ..units import hours, minutes
@@ -73,6 +74,9 @@ class Overload(Shown):
     def slow_share(self) -> float:
         """Share of all requests that are served after a wait of more than `slow` seconds."""
         waits = self.waits
+        # A wait is the difference of two readings of the clock, and of two sums over the whole period.
+        rounding = clock_rounding(self.times + self.slow) + SAME_TIME * np.ptp(self.times)
+        waits[np.abs(waits - self.slow) <= rounding] = self.slow
         low, high = np.minimum(waits[:-1], waits[1:]), np.maximum(waits[:-1], waits[1:])
         constant_share = np.where(high > self.slow, 1.0, 0.0)
         wait_varies = high - low > 1e-9  # such a cell can be partly above the limit

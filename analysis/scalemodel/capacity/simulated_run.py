@@ -13,6 +13,7 @@ from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.progress import Stage, steps
+from .._base.same_time import SAME_TIME
 from ..errors import InputError
 from ..latency._kernels.draws import BINS
 from ._kernels import simulator as kernels
@@ -88,6 +89,7 @@ class _RunState:
 
     def __init__(self, run: Run, seed: int) -> None:
         self.run = run
+        self.rounding = run.source.rounding
         self.steps = [Step(step.requests, kernels.Nodes(*map(np.copy, step.nodes))) for step in run.steps]
         generators = (streams.stream(seed, _FIRST_SERVICE_STREAM + i) for i in range(len(self.steps)))
         self.counters = [generator.integers(2**64, dtype=np.uint64) for generator in generators]
@@ -104,7 +106,7 @@ class _RunState:
             if i:
                 flow, self.in_transit[i] = self.in_transit[i].joined(flow).split_at(clock)
             arguments = flow.station_times, flow.arrival_times, abandon_after, self.counters[i], self.run.tables
-            counter, completion_times, station_waits, group = kernels.serve(*arguments, requests, nodes)
+            counter, completion_times, station_waits, group = kernels.serve(*arguments, requests, nodes, self.rounding)
             self.counters[i] = np.uint64(counter)
             flow = RequestsInFlight(
                 flow.arrival_times, completion_times, flow.waits + station_waits if i else station_waits
@@ -117,7 +119,8 @@ class _RunState:
                 self._count(flow, group)
 
     def _count(self, finished: RequestsInFlight, group: Ints) -> None:
-        kernels.count(*finished, group, SLICES / self.run.source.duration, self.run.timeout, *self.tally)
+        timeout = self.run.timeout * (1 + SAME_TIME) + self.rounding
+        kernels.count(*finished, group, SLICES / self.run.source.duration, timeout, *self.tally)
 
 
 def simulated(run: Any, name: str, seeds: int | Iterable[int], executor: Executor | None, progress: bool) -> Simulated:

@@ -82,14 +82,14 @@ def replace_first(heaps, row, size, value):
         heaps[row, at] = value
 
 
-def serve(times, came, patience, counter, cells, requests, nodes):
+def serve(times, came, patience, counter, cells, requests, nodes, rounding):
     """Serve requests that reach the nodes at ascending `times`, and abandon a queue `patience` after they `came`.
 
     Return the random counter and three arrays: each request's response instant (`TURNED_AWAY` or infinity if it has
-    none), its waiting time, and its group.
+    none), its waiting time, and its group. Instants within `rounding` seconds are the same.
     """
     answered, waited, group = np.empty(len(times)), np.empty(len(times)), np.full(len(times), requests.group[0])
-    arguments = times, came, patience, counter, cells
+    arguments = times, came, patience, rounding, counter, cells
     if _is_one_station(requests, nodes):
         counter = _serve_one_station(*arguments, requests.service[0], nodes.free[0], nodes.busy, answered, waited)
     else:  # numba finds the types of plain tuples much faster than those of named ones
@@ -108,7 +108,7 @@ def _is_one_station(requests, nodes):
 
 
 @kernel
-def _serve_any(times, came, patience, counter, cells, requests, nodes, answered, waited, group):
+def _serve_any(times, came, patience, rounding, counter, cells, requests, nodes, answered, waited, group):
     servers, free, room, places, speeds, network, busy = nodes
     ends, guide, holders, asks, needs, any_holder, services, front, groups = requests
     most = holders.shape[1]
@@ -141,11 +141,14 @@ def _serve_any(times, came, patience, counter, cells, requests, nodes, answered,
                 trip = quantile(cells, network[node], mixed(counter))
             start = max(now, free[node, 0])
             if room[node] >= 0 and start > now:
-                if room[node] == 0 or places[node, 0] > now:
+                if start <= now + rounding:
+                    start = now  # or the rounding would add up from request to request
+                elif room[node] == 0 or places[node, 0] > now + rounding:
                     continue
-                replace_first(places, node, room[node], min(start, deadline))
+                else:
+                    replace_first(places, node, room[node], min(start, deadline))
             accepted += 1
-            if start > deadline:
+            if start > deadline + rounding:
                 continue
             replace_first(free, node, servers[node], start + service)
             busy[node] += service
@@ -166,7 +169,7 @@ def _serve_any(times, came, patience, counter, cells, requests, nodes, answered,
 
 
 @kernel
-def _serve_one_station(times, came, patience, counter, cells, table, free, busy, answered, waited):
+def _serve_one_station(times, came, patience, rounding, counter, cells, table, free, busy, answered, waited):
     servers = len(free)
     ends = np.full(SORTED + 1, np.inf)  # `free`, padded so that it can be updated four entries at a time
     for k in range(servers):
@@ -177,7 +180,7 @@ def _serve_one_station(times, came, patience, counter, cells, table, free, busy,
         service = quantile(cells, table, mixed(counter))
         start = max(times[i], ends[0])
         waited[i] = start - times[i]
-        if start > came[i] + patience:
+        if start > came[i] + (patience + rounding):
             answered[i] = np.inf
             continue
         answered[i] = end = larger = start + service
