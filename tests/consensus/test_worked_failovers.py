@@ -105,7 +105,7 @@ def test_phi_reaches_its_threshold_at_the_timeout():
     }
     assert timeouts["normal"] == pytest.approx(gap.isf(0.01))
     assert timeouts["akka"] == pytest.approx(gap.isf(0.01), abs=0.002)
-    assert timeouts["exponential"] == pytest.approx(stats.expon(scale=0.5).isf(0.01))
+    assert timeouts["exponential"] == pytest.approx(stats.expon(loc=3, scale=0.5).isf(0.01))
     assert PhiAccrual(0.4, 2.0, 0.0, least_deviation=0.25).timeout == pytest.approx(stats.norm(0.4, 0.25).isf(0.01))
 
 

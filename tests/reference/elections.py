@@ -61,7 +61,7 @@ class Group:
     def later(self, since: float, timeout: float, member: Member) -> float:
         if not self.tick:
             return since + timeout
-        return self.tick * (math.floor(since / self.tick - member.phase) + member.phase + timeout)
+        return self.tick * (math.floor(round(since / self.tick - member.phase, 7)) + member.phase + timeout)
 
     def set_timer(self, v: int, since: float, draw: Draw) -> None:
         member = self.state[v]

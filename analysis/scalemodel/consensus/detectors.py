@@ -13,6 +13,7 @@ from .. import display, units
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.lazy import Axes, pd, scipy
+from .._base.same_time import SAME_TIME
 from ..display import Shown, format_time
 from ..errors import InputError
 from ..latency import Histogram, Latency
@@ -22,6 +23,7 @@ from ..units import ms
 
 _DELAY_QUANTILES = 2048  # number of quantiles over which network delays are averaged
 _FAILURE_TIMES = 128  # number of evenly spaced failure times within a heartbeat interval
+_DEFAULT_DEVIATION = 0.1  # Akka's minimum standard deviation in seconds
 _MAX_HEARTBEATS = 400  # maximum number of consecutive heartbeats in a calculation
 
 
@@ -132,15 +134,23 @@ class FixedTimeout(FailureDetector):
     def mistake_rate(self) -> float:
         """How often a healthy member is declared failed, per second: exact for independent delays and losses.
 
-        A false positive follows a received heartbeat if every later one is lost or arrives after the timeout.
+        A false positive follows a received heartbeat if every later one is lost or arrives after the timeout. One
+        that arrives just at the timeout is late half of the time, as with any jitter. If heartbeats can overtake each
+        other, the rate is an upper bound.
         """
         delays = self.network.quantile((np.arange(_DELAY_QUANTILES) + 0.5) / _DELAY_QUANTILES)
+        rounding = 2 * SAME_TIME * (delays + self.timeout)  # beyond what the network counts as the same delay
+        can_tie = len(self.network.atoms[0]) > 0
         p_silence = np.ones(_DELAY_QUANTILES)
         for heartbeat in range(1, _MAX_HEARTBEATS + 1):
             allowed_delay = delays + self.timeout - heartbeat * self.interval
-            if not (allowed_delay > 0).any():
+            if (allowed_delay < -rounding).all():
                 break
-            p_silence *= np.where(allowed_delay > 0, self.loss + (1 - self.loss) * self.network.sf(allowed_delay), 1.0)
+            if can_tie:
+                p_late = (self.network.sf(allowed_delay - rounding) + self.network.sf(allowed_delay + rounding)) / 2
+            else:
+                p_late = self.network.sf(allowed_delay)
+            p_silence *= self.loss + (1 - self.loss) * p_late
         return (1 - self.loss) * float(p_silence.mean()) / self.interval
 
 
@@ -163,9 +173,9 @@ class PhiAccrual(FixedTimeout):
         The assumed distribution of inter-arrival times: normal (the paper), Akka's logistic approximation of it, or
         exponential (Cassandra).
     pause : float
-        Seconds added to the mean inter-arrival time, like Akka's acceptable heartbeat pause.
+        Seconds added to every inter-arrival time and thus to the timeout, like Akka's acceptable heartbeat pause.
     least_deviation : float
-        The minimum standard deviation in seconds; Akka's default is 0.1.
+        The minimum standard deviation in seconds; Akka's default is 0.1. The exponential law does not use it.
 
     Attributes
     ----------
@@ -199,7 +209,7 @@ class PhiAccrual(FixedTimeout):
         *,
         law: Literal["normal", "akka", "exponential"] = "normal",
         pause: float = 0.0,
-        least_deviation: float = 0.1,
+        least_deviation: float = _DEFAULT_DEVIATION,
     ) -> None:
         _check.one_of(law, "law", ("normal", "akka", "exponential"))
         vars(self).update(
@@ -211,6 +221,8 @@ class PhiAccrual(FixedTimeout):
             pause=_check.duration(pause, "the pause"),
             least_deviation=_check.duration(least_deviation, "the minimum standard deviation"),
         )
+        if law == "exponential" and self.least_deviation not in (0, _DEFAULT_DEVIATION):
+            _check.warn("least_deviation has no effect with the exponential law: omit it, or use law='normal'")
         vars(self)["timeout"] = self._threshold_silence()
         if self.timeout < self.interval:
             raise InputError(
@@ -227,7 +239,7 @@ class PhiAccrual(FixedTimeout):
         """Return the silence in seconds at which the threshold is reached."""
         mean_gap = self.interval / (1 - self.loss)  # the number of intervals until one arrives is geometric
         if self.law == "exponential":
-            return self.threshold * math.log(10) * mean_gap
+            return self.threshold * math.log(10) * mean_gap + self.pause
         deviation = max(math.sqrt(2 * self.network.var() + self.loss * mean_gap**2), self.least_deviation)
         probability = 10.0**-self.threshold
         if self.law == "normal":

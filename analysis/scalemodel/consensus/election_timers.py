@@ -146,6 +146,8 @@ def tune_election(
     disruption = _check.duration(disruption, "the disruption of a spurious election")
     if stall_rate and stall is None:
         raise InputError("stalls need a duration: give stall= as a latency")
+    if stall is not None and not stall_rate:
+        _check.warn("stall has no effect, because stalls_per_day is 0: give the number of stalls per day")
     if election.tick:
         raise InputError("the group counts its timeouts in heartbeat ticks: give a group with timeouts in seconds")
     rows = []

@@ -10,6 +10,7 @@ import numpy as np
 from .._base import check as _check
 from .._base.arrays import Bools, Floats
 from .._base.lazy import pd
+from .._base.same_time import SAME_TIME
 from ..display import Shown, format_time
 from ..errors import InputError, InputTypeError
 from ..latency import Latency
@@ -134,7 +135,7 @@ class Election(Shown):
 
     def _check_timeout(self, min_timeout: float, name: str) -> None:
         """Refuse timeouts that end before a heartbeat or a vote can arrive."""
-        if self.start == "crash" and min_timeout < self.heartbeat:
+        if self.start == "crash" and min_timeout < self.heartbeat * (1 - SAME_TIME):
             raise InputError(
                 f"{name} of {format_time(min_timeout)} is below the heartbeat interval of "
                 f"{format_time(self.heartbeat)}, so healthy leaders would be deposed: "

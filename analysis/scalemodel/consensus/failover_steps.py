@@ -89,6 +89,7 @@ def failover_timeline(election: RaftElection, trials: int = 20_000, seed: int = 
     >>> print(failover_timeline(group).title)
     A leader failure stops writes for 1.3 s (p99 2 s)
     """
-    without_delays = replace(election, network=Constant(0.0), disk=Constant(0.0), until="leader")
+    names = election.members.nodes  # without the round trips of their topology
+    without_delays = replace(election, members=names, network=Constant(0.0), disk=Constant(0.0), until="leader")
     variants = (without_delays, replace(election, until="leader"), replace(election, until="commit"))
     return FailoverTimeline(*(election_downtime(run, trials, seed) for run in variants))

@@ -32,6 +32,7 @@ NONE, ZERO = np.arange(-1, 1)
 U64 = np.uint64
 _STEP = U64(0x9E3779B97F4A7C15)
 _NEVER = 1e300
+_TICK_ROUNDING = 1e-7  # in ticks; a candidate sets its timer at a tick, which must not be counted again
 
 
 @bare
@@ -60,7 +61,7 @@ def after(since, timeout, tick, phase):
     """Return when a timer that was set at `since` fires. A timer in ticks counts the next ticks of its own clock."""
     if tick == 0.0:
         return since + timeout
-    return tick * (math.floor(since / tick - phase) + phase + timeout)
+    return tick * (math.floor(since / tick - phase + _TICK_ROUNDING) + phase + timeout)
 
 
 @bare

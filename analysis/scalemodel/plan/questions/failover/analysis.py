@@ -189,7 +189,7 @@ class FailoverAnalysis(SubjectAnalysis):
             heartbeats=sorted({*heartbeats, self.election.heartbeat}),
             timeouts=sorted({*timeouts, timeout_of(self.election)}),
             stalls_per_day=self.pauses,
-            stall=LogNormal(median=self.pause, sigma=1.0),
+            stall=LogNormal(median=self.pause, sigma=1.0) if self.pauses else None,
             trials=ELECTIONS_SIMULATED,
             disruption=self.disruption,
         )
