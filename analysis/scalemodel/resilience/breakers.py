@@ -250,8 +250,8 @@ def _check_percentage(value: float, name: str) -> None:
 
 def _check_timer(breaker: Breaker, field: str, name: str) -> None:
     """Keep a time in seconds. It must be at least a millisecond, which is the resolution of the libraries."""
+    _check.number(_check.in_seconds(getattr(breaker, field)), name, 1e-3, hint=" seconds")
     _check.duration_field(breaker, field, name)
-    _check.number(getattr(breaker, field), name, 1e-3, hint=" seconds")
 
 
 def _milliseconds(seconds: float) -> int:

@@ -246,7 +246,8 @@ class Policy:
             min(retry_rate, self.budget._retry_rate_when_down(client_rate)) if self.budget else retry_rate
         )
         if self.at_once is not None:
-            call_rate = min(call_rate, (self.at_once if isinstance(self.at_once, int) else 1) / self.timeout)
+            concurrent_calls = 1 if isinstance(self.at_once, AdaptiveLimit) else self.at_once
+            call_rate = min(call_rate, concurrent_calls / self.timeout)
         if self.breaker is not None:
             call_rate = min(call_rate, getattr(self.breaker, "permitted", 1) / self.breaker.wait)
         return clients * call_rate
