@@ -124,6 +124,9 @@ class AdaptSize(Admission):
     admission policy. The model uses the request rates so far, with the weight of older requests halved after each
     interval.
 
+    The model describes the steady state, and ignores how long a popular object waits to be admitted. On a short trace,
+    `SizeProbability` with a well-chosen scale can therefore have many more hits.
+
     Parameters
     ----------
     interval : int
@@ -138,7 +141,9 @@ class AdaptSize(Admission):
     interval: int = 250_000
 
     def __post_init__(self) -> None:
-        _check.whole(self.interval, "interval", 1, 2**31)
+        interval = _check.whole(self.interval, "interval", 1, 2**31)
+        if isinstance(self.interval, float):  # such as 1e5
+            object.__setattr__(self, "interval", interval)
 
     def mask(self, trace: Trace, size: int, seed: int = 0) -> Mask:
         """Return which requests may store their object."""
