@@ -150,6 +150,8 @@ def otel_export(series):
         ("rpc.grpc.status_code", "0", "14"),
         ("outcome", "CLIENT_ERROR", "SERVER_ERROR"),
         ("error.type", "", "timeout"),
+        ("error.type", "none", "timeout"),
+        ("error.type", "None", "NoneType"),
     ],
 )
 def test_the_labels_of_a_histogram_separate_its_failures(measured, write, name, served, failed):

@@ -272,7 +272,8 @@ def is_served(labels: Mapping[str, str], server: bool = True) -> bool:
     >>> is_served({"code": "5xx"}), is_served({"grpc_code": "NotFound"}), is_served({"error.type": "timeout"})
     (False, True, False)
     """
-    words = {name: value.lower().replace("_", "") for name, value in labels.items() if value}
+    words = {name: value.lower().replace("_", "") for name, value in labels.items()}
+    words = {name: word for name, word in words.items() if word not in ("", "none")}  # "none" fills an unused label
     statuses = {name: word for name, word in words.items() if re.search(r"(?:^|[_.])(?:code|status)$", name)}
     successes = []
     for name, word in statuses.items():  # a failed call of gRPC also has the HTTP status 200
