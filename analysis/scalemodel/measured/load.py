@@ -222,6 +222,17 @@ class MeasuredLoad:
         return bool(had_less_load.any())
 
     @cached_property
+    def _has_failures_in_latencies(self) -> bool:
+        """Whether many requests failed, and a tool reported the same ranges of latency for them as for successes."""
+        rows = self.everything
+        allowed_failures = saturation.MAX_HEALTHY_FAILURES * rows.requests
+        if not rows.step or rows.failures <= allowed_failures:
+            return False
+        _, range_of_row = np.unique(np.column_stack([rows.low, rows.high]), axis=0, return_inverse=True)
+        is_shared = np.isin(range_of_row, range_of_row[rows.ok]).ravel() & (rows.low < rows.high)
+        return bool(rows.count[is_shared & ~rows.ok].sum() > allowed_failures)
+
+    @cached_property
     def _window_of_row(self) -> Ints:
         """The window of each row."""
         if self.measured._runs:

@@ -3,7 +3,7 @@
 import math
 from bisect import bisect_left
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -116,8 +116,20 @@ class FittedNode(Shown):
         return fit_usl(in_flight, self.load.throughput[usable_points], unit="requests")
 
     @cached_property
+    def _without_failures(self) -> "FittedNode | None":
+        """The fit to the successes alone; None if nothing failed, or if the successes are too few for a fit."""
+        if not self.load.everything.failures:
+            return None
+        try:
+            return replace(self, load=MeasuredLoad(self.load.everything.only(ok=True), self.load.reads))
+        except InputError:
+            return None
+
+    @cached_property
     def _reached_saturation(self) -> bool:
         """Whether the test reached the limit of the nodes."""
+        if self._without_failures is not None and self._without_failures._reached_saturation:
+            return True  # quick rejections can hide that the successes became slower
         if self.load._collapsed_window is not None:
             return True
         if _is_summary_report(self.load.measured):
@@ -146,17 +158,21 @@ class FittedNode(Shown):
         """Operations per second of one node for a plan; an estimate if the test never reached the limit.
 
         The estimate is the lowest capacity at which random arrivals would not have queued noticeably at this load.
+        Only successes count, because a failure does not show what a node can serve.
         """
-        if self._reached_saturation or not self._measured_percentiles:
+        successes = self._without_failures if self.load.everything.failures else self
+        if self._reached_saturation or successes is None or not successes._measured_percentiles:
             return self.capacity
-        if pauses_under_load(self.load):
+        if self.load._has_failures_in_latencies:  # quick rejections would look like a fast node
+            return self.capacity
+        if any(pauses_under_load(load) for load in {self.load, successes.load}):
             return self.capacity._replace(note="the highest load of the test, under which the node kept pausing")
         reached_capacity = self.capacity.estimate.value
         ample_capacity = reached_capacity * 10 * CAPACITY_FACTORS[-1]
-        unqueued_latencies = self._latencies(ample_capacity)
+        unqueued_latencies = successes._latencies(ample_capacity)
 
         def avoids_queueing(factor: float) -> bool:
-            latencies = self._latencies(reached_capacity * float(factor))
+            latencies = successes._latencies(reached_capacity * float(factor))
             return np.allclose(latencies, unqueued_latencies, rtol=LATENCY_TOLERANCE)
 
         index = bisect_left(CAPACITY_FACTORS[:-1].tolist(), True, key=avoids_queueing)

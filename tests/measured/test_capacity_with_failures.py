@@ -1,0 +1,90 @@
+"""Failures beside the same successes never raise a capacity, and never lower it below what was served."""
+
+import numpy as np
+import pytest
+
+from scalemodel.measured import Measurement
+from scalemodel.measured.file_sets import read_files
+from scalemodel.plan import fit_plan
+
+SERVED = (20, 24, 28)  # p50, p90 and p99 in milliseconds
+WITH_REJECTIONS = (1, 2, 24)
+
+
+def wrk(failures, times=SERVED):
+    return (
+        "Running 20s test @ http://shop.example/\n  1 threads and 40 connections\n"
+        "  Thread Stats   Avg      Stdev     Max   +/- Stdev\n"
+        f"    Latency    {times[0] + 1}.00ms    2.00ms  35.00ms   74.00%\n"
+        "  Latency Distribution\n     50%   {}.00ms\n     90%   {}.00ms\n     99%   {}.00ms\n".format(*times)
+        + f"  {3600 + failures} requests in 20.00s, 1.00MB read\n  Non-2xx or 3xx responses: {failures}\n"
+        f"Requests/sec: {180 + failures / 20}\n"
+    )
+
+
+def socket_errors(failures):
+    return wrk(0).replace(
+        "Non-2xx or 3xx responses: 0", f"Socket errors: connect 0, read 0, write {failures}, timeout 0"
+    )
+
+
+def ab(failures, times=SERVED):
+    return (
+        f"This is ApacheBench\nTime taken for tests: 20 seconds\nComplete requests: {3600 + failures}\n"
+        f"Non-2xx responses: {failures}\nPercentage of the requests served within a certain time (ms)\n"
+        + "  50%  {}\n  90%  {}\n  99%  {}\n 100%  35 (longest request)\n".format(*times)
+    )
+
+
+def k6(failures, latency=20, users=4):
+    requests = 3600 + failures
+    trend = f"avg={latency}ms min=10ms med={latency}ms max=200ms p(90)={latency + 4}ms p(95)={latency + 6}ms"
+    mixed_trend = f"avg={(3600 * latency + failures) / requests:.2f}ms min=0.5ms med=1ms max=200ms"
+    return (
+        f"     http_req_duration...: {mixed_trend if failures else trend}\n"
+        f"       {{ expected_response:true }}...: {trend}\n"
+        f"     http_req_failed...: {failures / requests:.2%} {failures} out of {requests}\n"
+        f"     http_reqs...: {requests}  {requests / 20}/s\n     vus...: {users} min={users} max={users}\n"
+    )
+
+
+def jmeter(failures):
+    """The successes are reads, and the failures are writes."""
+    rows = [(i * 20_000 // 3600, 18 + i % 7, "GET /", "true") for i in range(3600)]
+    rows += [(i * 19_990 // failures, 1, "POST /", "false") for i in range(failures)]
+    lines = [f"{1_790_000_000_000 + time},{elapsed},{label},{ok}\n" for time, elapsed, label, ok in sorted(rows)]
+    return "timeStamp,elapsed,label,success\n" + "".join(lines)
+
+
+@pytest.fixture
+def capacity(tmp_path):
+    def of_reports(*texts):
+        paths = [tmp_path / f"run{i}.txt" for i in range(len(texts))]
+        for path, text in zip(paths, texts, strict=True):
+            path.write_text(text, encoding="utf-8")
+        return fit_plan(read_files(paths)).planned_capacity.estimate.value
+
+    return of_reports
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("report", [socket_errors, k6, jmeter])
+def test_separate_failures_leave_the_estimate_of_the_successes(capacity, report):
+    assert 250 < capacity(report(32_400)) == pytest.approx(capacity(report(0)))
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("report", [wrk, ab])
+def test_the_latencies_of_rejections_give_no_estimate(capacity, report):
+    assert capacity(report(32_400)) == capacity(report(32_400, WITH_REJECTIONS)) == pytest.approx(180)
+    assert 250 < capacity(report(36)) == pytest.approx(capacity(report(0)))
+
+
+def test_quick_rejections_do_not_hide_saturation(capacity):
+    for failures in (0, 32_400):
+        assert capacity(k6(0), k6(failures, latency=100, users=20)) == pytest.approx(180)
+
+
+def test_too_few_successes_give_no_estimate():
+    fitted = fit_plan(Measurement(np.full(1000, 0.01), np.arange(1000) / 10, ok=np.arange(1000) % 20 == 0))
+    assert fitted.planned_capacity == fitted.capacity
