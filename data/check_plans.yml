@@ -88,7 +88,9 @@ jobs:
         if: hashFiles('plans/**/*.ipynb')
         run: |
           # Pairs of a pattern and its replacement, with which nbval compares and reports text instead of HTML.
+          # The first removes the file that a warning names, whose path differs between runs and machines.
           printf 'regex: %s\nreplace: %s\n' \
+            '(?m)^.*:\d+: (?=\w*Warning: )' '' \
             '</t[dh]>\s*' ' | ' \
             '(<br>|</p>|( \| )?</tr>)\s*' '\n' \
             '</?[a-z]+( [a-z]+="[^"]*")*>' '' \

@@ -60,6 +60,29 @@ def test_the_job_of_the_workflow_reports_the_failure_that_the_guide_shows(tmp_pa
     assert [line for line in failure.splitlines() if line not in result.stdout] == [], result.stdout
 
 
+@pytest.mark.slow
+def test_the_job_of_the_workflow_compares_the_text_of_a_warning_but_not_its_path(tmp_path):
+    job = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]["notebooks"]
+    source = "import warnings; warnings.warn('short log')"
+    stored_warnings = [
+        "/tmp/ipykernel_1/12.py:1: UserWarning: short log",
+        r"C:\Documents and Settings\Temp\ipykernel_2\34.py:1: UserWarning: short log",
+        "/opt/site-packages/seaborn/core.py:56: UserWarning: short log",
+        "/tmp/ipykernel_1/12.py:1: UserWarning: long log",
+    ]
+    outputs = [
+        nbformat.v4.new_output("stream", name="stderr", text=f"{text}\n  {source}\n") for text in stored_warnings
+    ]
+    cells = [nbformat.v4.new_code_cell(source, execution_count=1, outputs=[output]) for output in outputs]
+    (tmp_path / "plans").mkdir()
+    nbformat.write(nbformat.v4.new_notebook(cells=cells), tmp_path / "plans" / "warning.ipynb")
+    path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
+    environment = os.environ | {"PATH": path, "RUNNER_TEMP": str(tmp_path), "PYTHONWARNINGS": "always::UserWarning"}
+    arguments = ["bash", "-e", "-c", job["steps"][-1]["run"]]
+    result = subprocess.run(arguments, cwd=tmp_path, env=environment, capture_output=True, encoding="utf-8")
+    assert re.findall(r"Cell \d (PASSED|FAILED)", result.stdout) == ["PASSED"] * 3 + ["FAILED"], result.stdout
+
+
 def test_a_verdict_has_the_formats_that_earlier_releases_stored():
     """nbval fails a cell that has gained a format, although its figures are the same."""
     plan = sm.Plan.of(workload={"rate": 1000}, cluster={"nodes": 6, "capacity": 5000}, targets={"utilisation": 0.7})
