@@ -65,9 +65,10 @@ def a_forecast_hides_no_component_or_warning(answers):
         return
     forecast = answers.plan.forecast()
     text = words(forecast)
-    for warning in answers.evaluation._caveats:
-        if warning.startswith("Warning") and warning not in text:
-            yield f"the forecast lacks: {warning}"
+    caveats = answers.evaluation._caveats
+    for warning in (*caveats.doubts, *caveats.risks):
+        if words(warning.text) not in text:
+            yield f"the forecast lacks: {warning.text}"
     keys = [] if answers.is_cluster else [key for change in forecast.steps["change"] for key in change]
     for name in {key.split(".")[1] for key in keys} & set(answers.evaluation.outlook.model.nodes):
         if f"for {name}" not in text:
@@ -87,7 +88,7 @@ def ordinary_readings_draw_no_warning(answers):
         quiet |= {"workload.rate": None} | scaled_load(plan, rate / 2 / plan.workload.load.mean())
     for change, warning in ((slow, "observed.cpu is"), (quiet, "Observe at the daily peak")):
         variant = answers.applied(change)
-        if variant is not None and warning in " ".join(variant.evaluate()._calibration_warnings):
+        if variant is not None and any(warning in doubt.text for doubt in variant.evaluate()._caveats.doubts):
             yield f'{change} draws "{warning}"'
 
 

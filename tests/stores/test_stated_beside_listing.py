@@ -300,7 +300,8 @@ def test_a_store_of_a_system_has_its_stated_replicas():
 def test_a_comparison_shows_a_design_once():
     comparison = read_plan(redis(own_hosts(3, 2))).compare(zones=[1, 3])
     assert says(comparison.notes, snapshot('"zones {}" is the same design as "zones {}".'), 3, 1)
-    assert "zones 3" not in str(comparison).partition("Notes:")[0]
+    summary, table, *_ = str(comparison).split("\n\n")
+    assert "zones 3" not in summary + table
     assert len(comparison.to_frame()) == len(comparison.to_dict()["options"]) == 2
 
 

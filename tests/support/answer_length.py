@@ -35,7 +35,7 @@ def prose(answer, evaluation):
     table_lines = set(table.partition("\n- ")[0].splitlines())  # the remarks below a table count as words
     lines = (line for line in str(answer).splitlines() if line not in table_lines and not TABLE_LINE.search(line))
     text = " ".join(word for line in lines for word in line.removeprefix("- ").split())
-    warnings = [note.text for note in evaluation._notes if note.kind in ("file", "warning")]
+    warnings = [note.text for note in evaluation._table_notes if note.kind in ("file", "doubt", "risk")]
     warnings += [*evaluation.file_warnings, evaluation.warning, *evaluation.words.risks]
     for omitted in (*warnings, *map(tradeoff_text, answer.options)):
         text = text.replace(" ".join(omitted.split()), "")

@@ -9,7 +9,7 @@ import click
 from ..errors import InputError
 from .arguments import as_json_flag, plan_file
 from .base import command
-from .output import echo, json_of, show
+from .output import echo_json, show, table_fields
 from .plan_values import load_plan, set_option
 
 DEFAULT_OBJECTIVES = "cost,read_p99,unavailability"
@@ -26,7 +26,7 @@ def explore(path: Path, as_json: bool, overrides: dict[str, Any]) -> None:
     For a whole system, the output also shows how many nodes are needed if one target at a time is dropped.
     """
     plan = load_plan(path, overrides)
-    show(plan.explore(), as_json=as_json, plan=plan)
+    show(plan.explore(), as_json=as_json)
 
 
 @command()
@@ -53,10 +53,10 @@ def optimize(
 
         if confidence is not None:
             raise InputError("--machines uses the medians of uncertain inputs: remove --confidence")
-        show(optimize_machines(plan, objective), as_json=as_json, plan=plan)
+        show(optimize_machines(plan, objective), as_json=as_json)
         return
     probability = None if confidence is None else argument(confidence, "--confidence")
-    show(plan.optimize(objective, confidence=probability), as_json=as_json, plan=plan)
+    show(plan.optimize(objective, confidence=probability), as_json=as_json)
 
 
 @command()
@@ -77,7 +77,7 @@ def pareto(path: Path, objectives: str, as_json: bool, overrides: dict[str, Any]
     """
     names = None if objectives == DEFAULT_OBJECTIVES else [name.strip() for name in objectives.split(",")]
     plan = load_plan(path, overrides)
-    show(plan.pareto(names), as_json=as_json, plan=plan)
+    show(plan.pareto(names), as_json=as_json)
 
 
 @command()
@@ -93,9 +93,9 @@ def sensitivity(path: Path, as_json: bool, overrides: dict[str, Any]) -> None:
     plan = load_plan(path, overrides)
     result = plan.sensitivity()
     if as_json:
-        echo(json_of(result, plan))
+        echo_json(table_fields(result), plan)
     else:
-        show(result, as_json=False, plan=plan)
+        show(result, as_json=False)
 
 
 tornado = copy(sensitivity)

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from .._base.terminal import wrap
 from .arguments import SHARE, plan_file
 from .base import command
 from .output import echo
@@ -109,8 +110,12 @@ def export(path: Path, to: Any, share: float, overrides: dict[str, Any], **names
     For a whole system, only rules and locust are supported.
     """
     from ..plan import export as export_plan
+    from ..plan.evaluation.evaluate import caveats_of
 
     metrics = _metrics(names)
     if share > 1:
         echo(f'The test generates {share:g} times the planned load. For {share:g}%, write "{share:g}%".', err=True)
-    echo(export_plan(load_plan(path, overrides), to, metrics, share), nl=False)
+    plan = load_plan(path, overrides)
+    echo(export_plan(plan, to, metrics, share), nl=False)
+    for doubt in caveats_of(plan).doubts:
+        echo(wrap(doubt.text, others="  "), err=True)

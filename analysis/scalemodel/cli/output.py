@@ -9,7 +9,6 @@ from typing import Any
 import click
 
 from .._base.progress import paused
-from .._base.terminal import wrap
 from ..errors import InputError
 from .colour import coloured
 
@@ -38,31 +37,23 @@ def save(answer: Any, path: Path) -> None:
         ax.figure.savefig(path, format=file_type)
 
 
-def show(answer: Any, *, as_json: bool, plan: Any = None) -> None:
-    """Print an answer that has `to_dict`, as text or as JSON. With its plan, add how the plan's files were read."""
+def show(answer: Any, *, as_json: bool) -> None:
+    """Print an answer that has `to_dict`, as text or as JSON."""
     if as_json:
-        echo(json.dumps(answer.to_dict() | _file_fields(plan), indent=2, allow_nan=False))
-        return
-    lines = [] if hasattr(answer, "files_read") else _file_lines(plan)  # a verdict shows them itself
-    echo_answer("\n\n".join(filter(None, [str(answer), "\n".join(wrap(line, others="  ") for line in lines)])))
+        echo(json.dumps(answer.to_dict(), indent=2, allow_nan=False))
+    else:
+        echo_answer(str(answer))
 
 
-def json_of(answer: Any, plan: Any = None) -> str:
-    """Write the title and the table of an answer as JSON. Unknown and infinite values are null."""
+def echo_json(fields: dict[str, Any], plan: Any) -> None:
+    """Print some fields as JSON, with the files of their plan and the doubts about it."""
+    from ..plan.evaluation.evaluate import caveats_of
+
+    echo(json.dumps(fields | caveats_of(plan).input_fields(), indent=2, allow_nan=False))
+
+
+def table_fields(answer: Any) -> dict[str, Any]:
+    """Return the title and the table of an answer for JSON. Unknown and infinite values are None."""
     frame = answer.to_frame().replace([math.inf, -math.inf], math.nan)
     rows = frame.astype(object).where(frame.notna(), None).to_dict("records")
-    return json.dumps({"title": answer.title, "designs": rows} | _file_fields(plan), indent=2, allow_nan=False)
-
-
-def _file_fields(plan: Any) -> dict[str, Any]:
-    if plan is None:
-        return {}
-    readings = [reading.to_dict() for reading in plan._timeline.readings]
-    return {"files": readings, "file_warnings": plan.evaluate().file_warnings if readings or plan._calibrated else []}
-
-
-def _file_lines(plan: Any) -> list[str]:
-    if plan is None or not (plan._timeline.readings or plan._calibrated):
-        return []
-    evaluation = plan.evaluate()
-    return [*evaluation.files_read, *evaluation.file_warnings]
+    return {"title": answer.title, "designs": rows}

@@ -5,9 +5,10 @@ from typing import Any
 
 import click
 
+from .._base.terminal import wrap
 from .arguments import WHOLE, as_json_flag, plan_file
 from .base import command
-from .output import echo, json_of, show
+from .output import echo_answer, echo_json, table_fields
 from .plan_values import load_plan, set_option
 
 
@@ -52,6 +53,7 @@ def simulate_system(
     Needs a plan with [requests]. Compares each simulated figure with the analytical model that `evaluate` uses, and
     marks differences above 5%. With --outage, shows how long the system takes to recover.
     """
+    from ..plan.evaluation.evaluate import caveats_of
     from ..plan.file.descriptions.plan_type import system_plan
     from ..plan.file.tables.amounts import argument
     from ..services import after_outage, cross_check, situation_of
@@ -63,10 +65,13 @@ def simulate_system(
     if outage is not None:
         outage_seconds = argument(lasting, "--lasting")
         max_recovery_seconds = 600.0 if seconds is None else seconds
-        recovery = after_outage(
+        answer: Any = after_outage(
             plan.system, outage, outage_seconds, situation, max_recovery_seconds, seeds, executor=AllCores()
         )
-        echo(json_of(recovery) if as_json else str(recovery))
+    else:
+        answer = cross_check(plan.system, situation, seconds, seeds, executor=AllCores())
+    if as_json:
+        echo_json(answer.to_dict() if outage is None else table_fields(answer), plan)
         return
-    comparison = cross_check(plan.system, situation, seconds, seeds, executor=AllCores())
-    show(comparison, as_json=as_json, plan=plan)
+    notes = "\n".join(wrap(note.text, others="  ") for note in caveats_of(plan).on_input)
+    echo_answer("\n\n".join(filter(None, [str(answer), notes])))

@@ -30,7 +30,7 @@ def test_the_starter_of_each_store_passes_without_a_warning(tmp_path, system):
     evaluation = starter(tmp_path, system).evaluate()
     assert not evaluation.missed
     assert evaluation.model.design.node.calibration.corrections
-    assert not evaluation._calibration_warnings
+    assert not evaluation._caveats.observation_doubts
     assert not evaluation._decision.verdict_estimates
     assert max(map(len, (tmp_path / "db.toml").read_text("utf-8").splitlines())) <= 80
 

@@ -27,7 +27,7 @@ def test_a_summary_has_the_warnings_and_one_line_whatever_the_notes_say():
         Note("Text.", "unchecked", "network", "cluster.network"),
         Note("Text.", "other"),
         Note("Text.", "situation"),
-        Note("A warning.", "warning"),
+        Note("A warning.", "doubt"),
         Note("", "assumed", "what does not apply"),
         Note("Text.", "assumed", "hit ratio"),
     ]
@@ -54,7 +54,7 @@ def test_a_note_of_the_caller_is_shown_in_full():
 
 def test_page_1_leaves_situations_to_other_parts_of_the_report():
     evaluation = small_plan().evaluate()
-    assert "situation" in {note.kind for note in evaluation._notes}
+    assert "situation" in {note.kind for note in evaluation._table_notes}
     page = summary(evaluation, "")
     assert "situation" not in {note.kind for note in page.assumptions}
     assert page.last_line.endswith("Assumed: node latency.")

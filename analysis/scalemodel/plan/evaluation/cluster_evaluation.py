@@ -16,26 +16,26 @@ from ..cluster_model.checks.explanation import Explanation, explain
 from ..cluster_model.checks.measurements import SURVIVAL_TARGET
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
 from ..cluster_model.checks.targets import Targets
-from ..cluster_model.design.clients import risk_of_retries
 from ..cluster_model.design.design import Design
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.sizes import size_text
 from ..cluster_model.state.state import Model, State
 from ..cluster_model.state.uncertain_defaults import Stated
-from ..cluster_model.wording.availability_wording import availability_notes, timeout_warnings
 from ..cluster_model.wording.calibration_notes import calibrated_cluster
 from ..cluster_model.wording.figures import ReportedValue, numbers, numbers_text
 from ..cluster_model.wording.machine_wording import node_price_note
-from ..cluster_model.wording.notes import hit_ratio_note, trace_note, unchecked_note
+from ..cluster_model.wording.notes import hit_ratio_note, unchecked_note
 from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..cluster_model.wording.wording import ClusterWording
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
-from ..file.inputs.defaults import Assumption, assumed_price
+from ..file.inputs.defaults import Assumption
 from ..file.tables.timeline import Timeline
-from ..values.note import Note, as_notes, assumed, notes_behind, texts_of
+from ..values.note import WARNING_KINDS, Note, notes_behind, of_kind, texts_of
 from ..values.quantity import Quantiles
 from ..values.text import counted, joined
+from .caveats import Caveats
+from .cluster_caveats import ClusterCaveats
 from .cluster_decision import ClusterDecision
 from .decision import Decision
 from .display.chart import overview
@@ -113,6 +113,7 @@ class Evaluation(Verdict[ClusterModel]):
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _machines: tuple[str, ...] | None = field(default=None, repr=False)
     _unvaried: Decision[ClusterModel] | None = field(default=None, repr=False, kw_only=True)
+    _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
 
     _documented_names = ("explain",)
 
@@ -269,11 +270,12 @@ class Evaluation(Verdict[ClusterModel]):
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation as JSON-compatible values. Unknown and infinite values are None."""
         answer = super().to_dict()
+        notes = [*self._caveats.design_warnings, *self._caveats.notes(), *self._caveats.retry_risks]
         return answer | {
             "advice": self.change.to_dict() | answer["advice"],
             "situations": [{name: finite(value) for name, value in row.items()} for row in self._situations()],
             "resources": self.resources.to_rows(),
-            "warnings": [*self.words.risks, *texts_of(self._assumptions(), "warning")],
+            "warnings": texts_of(of_kind(notes, *WARNING_KINDS)),
             "unchecked_resources": list(self.model.unchecked),
             "numbers": [
                 {"subject": number.subject, "name": number.name, "value": finite(number.value), "unit": number.unit}
@@ -302,42 +304,22 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def to_know(self) -> list[str]:
         """Notes on the confidence of the verdict and on the defaults that decide it."""
-        return texts_of(self._notes_to_know)
+        return texts_of(self._caveats.with_result(self._result_notes))
 
-    @property
-    def _notes_to_know(self) -> list[Note]:
-        """The note on the largest cache of all options replaces that on the plan's own."""
-        own_cache_note = hit_ratio_note(self.model.design, self.model.workload, self.model.design.cache)
-        assumptions = self._assumptions(self._decision.estimates)
-        return [*(note for note in assumptions if note != own_cache_note), *self._result_notes]
-
-    @property
-    def _model_notes(self) -> list[Note]:
-        design = self.model.design
-        placing = design.placing
-        notes = [unchecked_note({"": self.model}), *notes_behind(self.notes)]
-        if len(design.regions) > 1 and placing.led and not (placing.everywhere or placing.hosted or placing.partition):
-            advice = "Requests from other regions take longer. To change it, list another region first."
-            notes.append(assumed(f"every {placing.head} in {design.regions[0]}", "cluster.regions", advice=advice))
-        if self.asked.cost is not None and self.bill.has_assumed_price:
-            notes.append(assumed_price(self.assumed))
-        notes += availability_notes(self.model, self.asked.availability)
-        notes += as_notes(timeout_warnings(self.planned), "warning")
-        notes.append(hit_ratio_note(design, self.model.workload, design.cache))
-        return notes + as_notes([node_price_note(design.node), trace_note(self.model.workload)])
+    @cached_property
+    def _caveats(self) -> ClusterCaveats:
+        notes = notes_behind(self.notes)
+        return ClusterCaveats(decision=self._decision, plan_notes=notes, origin=self._origin, defaults=self.assumed)
 
     @property
     def _result_notes(self) -> list[Note]:
         design = self.model.design
         caches = design.cache, *(fix.model.design.cache for fix in self.search.options)
         notes = [hit_ratio_note(design, self.model.workload, *caches)]
-        notes.append(Note(self.chance, "other" if has_changes(self.options) else "warning"))  # the table has the chance
+        notes.append(Note(self.chance, "other" if has_changes(self.options) else "risk"))  # the table has the chance
         miss = self._decision.largest_miss
         if miss is None or miss.target.metric.name != "disk":  # else the finding explains the disk
             notes.append(Note(rebuild_note(self.planned)))
-        if self.asked.recovery is None and design.placing.partition is None and design.clients is not None:
-            peak, servable, _ = self.model.at_peak
-            notes.append(Note(risk_of_retries(design.clients, servable, peak), "warning"))
         return notes
 
     @property

@@ -10,6 +10,7 @@ from ..cluster_model.design.design import Design
 from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
+from .caveats import Caveats
 from .cluster_evaluation import Evaluation
 from .decision import Decision
 from .verdict import Verdict
@@ -73,6 +74,11 @@ def decide(plan: BaseDescription) -> Decision[Any]:
     return evaluate(plan)._decision
 
 
+def caveats_of(plan: BaseDescription) -> Caveats[Any]:
+    """Return the caveats of a plan, without simulating the scenarios of its uncertain inputs."""
+    return (_evaluate_medians(plan) if isinstance(plan, ClusterDescription) else evaluate(plan))._caveats
+
+
 def require_workload(workload: Workload | None) -> Workload:
     """Return the workload of a design; refuse if there is none."""
     if workload is None:
@@ -80,9 +86,9 @@ def require_workload(workload: Workload | None) -> Workload:
     return workload
 
 
-def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
+def _evaluate_medians(plan: ClusterDescription) -> Evaluation:
     model = Model(plan.design, plan.workload)
-    evaluation = Evaluation(
+    return Evaluation(
         name=plan.title,
         model=model,
         asked=plan.targets,
@@ -96,6 +102,10 @@ def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
         _stated=plan.value,
         _machines=None if plan.space.machine is None else tuple(plan.space.machine),
     )
+
+
+def _evaluate_cluster(plan: ClusterDescription) -> Evaluation:
+    evaluation = _evaluate_medians(plan)
     if not plan.uncertain or plan.targets.confidence is None:
         return evaluation
     from .scenario_evaluation import ScenarioEvaluation

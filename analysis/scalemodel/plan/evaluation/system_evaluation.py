@@ -18,25 +18,24 @@ from ...services.users import users_at
 from ..cluster_model.checks.targets import availability_text
 from ..cluster_model.state.uncertain_defaults import Stated
 from ..cluster_model.wording.calibration_notes import CalibratedComponent
-from ..cluster_model.wording.notes import unchecked_note
 from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
-from ..system_model.connection_wording import unknown_limits_note
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
 from ..system_model.model import SystemModel
-from ..system_model.notes import price_notes_of, resources_of, storage_checks
-from ..system_model.polling import assumed_polling
+from ..system_model.notes import resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
-from ..values.note import Note, as_notes, notes_behind, texts_of
+from ..values.note import WARNING_KINDS, Note, as_notes, notes_behind, of_kind, texts_of
 from ..values.text import counted, joined, listed, sentence
+from .caveats import Caveats
 from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
+from .system_caveats import SystemCaveats
 from .system_decision import SystemDecision
 from .verdict import Verdict, finite
 
@@ -70,6 +69,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     _observed: tuple[CalibratedComponent, ...] = field(default=(), repr=False)
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _unvaried: Decision[SystemModel] | None = field(default=None, repr=False, kw_only=True)
+    _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
 
     situations_across = True
     _plan_wide_situation = MEAN
@@ -233,6 +233,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         if self.fix is not None:
             sizes = changed_sizes(self.system, self.fix.model.system)
             nodes = {name: number for name, number in sizes.items() if name in self.system.parts}
+        warnings = of_kind([*self._caveats.notes(), *self._caveats.other_doubts], *WARNING_KINDS)
         return answer | {
             "advice": {"nodes": nodes, "replicas": None} | answer["advice"],
             "situations": [
@@ -250,7 +251,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}
                 for name, bill in self.planned.bills.items()
             },
-            "warnings": [*self.warnings, *texts_of(self._assumptions(), "warning")],
+            "warnings": [*self.warnings, *texts_of(warnings)],
             "numbers": [{"subject": "system", "name": "cost", "value": self.cost, "unit": "a year"}],
         }
 
@@ -326,17 +327,11 @@ class SystemEvaluation(Verdict[SystemModel]):
     @property
     def to_know(self) -> tuple[str, ...]:
         """Notes on the assumptions and limits of the results."""
-        return tuple(texts_of(self._notes_to_know))
+        return tuple(texts_of(self._caveats.with_result(self._result_notes)))
 
-    @property
-    def _model_notes(self) -> list[Note]:
-        return [
-            unchecked_note({name: store.model for name, store in self.planned.stores.items()}),
-            unknown_limits_note(self.planned),
-            *price_notes_of(self.planned),
-            *assumed_polling(self.planned),
-            *notes_behind(self.notes),
-        ]
+    @cached_property
+    def _caveats(self) -> SystemCaveats:
+        return SystemCaveats(decision=self._decision, plan_notes=notes_behind(self.notes), origin=self._origin)
 
     @property
     def _result_notes(self) -> list[Note]:
@@ -347,7 +342,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         remainder_note = f"The same may apply to {hidden_count:,} more request types." if hidden_count > 1 else ""
         shown_warnings = self.warnings[:MAX_WARNINGS_SHOWN] if remainder_note else self.warnings
         accuracy_text = joined(*map(sentence, shown_warnings), remainder_note, "See `scalemodel simulate`.")
-        return [*notes, Note(accuracy_text, "warning")]
+        return [*notes, Note(accuracy_text, "risk")]
 
     @property
     def _design_text(self) -> str:

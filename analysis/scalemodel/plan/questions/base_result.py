@@ -17,7 +17,7 @@ from ..evaluation.options import Option, Options
 from ..evaluation.verdict import ALL_HINT
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.guesses import GUESSES
-from ..values.note import Note, summary_texts, texts_of
+from ..values.note import Note, not_covered, of_kind, summary_texts, texts_of
 from ..values.shape import brief, key_findings
 from ..values.taught import Taught
 from ..values.tradeoffs import tradeoffs
@@ -221,31 +221,35 @@ class Result(Shown, Taught):
         if not self.applies:
             return []
         analysis = self._analysis
-        notes = self.evaluation._assumptions(self._named_guesses, analysis.used_variations)
+        notes = self.evaluation._caveats.notes(self._named_guesses, analysis.used_variations)
         if not analysis.shows_size:
             notes = used_notes(self._question, notes, analysis.decision)
-        notes = [note for note in notes if note.kind in ("assumed", "unchecked")]
+        notes = of_kind(notes, "assumed", "unchecked")
         if caches := analysis.caches:
             notes.append(hit_ratio_note(self.plan.design, self.plan.workload, *caches))
         return [*notes, *self._wording.assumptions(analysis)]
 
     @property
+    def _closing_notes(self) -> list[Note]:
+        """The doubts that `file_notes` does not have, and then the assumptions."""
+        return [*not_covered(self.evaluation._caveats.other_doubts, self._assumptions), *self._assumptions]
+
+    @property
     def caveats(self) -> tuple[str, ...]:
-        """Warnings about the cache's hit ratio, and the line on what was not checked and what was assumed."""
-        return tuple(summary_texts(self._assumptions))
+        """The doubts about the input, and the line on what was not checked and what was assumed."""
+        return tuple(summary_texts(self._closing_notes))
 
     @property
     def _short_notes(self) -> list[str]:
         """The caveats of the short answer. A cluster size depends on all defaults, so harmless ones are left out."""
         if not self._analysis.shows_size or self._gist.choice is None:
             return list(self.caveats)
-        return self.evaluation._short_texts(self._assumptions, self._named_guesses, self._analysis.used_variations)
+        caveats = self.evaluation._caveats
+        return caveats.short_texts(self._closing_notes, self._named_guesses, self._analysis.used_variations)
 
     @property
     def file_notes(self) -> tuple[str, ...]:
         """How each history was read, and the warnings about it and about the planned peak."""
-        if not (self._analysis.decision.timeline.readings or self._analysis.decision.calibrated):
-            return ()
         return *self.evaluation.files_read, *self.evaluation.file_warnings
 
     @property
@@ -299,7 +303,7 @@ class Result(Shown, Taught):
             "caveats": list(self.caveats),
             "estimates": [estimate.to_dict() for estimate in one_per_decision(self._named_guesses)],
             "files": [reading.to_dict() for reading in self._analysis.decision.timeline.readings],
-            "file_warnings": self.evaluation.file_warnings if self.file_notes else [],
+            "file_warnings": self.evaluation.file_warnings,
             "change": plain(self.change),
             "cost": plain(self.cost),
             "tradeoffs": self.tradeoffs,
@@ -320,7 +324,7 @@ class Result(Shown, Taught):
     def __str__(self) -> str:
         blocks = list(filter(None, [self._sentences_text(self._short_reasons), options_table(self._analysis)]))
         table = self._short_table
-        caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else []))
+        caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else self.caveats))
         used_lines = sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)  # each with a blank line
         free_lines = MAX_ANSWER_LINES - used_lines
         table_text = table._text(free_lines) if isinstance(table, ExtraTable) else repr(table)
@@ -329,7 +333,7 @@ class Result(Shown, Taught):
     def full_text(self) -> str:
         """Return the text of ``scalemodel ask --all``, with every reason, option, row and note."""
         options = str(self.options) if any(option.change for option in self.options) else ""
-        notes = "\n".join(wrap_text(text, "- ") for text in texts_of(self._assumptions))
+        notes = "\n".join(wrap_text(text, "- ") for text in texts_of(self._closing_notes))
         return "\n\n".join(filter(None, [self._sentences_text(self.reasons), options, repr(self.table), notes]))
 
     def _sentences_text(self, reasons: Sequence[str]) -> str:

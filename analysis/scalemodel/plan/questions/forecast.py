@@ -26,7 +26,7 @@ from ..forecasting.step_wording import COST_LABELS, MAX_STEPS_SHOWN, key_steps, 
 from ..forecasting.steps import Step
 from ..history.notes import backtest_note, number, spike_months, spike_note
 from ..history.trend import Backtest, backtest
-from ..values.note import texts_of
+from ..values.note import Note, not_covered, texts_of
 from ..values.shape import Detail, brief, paragraph
 from ..values.text import counted, listed
 from .advice import AnswerWording
@@ -252,11 +252,15 @@ class Forecast(ForecastFigures, inherits_names=False):
     @property
     def _accuracy_notes(self) -> tuple[str, ...]:
         """The warnings, backtest results and risks that limit how far the forecast can be trusted."""
-        evaluation = self.evaluation
-        warnings = texts_of(evaluation._assumptions(), "warning")
+        caveats = self.evaluation._caveats
+        warnings = texts_of(not_covered([*caveats.other_doubts, *caveats.risks], self._assumptions))
         history = wording.history_notes(self._outlook, self._analysis.backtest)
-        notes = [*self._outlook.timeline.warnings, *history, *warnings, *evaluation.words.risks]
-        return tuple(dict.fromkeys(filter(None, [*notes, evaluation.warning])))
+        return tuple(dict.fromkeys(filter(None, [*self._outlook.timeline.warnings, *history, *warnings])))
+
+    @property
+    def _closing_notes(self) -> list[Note]:
+        """Only the assumptions, because a forecast lists the doubts with the risks."""
+        return self._assumptions
 
     @property
     def paths(self) -> Floats:
@@ -397,7 +401,7 @@ class Forecast(ForecastFigures, inherits_names=False):
         return {"text/markdown": "\n\n".join(filter(None, blocks)), "text/plain": str(self)}
 
     def __str__(self) -> str:
-        """Return a summary for one screen. To fit, drop notes on the history, then steps, then other notes."""
+        """Return a summary for one screen. To fit, drop notes on the history, then steps, but no warning."""
         notes = self._summary_notes
         history = wording.history_notes(self._outlook, self._analysis.backtest)
         minor_notes = [note for note in notes if note in history]
@@ -407,8 +411,6 @@ class Forecast(ForecastFigures, inherits_names=False):
                 notes.remove(minor_notes.pop())
             elif max_steps > MIN_STEPS_SHOWN:
                 max_steps -= 1
-            elif notes:
-                notes.pop()
             else:
                 break
         return text

@@ -225,7 +225,7 @@ class LoadTests(Result):
         """What the plan still assumes once it has the measured node."""
         if self.found is None:
             return super()._assumptions
-        notes = self._analysis.measured_evaluation._assumptions()
+        notes = self._analysis.measured_evaluation._caveats.notes()
         return [note for note in notes if note.kind in ("assumed", "unchecked")]
 
     @property

@@ -34,6 +34,7 @@ from ..questions.tail_latency.analysis import TailAnalysis
 from ..system_model.notes import cold_risk, retry_risk
 from ..system_model.wording import SystemWording
 from ..values.guesses import GUESSES
+from ..values.note import texts_of
 from ..values.text import joined, listed
 from .plan_keys import names_key
 
@@ -94,7 +95,7 @@ def _deadline(verdict: Verdict[Any]) -> str:
 def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[Action]:
     """Yield the actions of a verdict. `remaining` is the verdict after the recommended change."""
     decision = verdict._decision
-    contradictions = sample_warnings(verdict._sample_checks)
+    contradictions = sample_warnings(verdict._caveats.sample_checks)
     for warning in verdict.file_warnings:
         subject = "history" if decision.timeline.readings else "peak"
         yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
@@ -111,7 +112,8 @@ def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[
         yield Action(Urgency.UPTIME, f"Decide whether requests may fail {situations}.", reason)
     words = remaining.words
     # A system's retries and cold caches get their actions from its questions.
-    for risk in words.component_risks if isinstance(words, SystemWording) else words.risks:
+    risks = words.component_risks if isinstance(words, SystemWording) else texts_of(remaining._caveats.design_warnings)
+    for risk in dict.fromkeys([*texts_of(verdict._caveats.design_warnings, "doubt"), *risks]):
         yield _warning(Urgency.UPTIME, "Review a warning about the design.", risk)
     for estimate in one_per_decision(decision.estimates):
         text = f"The {estimate.decides} depends on the answer."

@@ -44,8 +44,9 @@ def appendix(plan: BaseDescription, verdict: Verdict[Any], remaining: Verdict[An
         *odds,
         *verdict.file_warnings,
         remaining.warning,
-        *remaining.words.risks,
-        *texts_of(verdict._notes),
+        *texts_of(remaining._caveats.design_warnings),
+        *texts_of(verdict._caveats.design_warnings, "doubt"),
+        *texts_of(verdict._table_notes),
     ]
     notes = [*verdict._code_edits, *with_keys(texts)]
     return parts._replace(changes=_changes(verdict), notes=list(dict.fromkeys(notes)))

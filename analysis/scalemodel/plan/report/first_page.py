@@ -19,7 +19,7 @@ from ..forecasting.outlook import Outlook
 from ..forecasting.projection import DEFAULT_MONTHS
 from ..history import notes as history
 from ..history.trend import backtest
-from ..values.note import Note, as_notes, last_line, texts_of
+from ..values.note import WARNING_KINDS, Note, as_notes, last_line, of_kind, texts_of
 from ..values.text import joined, money, per_year, sentence
 from .actions import Action, recommendation
 from .plan_keys import names_key, without_keys
@@ -69,7 +69,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
     outlook = answer.outlook
     figures = _cost_figures(decision)
     steps: dict[str, list[str]] = {}
-    assumptions = [*as_notes([description]), *as_notes(answer.files_read, "file")]
+    assumptions = [*as_notes([description]), *answer._caveats.files]
     if outlook is None:
         chart = answer.plot().set(title="")[0].axes  # type: ignore[attr-defined]
         caption = answer._chart_caption
@@ -82,8 +82,8 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         chart = draw(outlook, "", height=3.3)
         caption = "Monthly peak load and planned capacity"
     # Situations are in the table of targets, and risks are among the actions.
-    notes = answer._notes
-    assumptions += [note for note in notes if note.kind == "warning"]
+    notes = answer._table_notes
+    assumptions += of_kind(notes, *WARNING_KINDS)
     return Summary(
         finding=joined(_finding(answer), estimate_sentence(decision.estimates, with_keys=False)),
         recommendation=recommendation(answer),

@@ -21,6 +21,7 @@ from ..file.inputs.editing import BaseDescription
 from ..forecasting.outlook import growing
 from ..questions import QUESTIONS
 from ..questions.subject_search import shared_evaluation
+from ..values.note import texts_of
 from ..values.text import joined, listed
 from .actions import Action, Urgency, verdict_actions, with_retries_together
 from .appendix import appendix
@@ -92,7 +93,11 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
         plan_sections.insert(0, alternatives._replace(action=None))
         if alternatives.action is not None:
             first_page, own_actions = _with_alternative(verdict, first_page, own_actions, alternatives.action)
-    all_sections = [*plan_sections, *_question_sections(subject, verdict)]
+    doubts = texts_of([*verdict._caveats.doubts, *verdict._table_notes], "doubt")  # the verdict's parts show them
+    all_sections = [
+        section._replace(notes=tuple(note for note in section.notes if note not in doubts))
+        for section in (*plan_sections, *_question_sections(subject, verdict))
+    ]
     sections = [with_keys_moved(section) for section in all_sections if section.status != Status.UNANSWERED]
     all_actions = _ranked([*own_actions, *(section.action for section in sections if section.action)], sections)
     actions: list[Action] = []
@@ -117,7 +122,7 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
         "target_answer": _target_answer(verdict),
         "heads": ["target" if verdict.situations_across else "situation", *(entry.text for entry in header_row[1:])],
         "rows": target_rows(rows),
-        "notes": without_keys(note.text for note in verdict._notes if note not in first_page.assumptions),
+        "notes": without_keys(note.text for note in verdict._table_notes if note not in first_page.assumptions),
         "plan_sections": [section for section in sections if section.name in plan_names],
         "question_sections": sorted(
             (section for section in sections if section.name not in plan_names),

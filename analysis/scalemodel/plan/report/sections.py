@@ -97,7 +97,7 @@ def answer_section(question: str, answer: Result, *, with_chart: bool = True, wi
         ax.set_title("")
     chart = "" if ax is None else picture(ax)
     table = table_in_words(displayed_columns(answer.table))
-    verdict_notes = answer.evaluation._assumptions()
+    verdict_notes = answer.evaluation._caveats.notes()
     own_notes = [note for note in answer._assumptions if note not in verdict_notes]
     return ReportSection(
         asks=question,

@@ -8,7 +8,7 @@ from ..cluster_model.state.guarantees import Guarantees, lost_clauses, write_los
 from ..cluster_model.wording.bill_wording import ASSUMED_PRICE_REMARK
 from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
-from ..values.note import texts_of
+from ..values.note import SUMMARY_KINDS, of_kind
 from ..values.text import joined, money
 from .code_review import unchecked_figures
 from .deleted_measurements import review_deleted_measurements
@@ -36,7 +36,7 @@ def compare(review: Review, old: Version, new: Version, policy: ReviewPolicy) ->
 
 
 def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
-    """Keep only the caveats that the base lacks, after the reasons. The notes on today's date always stay.
+    """Keep only the caveats that the base lacks, after the reasons. What was not checked matters to every change.
 
     A guess is the same caveat while it decides the same thing, although the figures in its sentence move.
     A warning with other figures stays, because the risk may have grown.
@@ -45,18 +45,15 @@ def _leave_out_caveats_of_base(review: Review, base: Version) -> None:
     same_outcome = review.estimates and before.holds == review.holds  # the estimates of the base may need a search
     known_guesses = [(old.to_dict(), old.is_shortfall) for old in before._decision.estimates] if same_outcome else []
     estimates = [new for new in review.estimates if (new.to_dict(), new.is_shortfall) not in known_guesses]
-    known_texts = {"", *before.file_warnings, before.warning, *before.words.risks, *before.files_read}
-    known_notes = before._assumptions()
-    known_texts.update(texts_of(known_notes, "warning"))
-    warnings = [text for text in review.paragraphs if text in review.warnings]
-    moved_texts = {estimate_sentence(review.estimates), *warnings, *known_texts}
-    review.paragraphs = [text for text in review.paragraphs if text not in moved_texts]
-    review.notes = [
-        text for text in (*warnings, *review.notes, estimate_sentence(estimates)) if text not in known_texts
+    review.notes += filter(None, [estimate_sentence(estimates)])
+    known_caveats = {*before._caveats.on_input, *before._caveats.risks}
+    caveats = of_kind([*review.paragraphs, *review.caveats], *SUMMARY_KINDS)
+    review.caveats = [note for note in caveats if note not in known_caveats]
+    review.paragraphs = of_kind(review.paragraphs, "other")
+    known_labels = {note.label for note in of_kind(before._caveats.notes(), "assumed")}
+    review.assumptions = [
+        note for note in review.assumptions if note.kind == "unchecked" or note.label not in known_labels
     ]
-    review.warnings = [text for text in review.warnings if text not in known_texts]
-    known_labels = {note.label for note in known_notes if note.text}
-    review.assumptions = [note for note in review.assumptions if note.label not in known_labels]
     if before.bill.has_assumed_price:
         review.price_note = ""
 

@@ -10,7 +10,7 @@ from ..._io.toml import printable
 from ..._tables import Text
 from ...errors import InputError
 from ..file.inputs.differences import current_name, flattened
-from ..values.note import last_line
+from ..values.note import WARNING_KINDS, last_line, texts_of
 from ..values.text import joined
 from .result import Review
 from .revision import path_in_repository
@@ -54,13 +54,13 @@ def _paragraphs(review: Review) -> list[str]:
     """Return the reasons to fail before the verdict, which may say that all targets are met."""
     problems = [problem.text for problem in review.problems]
     hints = dict.fromkeys(problem.hint for problem in review.problems)
-    return list(filter(None, [*problems, *hints, *review.paragraphs, review.error]))
+    return list(filter(None, [*problems, *hints, *texts_of(review.paragraphs), review.error]))
 
 
 def as_text(review: Review) -> str:
     """Write a review for a terminal: the outcome, the change, the reasons and the caveats. Paths stay whole."""
     missed_lines = (f"Missed target: {line}" for line in review.missed)
-    details = (*map(str, review.differences), *_paragraphs(review), *missed_lines, *review.notes, *review.doubts)
+    details = (*map(str, review.differences), *_paragraphs(review), *missed_lines, *review.all_notes)
     details += (review.price_note, last_line(review.assumptions))
     lines = (wrap(printable(detail), "  ", "    ", break_words=False) for detail in filter(None, details))
     return "\n".join([printable(f"{review.path}: {_outcome(review)}"), *lines])
@@ -74,7 +74,7 @@ def as_markdown(review: Review) -> str:
         blocks.append("\n".join(["| | old | new |", "|---|---|---|", *rows]))
     blocks += map(markdown_text, _paragraphs(review))
     blocks.append("\n".join(f"- Missed target: {markdown_text(line)}" for line in review.missed))
-    blocks += [f"Note: {markdown_text(note)}" for note in (*review.notes, *review.doubts, review.price_note) if note]
+    blocks += [f"Note: {markdown_text(note)}" for note in (*review.all_notes, review.price_note) if note]
     blocks.append(markdown_text(last_line(review.assumptions)))
     return "\n\n".join(filter(None, blocks)) + "\n"
 
@@ -110,20 +110,18 @@ def _annotations(review: Review) -> Iterator[str]:
     if review.deleted:  # GitHub shows the annotation without its file
         yield annotation("warning", f"{review.path}: {review.verdict}", 1)
         return
-    verdict = joined(*(paragraph for paragraph in review.paragraphs if paragraph not in review.warnings))
+    verdict = joined(*(paragraph.text for paragraph in review.paragraphs if paragraph.kind not in WARNING_KINDS))
     line = line_of(review.path, (changed.name for changed in review.inputs))
     change = [_outcome(review), *map(str, review.differences)] if review.differences else []
-    notes = [note for note in review.notes if note not in review.warnings]
+    notes = [note for note in review.all_notes if note not in review.all_warnings]
     if details := [*change, *([verdict] if review.holds else []), *notes]:
         yield annotation("notice", "\n".join(details), line)
     if not review.holds:
         yield annotation("error", verdict, line_of(review.path, review.keys))
     for text, keys, hint in review.problems:
         yield annotation("error", joined(text, hint), line_of(review.path, keys))
-    for doubt in review.doubts:
-        yield annotation("warning", doubt, 1)
-    if review.warnings:
-        yield annotation("warning", "\n".join(review.warnings), line)
+    if review.all_warnings:
+        yield annotation("warning", "\n".join(review.all_warnings), line)
 
 
 def _escaped(text: str, extra_characters: str = "") -> str:

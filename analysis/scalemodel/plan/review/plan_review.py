@@ -9,10 +9,9 @@ from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
 from ..evaluation.scenarios.odds import simulate_scenarios
-from ..file import doubtful
 from ..file.descriptions.overrides import scaling_notes
 from ..file.inputs.code_wording import drift_notes
-from ..values.note import texts_of
+from ..values.note import Note, as_notes
 from ..values.text import per_year
 from .code_review import drift_problems
 from .dates import date_notes
@@ -27,28 +26,27 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     evaluation: Any = version.evaluation
     decision = evaluation._decision
     keys = (*keys_of(largest_failure(evaluation.missed).target), *SIZE_KEYS) if evaluation.missed else ("targets",)
-    caveat = estimate_sentence(decision.estimates)
+    caveats = evaluation._caveats
+    estimate = Note(estimate_sentence(decision.estimates), "assumed")
+    drift = drift_notes(plan._code_links)  # which is shown as a reason to fail
     review = Review(
         path=path,
         holds=evaluation.holds,
-        paragraphs=list(filter(None, [evaluation.finding, caveat, *evaluation.paragraphs[1:]])),
+        paragraphs=[Note(evaluation.finding), estimate, *evaluation._after_finding],
         missed=evaluation.broken,
         keys=keys,
-        notes=[*evaluation.files_read, *scaling_notes(plan, policy.overrides), *date_notes(version)],
-        doubts=doubtful(path),
-        warnings=list(filter(None, [*evaluation.file_warnings, evaluation.warning, *evaluation.words.risks])),
+        notes=[*scaling_notes(plan, policy.overrides), *date_notes(version)],
+        caveats=[note for note in (*caveats.on_input, *caveats.risks) if note.text not in drift],
         estimates=decision.estimates,
-        assumptions=evaluation._assumptions(decision.estimates),
+        assumptions=caveats.notes(decision.estimates),
     )
-    reported = {*review.warnings, *review.doubts, *drift_notes(plan._code_links)}  # drift is a reason to fail
-    input_warnings = [text for text in dict.fromkeys(texts_of(review.assumptions, "warning")) if text not in reported]
-    review.notes += input_warnings
-    review.warnings += input_warnings
+    if decision.lead_time_breach and decision.missed and decision.outlook.fails_today:
+        review.missed.remove(decision.lead_time_breach)  # the overdue order is the fix
     if plan.uncertain:
         scenarios = evaluation.scenarios or simulate_scenarios(plan)
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
         if evaluation.scenarios is None:
-            review.paragraphs = [f"{scenarios.title}.", "With the median of each input:", *review.paragraphs]
+            review.paragraphs[:0] = as_notes([f"{scenarios.title}.", "With the median of each input:"])
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
     shows_cost = decision.recommended_fix is not None or evaluation.search.over_budget is not None

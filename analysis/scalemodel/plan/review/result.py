@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from ...errors import BAD_INPUT
 from ..evaluation.estimates.estimates import Estimate, one_per_decision
-from ..values.note import Note
+from ..values.note import WARNING_KINDS, Note, of_kind, texts_of
 from .targets import ChangedValue
 
 UNREADABLE = (*BAD_INPUT, OSError)
@@ -55,7 +55,7 @@ class Review:
     ----------
     holds : bool
         Whether the plan meets its targets.
-    paragraphs : list of str
+    paragraphs : list of Note
         The verdict.
     missed : list of str
         A line for each missed target.
@@ -67,8 +67,8 @@ class Review:
         What has changed since the base.
     figures, base_figures : dict
         The headroom and the cost, where they were needed.
-    doubts : tuple of str
-        Numbers in the file that may be meant otherwise.
+    caveats : list of Note
+        The files, doubts and risks to show.
     error : str
         Why the plan could not be read.
     deleted : bool
@@ -80,12 +80,12 @@ class Review:
     assumptions : list of Note
         What was not checked and what was assumed.
     warnings : list of str
-        Those of the paragraphs and the notes that are warnings.
+        Those of the notes that warn of the change itself.
     """
 
     path: Path
     holds: bool = False
-    paragraphs: list[str] = field(default_factory=list)
+    paragraphs: list[Note] = field(default_factory=list)
     missed: list[str] = field(default_factory=list)
     keys: tuple[str, ...] = ()
     problems: list[Problem] = field(default_factory=list)
@@ -95,7 +95,7 @@ class Review:
     figures: dict[str, float | None] = field(default_factory=dict)
     base_figures: dict[str, float | None] | None = None
     notes: list[str] = field(default_factory=list)
-    doubts: tuple[str, ...] = ()
+    caveats: list[Note] = field(default_factory=list)
     error: str = ""
     deleted: bool = False
     price_note: str = ""
@@ -106,7 +106,18 @@ class Review:
     @property
     def verdict(self) -> str:
         """The verdict as one line."""
-        return " ".join(self.paragraphs)
+        return " ".join(texts_of(self.paragraphs))
+
+    @property
+    def all_notes(self) -> list[str]:
+        """The files, the review's own notes, and the warnings that the verdict does not have."""
+        warnings = [note for note in of_kind(self.caveats, *WARNING_KINDS) if note not in self.paragraphs]
+        return [*texts_of(self.caveats, "file"), *self.notes, *texts_of(warnings)]
+
+    @property
+    def all_warnings(self) -> list[str]:
+        """The warnings about the plan, and then those about the change."""
+        return [*texts_of(of_kind([*self.paragraphs, *self.caveats], *WARNING_KINDS)), *self.warnings]
 
     @property
     def passed(self) -> bool:
@@ -144,5 +155,5 @@ class Review:
             "verdict": self.verdict,
             "missed": self.missed,
             "estimates": [estimate.to_dict() for estimate in one_per_decision(self.estimates)],
-            "notes": [*self.notes, *self.doubts],
+            "notes": self.all_notes,
         }

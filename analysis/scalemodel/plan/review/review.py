@@ -8,8 +8,8 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from ...errors import InputError, reason_of
-from ..file import doubtful
 from ..infrastructure.selection import before_change
+from ..values.note import Note
 from ..values.text import listed
 from .change_review import compare
 from .plan_files import FormerPlans, plans_in
@@ -112,7 +112,7 @@ def _with_base(plan: Path, argument: Path, bases: Bases | None) -> PlanFile:
 
 def _deletion(path: Path, base: str | None) -> Review:
     text = f"This plan has been deleted or moved since {base}, so its targets are no longer checked."
-    return Review(Path(os.path.relpath(path)), holds=True, paragraphs=[text], deleted=True)
+    return Review(Path(os.path.relpath(path)), holds=True, paragraphs=[Note(text)], deleted=True)
 
 
 def reviews(files: Sequence[PlanFile], policy: ReviewPolicy) -> Iterator[Review]:
@@ -151,7 +151,6 @@ def _read_base(review: Review, path: Path, policy: ReviewPolicy) -> Version:
             f"The base needs the values of --set too, so {listed(policy.overrides)} cannot be compared."
         )
     review.base_figures = base.figures
-    review.doubts = tuple(doubt for doubt in review.doubts if doubt not in doubtful(path))
     return base
 
 

@@ -9,6 +9,7 @@ from ..file.inputs.differences import value_text
 from ..file.inputs.editing import BaseDescription
 from ..file.inputs.stated_hits import hits_text, memory_changes
 from ..file.inputs.stated_speeds import MachineChange, StatedSpeed, core_changes, scaled_keys
+from ..values.note import of_kind
 from .plan_review import review_alone
 from .result import Problem, Review, ReviewPolicy
 from .targets import ChangedValue
@@ -68,6 +69,7 @@ def merge_reviews(review: Review, second_review: Review, reasons: Sequence[Probl
     if review.holds or (reasons and not second_review.holds):  # the advice must be enough for the stricter version
         review.holds = second_review.holds
         review.paragraphs = second_review.paragraphs
+        review.caveats = [*of_kind(review.caveats, "file", "doubt"), *of_kind(second_review.caveats, "risk")]
         review.missed = second_review.missed
         review.keys = second_review.keys
         review.estimates = second_review.estimates

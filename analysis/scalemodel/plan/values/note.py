@@ -6,9 +6,11 @@ from typing import Literal, Self
 
 from .text import joined
 
-NoteKind = Literal["file", "situation", "warning", "unchecked", "assumed", "other"]
+NoteKind = Literal["file", "situation", "doubt", "risk", "unchecked", "assumed", "other"]
 
-SUMMARY_KINDS = ("file", "warning")
+WARNING_KINDS = ("doubt", "risk")
+
+SUMMARY_KINDS = ("file", *WARNING_KINDS)
 """The notes that every answer shows in full. What is unchecked or assumed gets one line, and the rest needs --all."""
 
 
@@ -24,12 +26,14 @@ class Note:
 
         - "file": how a history was read, and what it may lack;
         - "situation": the situations in which no target applies;
-        - "warning": an input that may not be what the user meant, or a danger that no target covers;
+        - "doubt": an input that may not be what the user meant;
+        - "risk": a danger of the design that no target covers;
         - "unchecked": resources that could not be checked;
         - "assumed": a default or an estimate;
         - "other".
     label, key : str
-        For the last line of an answer: what is unchecked or assumed, and the keys that settle it.
+        For the last line of an answer: what is unchecked or assumed, and the keys that settle it. A doubt has a
+        label if an answer can restate it for other designs.
     action : str
         What settles it, if it is not enough to set the keys.
     """
@@ -84,6 +88,22 @@ def as_notes(texts: Iterable[str], kind: NoteKind = "other") -> list[Note]:
     return [Note(text, kind) for text in texts if text]
 
 
+def distinct(notes: Iterable[Note]) -> list[Note]:
+    """Return each note that has a text once."""
+    return [note for note in dict.fromkeys(notes) if note.text]
+
+
+def of_kind(notes: Iterable[Note], *kinds: str) -> list[Note]:
+    """Return the distinct notes of some kinds."""
+    return distinct(note for note in notes if note.kind in kinds)
+
+
+def not_covered(notes: Iterable[Note], others: Sequence[Note]) -> list[Note]:
+    """Return the notes that the `others` neither repeat nor restate as a doubt with the same label."""
+    labels = {doubt.label for doubt in of_kind(others, "doubt") if doubt.label}
+    return [note for note in notes if note not in others and not (note.kind == "doubt" and note.label in labels)]
+
+
 def texts_of(notes: Iterable[Note], kind: NoteKind | None = None) -> list[str]:
     """Return the texts that are not empty, of all notes or of those of one kind."""
     return [note.text for note in notes if note.text and kind in (None, note.kind)]
@@ -103,13 +123,13 @@ class NoteTexts(tuple[str, ...]):
 
 
 def notes_behind(texts: Sequence[str]) -> list[Note]:
-    """Return the notes that some texts came from. Texts that a caller wrote count as warnings.
+    """Return the notes that some texts came from. Texts that a caller wrote count as doubts.
 
     Examples
     --------
     >>> [note.kind for note in notes_behind(NoteTexts.of([Note("Keys are uniform.", "assumed")]))]
     ['assumed']
     >>> [note.kind for note in notes_behind(("Ask the vendor.",))]
-    ['warning']
+    ['doubt']
     """
-    return list(texts._notes) if isinstance(texts, NoteTexts) else as_notes(texts, "warning")
+    return list(texts._notes) if isinstance(texts, NoteTexts) else as_notes(texts, "doubt")

@@ -233,13 +233,13 @@ def availability_notes(model: Model, target: float | None) -> Iterator[Note]:
         yield assumed("regions never fail", "risks.down.region")
     sla = sla_of(design)
     if sla and design.zones == 1 and len(design.regions) <= 1 and _places_nodes(design):
-        yield Note(f"The provider's SLA of {availability_text(sla)} applies only to nodes in several zones.", "warning")
+        yield Note(f"The provider's SLA of {availability_text(sla)} applies only to nodes in several zones.", "risk")
     elif sla:
         consequence = ", which is below the target" if sla < target else ""
         yield Note(
             f"The calculated availability is {availability_text(1 - unavailability, target=target)}. "
             f"The provider's SLA promises {availability_text(sla)}{consequence}.",
-            "warning" if consequence else "other",
+            "risk" if consequence else "other",
         )
     elif has_failovers(design) and design.takeover is None and design.risks.failovers_per_year:
         text = "Availability excludes failovers, because their duration is unknown. Set placement.takeover."

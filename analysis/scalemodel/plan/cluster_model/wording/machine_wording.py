@@ -47,7 +47,7 @@ def machine_notes(machine: MachineType | None, system: str) -> list[Note]:
         )
         notes.append(Note(text))
     if machine.offered and (objection := _objection_text(machine, system)):
-        notes.append(Note(f"{objection}.", "warning"))
+        notes.append(Note(f"{objection}.", "risk"))
     return notes
 
 

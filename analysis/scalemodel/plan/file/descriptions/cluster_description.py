@@ -291,7 +291,7 @@ class ClusterDescription(BaseDescription):
             overridden_cpu_note(cluster, "cluster"),
             popularity.recording._fills_warning if isinstance(popularity := self.workload.popularity, Traced) else "",
         ]
-        notes = [*as_notes(self._timeline.file_notes, "file"), *as_notes(warnings, "warning")]
+        notes = [*as_notes(self._timeline.file_notes, "file"), *as_notes(warnings, "doubt")]
         notes += misreading_notes(design, number_of(self, "placement.replicas"))
         notes += load_notes(self._load, design) if self._load else []
         notes += [assumed_retention("workload.retention", is_log=False)] if self.workload._accumulation else []

@@ -103,6 +103,8 @@ class SystemDescription(BaseDescription):
         The file that the plan was read from.
     choices : mapping
         The search space of [explore]: the values to try, by key.
+    doubts : tuple of str
+        Numbers in the file that may be meant otherwise.
     """
 
     system: System
@@ -115,6 +117,7 @@ class SystemDescription(BaseDescription):
     _pool_calibrations: Mapping[str, Calibration] = field(default_factory=dict, repr=False)
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _first_hits: Mapping[str, StatedHits] = field(default_factory=dict, repr=False)
+    doubts: tuple[str, ...] = field(default=(), repr=False)
 
     uncertain: ClassVar[Mapping[str, Any]] = {}  # type: ignore[misc]
     """Always empty: a system cannot have uncertain inputs."""
@@ -322,8 +325,8 @@ class SystemDescription(BaseDescription):
         """Defaults that the figures depend on, and targets that may be misread."""
         links = self._code_links
         warnings = [*inverted_target_warnings(self.system.availability), *drift_notes(links), *self._timeline.warnings]
-        notes = as_notes(warnings, "warning")
-        notes += as_notes([*code_notes(links), *self._listing_notes()], "warning")
+        notes = as_notes([*self.doubts, *warnings], "doubt")
+        notes += as_notes([*code_notes(links), *self._listing_notes()], "doubt")
         notes += as_notes(self._timeline.file_notes, "file")
         notes += [*self._defaults(), *dict.fromkeys(self._machine_type_notes())]
         notes += store_data_notes(self.system, self._tables.get("stores", {}))
@@ -346,7 +349,7 @@ class SystemDescription(BaseDescription):
                 if table.get("machine") is not None:
                     machine = system_machine(table["machine"], component_system(table.get("system")))
                     if machine.product:
-                        yield from as_notes(machine_warnings(machine, machine.product, name), "warning")
+                        yield from as_notes(machine_warnings(machine, machine.product, name), "doubt")
                         yield from as_notes([node_price_note(Node(machine, price=table.get("price")))])
 
     def _multi_region_notes(self) -> Iterator[str]:
@@ -365,11 +368,11 @@ class SystemDescription(BaseDescription):
             if "latency" in cache_defaults(name, cache):
                 yield assumed("node latency", f"caches.{name}.latency", "that of its system")
             if isinstance(cache.get("hits"), Mapping):
-                yield Note(TracedHitsTable(**cache["hits"]).replay(f"caches.{name}.hits")[1], "warning")
-                yield Note(self._stated_hits[f"caches.{name}"].memory_warning(f"caches.{name}"), "warning")
+                yield Note(TracedHitsTable(**cache["hits"]).replay(f"caches.{name}.hits")[1], "doubt")
+                yield Note(self._stated_hits[f"caches.{name}"].memory_warning(f"caches.{name}"), "doubt")
         for name, store in self._tables.get("stores", {}).items():
             if isinstance(store, Mapping):
-                yield Note(overridden_cpu_note(store, f"stores.{name}"), "warning")
+                yield Note(overridden_cpu_note(store, f"stores.{name}"), "doubt")
         for name, queue in self._tables.get("queues", {}).items():
             rules = self.system.parts[name].rules
             if isinstance(rules, QueueRules) and rules.queue.default_bandwidth and queue.get("bandwidth") is None:

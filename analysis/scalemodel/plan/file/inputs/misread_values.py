@@ -18,7 +18,7 @@ def misreading_notes(design: Design, stated_replicas: object, name: str = "") ->
         yield Note(
             f"Warning: {placement}.replicas counts the primary, so 1 is a single copy of the data. For "
             "number_of_replicas: 1, set it to 2.",
-            "warning",
+            "doubt",
         )
     if placing.default_shards is not None and placing.partitions is None:
         advice = f"Set {placement}.partitions to the primary shards that a search queries."
@@ -34,11 +34,11 @@ def misreading_notes(design: Design, stated_replicas: object, name: str = "") ->
         )
     if is_express_broker(design.machine) and {design.zones, design.replicas} != {EXPRESS_COPIES}:
         text = f"Warning: Express brokers always have {EXPRESS_COPIES} zones and {EXPRESS_COPIES} replicas."
-        yield Note(f"{text} Correct {cluster}.zones and {placement}.replicas.", "warning")
+        yield Note(f"{text} Correct {cluster}.zones and {placement}.replicas.", "doubt")
     compression = design.node.compression
     if compression < 1:
         yield Note(
             f"Warning: {cluster}.compression is {compression:g}, which is read as a ratio of {1 / compression:.3g}: "
             f"{compression:.0%} of the data remains. If that share is saved, set it to {1 / (1 - compression):.3g}.",
-            "warning",
+            "doubt",
         )

@@ -1,7 +1,7 @@
 """Reading a plan file into tables: size limits, canonical key names, base units and relative paths."""
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePath
 from typing import Any
 
@@ -76,10 +76,27 @@ def find_files(path: Path, parsed: dict[str, Any]) -> None:
 def doubtful(path: Path) -> tuple[str, ...]:
     """Return a warning for each number whose decimal point may be meant as a thousands separator."""
     text = Text(path).read().decode() if path.is_file() else ""
-    return tuple(
+    return tuple(_separator_doubt(key, number) for key, number in DOT_AS_THOUSANDS_SEPARATOR.findall(text))
+
+
+def remaining_doubts(doubts: Sequence[str], tables: Mapping[str, Any]) -> tuple[str, ...]:
+    """Return those warnings of `doubtful` whose number a changed plan still has."""
+    possible_doubts = set(_possible_doubts(tables)) if doubts else set()
+    return tuple(doubt for doubt in doubts if doubt in possible_doubts)
+
+
+def _possible_doubts(tables: Mapping[str, Any]) -> Iterator[str]:
+    for key, value in tables.items():
+        if isinstance(value, Mapping):
+            yield from _possible_doubts(value)
+        elif isinstance(value, int | float):
+            yield _separator_doubt(key, f"{value:.3f}")
+
+
+def _separator_doubt(key: str, number: str) -> str:
+    return (
         f"`{key} = {number}` is {float(number):g}, because a dot is a decimal point in TOML. For thousands, write "
         f"{number.replace('.', '_')}."
-        for key, number in DOT_AS_THOUSANDS_SEPARATOR.findall(text)
     )
 
 

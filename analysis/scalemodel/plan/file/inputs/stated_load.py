@@ -177,7 +177,7 @@ def load_notes(load: StatedLoad, design: Design) -> list[Note]:
             f"Warning: at Kafka's default retention of {DEFAULT_RETENTION / days:g} days, each broker needs "
             f"{format_bytes(needed_bytes)}, and has {format_bytes(design.disk)}. Set workload.retention."
         )
-        notes += [Note(warning, "warning")] if needed_bytes > design.disk else []
+        notes += [Note(warning, "risk")] if needed_bytes > design.disk else []
     return notes
 
 

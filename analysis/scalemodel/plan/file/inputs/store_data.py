@@ -71,7 +71,7 @@ def store_data_notes(system: System, stores: Mapping[str, Any]) -> Iterator[Note
             continue
         yield from misreading_notes(rules.design, store.get("replicas"), name)
         if "ingest" in store:
-            yield from as_notes(_ingest_warning(system, name, _ingest_of(store), rules.workload), "warning")
+            yield from as_notes(_ingest_warning(system, name, _ingest_of(store), rules.workload), "doubt")
         if rules.workload.retention is not None and not store.keys() & {"retention", "objects", "data"}:
             yield assumed_retention(f"stores.{name}.retention")
 

@@ -249,8 +249,8 @@ def assumptions(sizing: CacheAnalysis) -> list[Note]:
     largest = max(sizing.nearby_sizes, key=lambda option: option.objects)
     for option in (sizing.best, largest):
         if (use := sizing.use_of(option)) is not None and (text := observed.cap_warning(use)):
-            kind: NoteKind = "warning" if option is sizing.best else "other"
-            return [Note(f"A cache of {sizing.size_label(option.objects)}: {text}", kind)]
+            kind: NoteKind = "doubt" if option is sizing.best else "other"
+            return [Note(f"A cache of {sizing.size_label(option.objects)}: {text}", kind, "hit_ratio")]
     return []
 
 

@@ -13,12 +13,13 @@ from typing import Any
 
 from ...._base import check as _check
 from ...._base.lazy import Axes, pd
+from ...._base.mapping import FrozenMapping
 from ...._base.progress import steps
 from ...._base.reprs import short_repr
 from ...._base.terminal import COLUMN_GAP, WIDTH, bullet, wrap
 from ...._io.toml import printable
-from ...._planner.moves import RESIZES
-from ....display import Shown, html_table, html_text
+from ...._planner.moves import NODES, RESIZES
+from ....display import Shown, html_table, html_text, small
 from ....errors import InputTypeError
 from ...cluster_model.design.design import Design
 from ...cluster_model.state.consistency import level_name
@@ -30,7 +31,7 @@ from ...evaluation.estimates.estimates import Estimate
 from ...evaluation.verdict import finite
 from ...file.inputs.differences import KeyValue, inputs_of
 from ...file.inputs.editing import BaseDescription
-from ...values.note import SUMMARY_KINDS, last_line, notes_behind
+from ...values.note import last_line, texts_of
 from ...values.shape import brief
 from ...values.taught import Taught
 from ...values.text import joined, listed
@@ -77,10 +78,10 @@ MAX_GAINS_IN_SUMMARY = 3
 
 LEGEND = (
     "p99 is at peak load. A failure is survived if every key keeps its quorum, and tolerated if all targets are met "
-    "at peak. Only acknowledged writes count as lost. Where a range of failures loses them, its low end applies "
-    "while replicas lag. "
-    "Headroom is how much the load can grow before a target is missed."
+    "at peak."
 )
+
+RANGE_LEGEND = "Where a range of failures loses acknowledged writes, its low end applies while replicas lag."
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -99,6 +100,7 @@ class Comparison(Shown, Taught):
     _first_guarantees: dict[str, Guarantees] = field(default_factory=dict)
     _plan_name: str = ""
     _is_what_if: bool = False
+    _doubts_before_sizing: Mapping[str, Sequence[str]] = FrozenMapping({})
 
     _documented_names = (
         "title",
@@ -245,45 +247,65 @@ class Comparison(Shown, Taught):
 
     @cached_property
     def notes(self) -> tuple[str, ...]:
-        """The combinations that are left out, the defaults that the figures depend on, and how to read the table."""
-        return self._notes_of((*SUMMARY_KINDS, "other"))
+        """The warnings, the combinations that are left out, the defaults in use, and how to read the table."""
+        return *self._warnings, *self._explanations(everything=True)
+
+    def _doubts_about(self, option: EvaluatedOption) -> list[str]:
+        """Return the doubts about an option. Sizing can hide one, such as a load that is far too high for the plan."""
+        return [*self._doubts_before_sizing.get(option.name, ()), *texts_of(option.evaluation._caveats.doubts)]
+
+    def _risks_of(self, option: EvaluatedOption) -> list[str]:
+        """Return all risks of the choice. Some take long to find, so other options have only those in their notes."""
+        is_chosen = option.holds if self._is_what_if else option.name == self.best
+        return texts_of(option.evaluation._caveats.risks if is_chosen else option.model_notes, "risk")
+
+    @cached_property
+    def _warnings(self) -> list[str]:
+        return [*self._grouped(self._doubts_about), *self._grouped(self._risks_of)]
+
+    @property
+    def _urgent_notes(self) -> list[str]:
+        """What the reader may have to act on: the doubts, the risks, and the repairs of failing options."""
+        return [*self._warnings, *self._grouped(lambda option: [failure_details(option)] if option.repair else [])]
 
     @cached_property
     def _shown_notes(self) -> tuple[str, ...]:
-        """The notes below the table: the rest of the reasons, the warnings, and what is unchecked and assumed."""
-        details = self._grouped(
-            lambda option: [ranking_caveat(option, self._passing[0]) if option.holds else failure_details(option)]
-        )
+        """The notes after the urgent ones: the rest of the reasons, and what is unchecked and assumed."""
+        details = self._grouped(lambda option: [ranking_caveat(option, self._passing[0])] if option.holds else [])
+        details += self._grouped(lambda option: [] if option.holds or option.repair else [failure_details(option)])
         unchosen_options = self._passing if self._is_what_if else self._passing[1:]
         details += self._grouped(lambda option: [option.note] if option in unchosen_options else [])
         estimates = filter(None, [brief(estimate_sentence(self._estimates))])
-        return *self._summary[1], *details, *estimates, *self._notes_of(SUMMARY_KINDS)
+        return *self._summary[1], *details, *estimates, *self._explanations(everything=False)
 
-    def _notes_of(self, kinds: Sequence[str]) -> tuple[str, ...]:
+    def _explanations(self, *, everything: bool) -> tuple[str, ...]:
         named_keys = [
             "risks.down",
             "risks.down.region",
             *(estimate.variation.key for estimate in self._estimates[:MAX_GUESSES_NAMED]),
         ]
-        notes = {option: notes_behind(option.notes) for option in self._records}
+        notes = {option: option.model_notes for option in self._records}
         assumptions = last_line([note for note in chain(*notes.values()) if note.key not in named_keys])
+        stores = (store for option in self._records for store in option.guarantees.values())
+        has_range = any(store.min_write_copies < store.write_copies for store in stores)
         texts = (
             *self._skipped_notes,
             *self._repeat_notes,
             *self._grouped(cause_notes),
-            sizing_text(self.moves),
-            *self._grouped(lambda option: (note.text for note in notes[option] if note.kind in kinds)),
+            sizing_text(self.moves) if everything or self.moves != [NODES.name] else "",
+            *self._grouped(lambda option: [*option.sizing_notes, *option.evaluation.files_read]),
+            *self._grouped(lambda option: texts_of(notes[option], "other") if everything else []),
             *notes_on_terms(self._records),
             assumptions,
-            LEGEND,
+            joined(LEGEND, RANGE_LEGEND if has_range else ""),
         )
         return tuple(filter(None, texts))
 
-    def _grouped(self, texts_of: Callable[[EvaluatedOption], Iterable[str]]) -> list[str]:
+    def _grouped(self, texts_for: Callable[[EvaluatedOption], Iterable[str]]) -> list[str]:
         """Return each text of the options once, after the names of those that have it unless all do."""
         names_by_text: dict[str, list[str]] = {}
         for option in self._records:
-            for text in dict.fromkeys(filter(None, texts_of(option))):
+            for text in dict.fromkeys(filter(None, texts_for(option))):
                 names_by_text.setdefault(text, []).append(f'"{option.name}"')
         return [
             text if len(names) == len(self._records) else f"{listed(names)}: {text}"
@@ -391,17 +413,22 @@ class Comparison(Shown, Taught):
         return short_repr(self.title)
 
     def __str__(self) -> str:
-        table = self._table()
-        summary_lines = map(_paragraph, (f"{self.title}.", *self._summary[0]))
-        return "\n".join(
-            [*summary_lines, "", table, "", "Notes:", *(bullet(printable(note)) for note in self._shown_notes)]
-        )
+        blocks = [
+            "\n".join(map(_paragraph, (f"{self.title}.", *self._summary[0]))),
+            self._table(),
+            "\n".join(map(_paragraph, self._urgent_notes)),
+            "\n".join(["Notes:", *(bullet(printable(note)) for note in self._shown_notes)]),
+        ]
+        return "\n\n".join(filter(None, blocks))
 
     def _repr_html_(self) -> str:
         if len(self._records) > MAX_COLUMNS:
-            return html_table(self.to_frame().drop(columns="changes"), self.title)
+            option = (self._passing or self._records)[0]
+            warnings = dict.fromkeys([*self._doubts_about(option), *self._risks_of(option)])
+            return html_table(self.to_frame().drop(columns="changes"), self.title) + "".join(map(small, warnings))
         reasons = "".join(f"<br>{html_text(reason)}" for reason in self._summary[0])
-        notes = "".join(f"\n<p><small>{html_text(note)}</small></p>" for note in self._shown_notes)
+        notes = "".join(f"\n<p>{html_text(note)}</p>" for note in self._urgent_notes)
+        notes += "".join(map(small, self._shown_notes))
         return f"<p><b>{html_text(self.title)}.</b>{reasons}</p>\n{html_of(self._shown_rows)}{notes}"
 
 
@@ -457,7 +484,9 @@ def comparison_of(
     if is_typed:
         check_count(len(options) + len(skipped_notes), MAX_COLUMNS)
     is_what_if = _differ_only_in_workload(options)
+    doubts = {}
     if sized:
+        doubts = {option.name: texts_of(option.evaluation._caveats.load_doubts) for option in options}
         model_moves = [move for option in options for move in option._record.decision.candidate_moves(RESIZES)]
         choice = resizes_for([option.changes for option in options], model_moves)
         options = [option.sized(choice) for option in steps(options, "Sizing options")]
@@ -468,6 +497,7 @@ def comparison_of(
         _first_guarantees=first_plan._model._guarantees,
         _plan_name=plan_names.pop() if len(plan_names) == 1 else "",
         _is_what_if=is_what_if,
+        _doubts_before_sizing=doubts,
     )
 
 

@@ -25,7 +25,7 @@ from ...evaluation.estimates.estimates import TriedDesign
 from ...evaluation.evaluate import evaluate
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
-from ...values.note import NoteTexts, as_notes
+from ...values.note import Note, texts_of
 from .guarantees import RegionFailure, region_failure, worst_of
 from .option_sizes import for_load_only, is_outage, layout_repair, remaining_failure
 
@@ -155,14 +155,23 @@ class EvaluatedOption(Watched):
     @property
     def notes(self) -> tuple[str, ...]:
         """The warnings about the option, and the defaults that its figures and prices depend on."""
+        caveats = self.evaluation._caveats
+        return tuple(dict.fromkeys([*self.sizing_notes, *texts_of([*caveats.doubts, *self.model_notes])]))
+
+    @property
+    def model_notes(self) -> list[Note]:
+        """The notes of the evaluation. There are none for an arbitrary size."""
+        return [] if self.has_no_size else self.evaluation._caveats.notes()
+
+    @property
+    def sizing_notes(self) -> list[str]:
+        """What the option was sized for, and how the speed of its nodes was scaled."""
         if self.has_no_size:
-            return ()
-        sizing_notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
+            return []
+        notes = [] if self.lasts_horizon else ["No resize lasts until the horizon. This one lasts longest."]
         if self.is_sized and self.lasts_horizon and (basis := self.decision.sizing_basis(self.decision.horizon)):
-            sizing_notes = [f"The nodes are sized for growth {basis}."]
-        reading_warnings = self.evaluation.file_warnings if self.decision.calibrated else []
-        warnings = [*sizing_notes, *self.speed_notes, *reading_warnings]
-        return NoteTexts.of([*as_notes(warnings, "warning"), *self.evaluation._assumptions()])
+            notes = [f"The nodes are sized for growth {basis}."]
+        return [*notes, *self.speed_notes]
 
     @cached_property
     def failure(self) -> tuple[Wording, Check] | None:

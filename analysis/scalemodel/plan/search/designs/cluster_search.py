@@ -27,12 +27,13 @@ from ...cluster_model.state.uncertain_defaults import hit_ratio_variations
 from ...cluster_model.wording.notes import billing_notes, hit_ratio_note
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.estimates.estimate_wording import guess_note
-from ...evaluation.evaluate import evaluate, require_workload
+from ...evaluation.evaluate import caveats_of, evaluate, require_workload
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.descriptions.plan_type import cluster_plan
 from ...file.inputs.editing import BaseDescription
 from ...file.tables.limits import MAX_STATED_NODES
 from ...forecasting.outlook import at_horizon
+from ...values.note import of_kind, texts_of
 from .cluster_figures import changed_choices, choice_value
 from .ranking import LAST_RANK, DesignRank, design_rank
 from .search_options import PlanAdvice, proposal_rank
@@ -321,7 +322,7 @@ class ClusterSearch:
         """Return a proposal with the horizon, and with the defaults that it and `shown_designs` depend on."""
         if self.plan is None or advice is None:
             return SearchSummary(proposal, notes=notes, rivals=tuple(self.proposals))
-        caches = [design.cache for design in shown_designs]
+        cache_note = hit_ratio_note(self.plan.design, self.plan.workload, *(design.cache for design in shown_designs))
         hit_guesses = hit_ratio_variations(
             (self.plan._model if proposal is None else proposal.model).model, self.plan.value
         )
@@ -332,7 +333,7 @@ class ClusterSearch:
             FEW_CACHE_SIZES_NOTE if adds_default_cache else "",
             self.plan.assumed_price,
             self.plan.medians if medians else "",
-            hit_ratio_note(self.plan.design, self.plan.workload, *caches).text,
+            *texts_of([cache_note], "assumed"),
             *hit_ratio_notes,
         )
         notes_on_billing = [] if proposal is None else billing_notes(proposal.sized_for)
@@ -343,6 +344,8 @@ class ClusterSearch:
             find_options=partial(advice.options, for_medians=medians),
             load=load_of(self.plan, lasts_horizon=advice.lasts_horizon(proposal)),
             rivals=tuple(self.proposals),
+            caveats=caveats_of(self.plan),
+            doubts=tuple(of_kind([cache_note], "doubt")),
         )
 
 

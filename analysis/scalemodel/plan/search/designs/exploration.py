@@ -246,7 +246,7 @@ class Exploration(PricedSearchResult, Shown):
 
     def _repr_html_(self) -> str:
         notes = joined(AT_PEAK_NOTE, cost_scope_note(self.current), *self._remarks)
-        table = html_table(pd.DataFrame(self._columns), self.title, rows=60) + small(notes)
+        table = html_table(pd.DataFrame(self._columns), self.title, rows=60) + self._warnings_html + small(notes)
         items = "".join(f"<li>{html_text(line)}</li>" for line in self.ruled_out)
         return f"{table}\n<p>{INFEASIBLE_HEADING}</p><ul>{items}</ul>" if items else table
 

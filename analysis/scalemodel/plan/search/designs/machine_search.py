@@ -93,15 +93,21 @@ class BestMachines(SearchResult, Shown):
         design = best.model.design
         return f"{criterion}: {counted(design.nodes, 'node')} of {design.machine}, {amount(best.cost, best)}"
 
+    @property
+    def _chosen_evaluation(self) -> Evaluation:
+        return self.choices[0].evaluation if self.choices else self.current
+
+    def _repr_html_(self) -> str:
+        return super()._repr_html_() + self._warnings_html
+
     def to_frame(self) -> "pd.DataFrame":
         """Return one row for each design."""
         return pd.DataFrame([choice.row for choice in self.choices])
 
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation of the best design, or of today's if there is none, and the rows of all designs."""
-        best = self.choices[0].evaluation if self.choices else self.current
         change = self.choices[0].change if self.choices else {}
-        return best.to_dict() | {
+        return self._chosen_evaluation.to_dict() | {
             "title": self.title,
             "found": bool(self.choices),
             "change": change,
@@ -112,7 +118,7 @@ class BestMachines(SearchResult, Shown):
 
     def __str__(self) -> str:
         if not self.choices:
-            return wrap(self.title)
+            return "\n".join(map(wrap, [self.title, *self._warning_texts]))
         best = self.choices[0]
         current_model = self.current.model
         rows = [choice.row for choice in self.choices]
@@ -154,7 +160,7 @@ def optimize_machines(description: BaseDescription, objective: str = "cost") -> 
         candidate = search.model(design)
         proposal = propose_for_horizon(plan, machine_change(plan.design, design) | dict(candidate.resized(cluster)))
         if proposal is not None and proposal.is_within_budget:
-            evaluation = evaluate(plan.with_values(proposal.change))
+            evaluation = replace(evaluate(plan.with_values(proposal.change)), _origin=current._caveats)
             tradeoff = machine_tradeoff(plan.design, design)
             choices.append(MachineChoice(evaluation, dict(proposal.change), _limited_by(candidate), tradeoff))
             proposals.append(

@@ -23,6 +23,7 @@ from ...cluster_model.wording.wording import MissedTarget, first_broken
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.evaluate import evaluate
 from ...evaluation.figures import amount, cost_scope_note, cost_with_scope, named_frame
+from ...values.note import NoteTexts, notes_behind, of_kind
 from ...values.text import counted, joined, listed
 from .cluster_figures import (
     AT_PEAK_NOTE,
@@ -151,6 +152,10 @@ class Optimum(PricedSearchResult, Shown):
             return super()._advice_text
         return [f"Outside these designs, a change to {option.label} is cheaper: set {keys_text(option.change)}."]
 
+    @property
+    def _chosen_evaluation(self) -> Evaluation:
+        return self.best
+
     def _limiting_factor(self, binding: MissedTarget) -> str:
         if binding.promise not in MEASURES:
             return "failure tolerance"
@@ -191,7 +196,7 @@ class Optimum(PricedSearchResult, Shown):
             self._columns, self._search_summary.load, has_cheaper_option=self._cheaper_option is not None
         )
         best = self.best
-        details = [*notes, cost_scope_note(best), *best._findings, *best._after_options, *best.to_know]
+        details = [*notes, cost_scope_note(best), best._qualified_finding, *best.to_know]
         return self._report(self.title, table, (), details=details)
 
     def why_not(self, **chosen: Any) -> str:
@@ -305,14 +310,17 @@ def optimize(
         evaluation = evaluate(model.design, model.workload, model.stated_targets, title=BEST_TITLE)
     else:
         evaluation = search.evaluation(proposal.sized_for.design, BEST_TITLE)
+    summary = search.summary(proposal, advice)
     if search.plan is not None:
-        evaluation = replace(evaluation, _stated=search.plan.value)
+        plan_notes = () if proposal is None else search.plan.with_values(proposal.change).notes
+        risks = NoteTexts.of(of_kind(notes_behind(plan_notes), "risk"))
+        evaluation = replace(evaluation, notes=risks, _stated=search.plan.value, _origin=summary.caveats)
     return Optimum(
         best=evaluation,
         space=search.space,
         objective=objective,
         designs=design_count,
-        _search_summary=search.summary(proposal, advice),
+        _search_summary=summary,
         _failed_checks=proposal is None,
     )
 

@@ -14,15 +14,19 @@ from ...._io.toml import toml
 from ...._planner.fix import Fix
 from ...._planner.interface import Change, keys_of_remedies
 from ...._planner.sizing import resize
+from ....display import small
 from ....errors import InputError
+from ...evaluation.caveats import Caveats
 from ...evaluation.display.option_table import options_html, options_text
 from ...evaluation.display.wording import with_unit
 from ...evaluation.evaluate import evaluate
 from ...evaluation.observations import fix_with_context
 from ...evaluation.options import Option, Options
+from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon, plan_outlook
 from ...forecasting.wording import provisional_basis
+from ...values.note import Note, not_covered, texts_of
 from ...values.text import joined, listed
 from ...values.tradeoffs import tradeoffs
 from .search_options import proposal_rank
@@ -114,6 +118,10 @@ class SearchSummary:
         The later load that all costs and figures are for: "the load in 12 months". Empty for today's load.
     rivals : tuple of Fix
         The proposals that the best design was chosen from.
+    caveats : Caveats, optional
+        Those of the plan as it was given.
+    doubts : tuple of Note
+        Further doubts, which apply to the designs of the search.
     """
 
     proposal: Fix[Any] | None = None
@@ -122,6 +130,8 @@ class SearchSummary:
     find_options: Callable[[Fix[Any] | None], Options] | None = None
     load: str = ""
     rivals: tuple[Fix[Any], ...] = ()
+    caveats: Caveats[Any] | None = None
+    doubts: tuple[Note, ...] = ()
 
     @property
     def pays_for_safety(self) -> bool:
@@ -201,8 +211,29 @@ class SearchResult:
 
     @property
     def _recommendation(self) -> dict[str, Any]:
-        """The best design and the options for JSON."""
-        return {"found": self._recommended is not None} | proposal_fields(self._recommended) | self.options.to_dict()
+        """The best design, the options and the doubts for JSON."""
+        fields = {"found": self._recommended is not None} | proposal_fields(self._recommended) | self.options.to_dict()
+        caveats = self._search_summary.caveats
+        return fields if caveats is None else fields | caveats.input_fields()
+
+    @property
+    def _chosen_evaluation(self) -> Verdict[Any] | None:
+        """The evaluation of the design that the result is about. None for a list of designs."""
+        return None
+
+    @property
+    def _warning_texts(self) -> list[str]:
+        """The files and the doubts of the plan, and the risks of a chosen design."""
+        summary = self._search_summary
+        if (chosen := self._chosen_evaluation) is not None:
+            notes = [*chosen._caveats.on_input, *chosen._caveats.risks]
+        else:
+            notes = [] if summary.caveats is None else summary.caveats.on_input
+        return texts_of([*not_covered(notes, summary.doubts), *summary.doubts])
+
+    @property
+    def _warnings_html(self) -> str:
+        return "".join(map(small, self._warning_texts))
 
     @property
     def _shown_options(self) -> Options | None:
@@ -264,12 +295,12 @@ class SearchResult:
     def _report(
         self, title: str, table: str, notes: Iterable[str], infeasible: Iterable[str] = (), details: Iterable[str] = ()
     ) -> str:
-        """Format a result for a terminal: the decision and the change, the options, the table, and the notes.
+        """Format a result for a terminal: the decision, the change, the warnings, the options, the table and the notes.
 
         `details` are further notes, which are shown as far as the text fits a screen.
         """
         load = self._search_summary.load
-        paragraphs = joined(f"{title}.", self._cost_basis), *self._advice_text
+        paragraphs = joined(f"{title}.", self._cost_basis), *self._advice_text, *self._warning_texts
         blocks = ["\n".join(wrap(text, others="  ") for text in paragraphs)]
         if self._shown_options is not None:
             blocks.append(f"{OPTIONS_HEADING}\n{options_text(self._shown_options)}")
@@ -279,7 +310,8 @@ class SearchResult:
             if bullets := [bullet(item) for item in items if item]:
                 blocks.append("\n".join([heading, *bullets]))
         text = "\n\n".join(filter(None, blocks))
-        return _with_details(text, [bullet(note) for note in dict.fromkeys(details) if note and note not in all_notes])
+        shown_texts = {"", *paragraphs, *all_notes}
+        return _with_details(text, [bullet(note) for note in dict.fromkeys(details) if note not in shown_texts])
 
 
 def _with_details(text: str, bullets: list[str]) -> str:

@@ -219,7 +219,7 @@ class SystemDesigns(PricedSearchResult, Shown):
     def _repr_html_(self) -> str:
         infeasible_notes = [f"Infeasible with {line}." for line in self.ruled_out]
         notes = joined(*self._table_notes, *infeasible_notes, *self._remarks)
-        return html_table(self.in_words, self.title, rows=60) + small(notes) + self._options_html
+        return html_table(self.in_words, self.title, rows=60) + self._warnings_html + small(notes) + self._options_html
 
     def __str__(self) -> str:
         columns = dict(self._columns)
@@ -258,6 +258,10 @@ class SystemOptimum(SearchResult, SystemEvaluation):
         """The best design and its keys, then the verdict on it."""
         return [*self.notes, *self._remarks, *super().paragraphs]
 
+    @property
+    def _chosen_evaluation(self) -> SystemEvaluation:
+        return self
+
     @cached_property
     def _near_target(self) -> dict[str, str]:
         # Minimum sizes are always near their targets, so none is simulated here. `evaluate` simulates the chosen one.
@@ -269,7 +273,7 @@ class SystemOptimum(SearchResult, SystemEvaluation):
 
     def __str__(self) -> str:
         decision, *sizes = self.notes
-        details = [*self._findings, *self._after_options, *self.to_know]
+        details = [self._qualified_finding, *self.to_know]
         return self._report(f"{self.title}. {decision.removesuffix('.')}", "", sizes, details=details)
 
     def _repr_html_(self) -> str:
@@ -307,6 +311,7 @@ def optimum(search: SystemSearch, objective: str = "cost") -> SystemOptimum:
         system,
         NoteTexts.of(as_notes([decision, f"Node counts: {_sizes_text(system, search.system)}"])),
         _search_summary=summary,
+        _origin=summary.caveats,
         _stated=search.plan.value,
     )
 

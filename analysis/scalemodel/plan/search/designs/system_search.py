@@ -13,6 +13,7 @@ from ...._planner.fix import Fix
 from ...._planner.interface import Change, keys_of_remedies
 from ....errors import InputError
 from ....services.components import Part, System
+from ...evaluation.evaluate import caveats_of
 from ...evaluation.system_evaluation import SystemEvaluation
 from ...file.descriptions.system_description import SystemDescription, component_of, read_choices
 from ...file.inputs.editing import has_value
@@ -225,6 +226,7 @@ class SystemSearch:
             find_options=advice.options,
             load=load,
             rivals=tuple(self.proposals),
+            caveats=caveats_of(self.plan),
         )
 
     def best(self, objective: str = "cost") -> Fix[Any] | None:

@@ -12,14 +12,15 @@ from ...._base.lazy import Axes, pd
 from ...._base.progress import steps
 from ...._base.terminal import wrap
 from ...._planner.checks import Check
-from ....display import MOST_ROWS, Shown, axes, format_count, html_table, plot_text
+from ....display import MOST_ROWS, Shown, axes, format_count, html_table, plot_text, small
 from ....errors import InputError, InputTypeError
 from ...evaluation.cell import Cell
 from ...evaluation.display.table import TableEntry, text_of
-from ...evaluation.evaluate import evaluate
+from ...evaluation.evaluate import caveats_of, evaluate
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
+from ...values.note import texts_of
 from ..comparison.comparison_frame import LIFETIME_TYPES
 
 MAX_SHARE_DRAWN = 1.6
@@ -45,6 +46,7 @@ class SweepResult(Shown):
     key: str
     values: tuple[Any, ...]
     evaluations: tuple[Verdict[Any], ...] = field(repr=False)
+    _input_notes: tuple[str, ...] = field(default=(), repr=False)
 
     @cached_property
     def _worst_checks(self) -> list[dict[str, Check]]:
@@ -128,13 +130,14 @@ class SweepResult(Shown):
         return pd.DataFrame(rows).fillna("")
 
     def _repr_html_(self) -> str:
-        return html_table(self._table, self.title, rows=60)
+        return html_table(self._table, self.title, rows=60) + "".join(map(small, self._input_notes))
 
     def __str__(self) -> str:
         frame = self._table
         rows = [list(map(TableEntry, row)) for row in (frame.columns, *frame.head(MOST_ROWS).to_numpy())]
         omitted_rows = f"\n… {len(frame) - MOST_ROWS:,} more rows" if len(frame) > MOST_ROWS else ""
-        return f"{wrap(self.title)}\n\n{text_of(rows)}{omitted_rows}"
+        head = "\n".join(map(wrap, [self.title, *self._input_notes]))
+        return f"{head}\n\n{text_of(rows)}{omitted_rows}"
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw how much of each limit is used, in the situation that uses most of it."""
@@ -196,6 +199,5 @@ def sweep_of(plan: BaseDescription, key: str, values: Iterable[Any]) -> SweepRes
     if not values:
         raise InputError(f"a sweep of {_check.quoted(key)} must have at least one value")
     values = tuple(plan._by_full_keys({name: value})[key] for value in values)
-    return SweepResult(
-        key, values, tuple(evaluate(plan.with_values({key: value})) for value in steps(values, "Evaluating"))
-    )
+    evaluations = tuple(evaluate(plan.with_values({key: value})) for value in steps(values, "Evaluating"))
+    return SweepResult(key, values, evaluations, _input_notes=tuple(texts_of(caveats_of(plan).on_input)))

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
-from functools import partial
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any, cast
 
 import numpy as np
@@ -138,12 +138,17 @@ class Hedge(SearchResult, Shown):
 
     def to_dict(self) -> dict[str, Any]:
         """Return the evaluation with the median inputs, and the recommended change, as JSON-compatible values."""
-        median_evaluation = {}
-        if self.current is not None:
-            median_evaluation = evaluate(self.design, self.current.model.workload, self.current.asked).to_dict()
+        median_evaluation = {} if self._chosen_evaluation is None else self._chosen_evaluation.to_dict()
         return (
             self._recommendation | median_evaluation | self.options.to_dict() | {"title": self.title, "kept": self.kept}
         )
+
+    @cached_property
+    def _chosen_evaluation(self) -> Evaluation | None:
+        if self.current is None:
+            return None
+        evaluation = evaluate(self.design, self.current.model.workload, self.current.asked)
+        return replace(evaluation, _origin=self._search_summary.caveats)
 
     def _objective_text(self, cost: float) -> str:
         return amount(cost, self.current) if self.objective == "cost" else f"{cost:,.0f} nodes"
@@ -232,7 +237,7 @@ class Hedge(SearchResult, Shown):
 
     def _repr_html_(self) -> str:
         table = html_table(pd.DataFrame(self._columns), self.title)
-        return table + small(joined(self.regret, self.now, *self._remarks)) + self._options_html
+        return table + self._warnings_html + small(joined(self.regret, self.now, *self._remarks)) + self._options_html
 
     def __str__(self) -> str:
         columns = self._columns

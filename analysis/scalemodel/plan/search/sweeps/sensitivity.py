@@ -15,10 +15,11 @@ from ...._base.progress import steps
 from ...._base.terminal import bullet, table_text, wrap
 from ...._planner.fix import Fix
 from ....display import PALETTE, Shown, axes, format_bytes, format_count, format_time, html_table, plot_text, small
-from ...evaluation.evaluate import decide
+from ...evaluation.evaluate import caveats_of, decide
 from ...file.descriptions.cluster_description import ClusterDescription
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon
+from ...values.note import texts_of
 from ...values.text import counted, joined
 from ..designs.search_result import horizon_of
 from .sensitivity_inputs import SystemVariations, VariedInput, cluster_inputs, display_value
@@ -55,6 +56,7 @@ class Tornado(Shown):
     _note: str = ""
     _resizes: Mapping[tuple[str, float] | None, str] = field(default_factory=dict)
     """Where nodes alone are not enough, the resize that is: by key and value, and under None for the plan itself."""
+    _input_notes: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -106,12 +108,13 @@ class Tornado(Shown):
         return list(filter(None, [f"With all inputs as in the plan, {need}.", defaults_note, self._note]))
 
     def _repr_html_(self) -> str:
-        return html_table(self.in_words, self.title, rows=60) + small(joined(*self._notes))
+        return html_table(self.in_words, self.title, rows=60) + small(joined(*self._input_notes, *self._notes))
 
     def __str__(self) -> str:
         columns = dict(self._columns)
         table = table_text([("", columns.pop("input")), *columns.items()])
-        return "\n".join([wrap(f"{self.title}."), "", table, "", "Notes:", *map(bullet, self._notes)])
+        warnings = (wrap(note, others="  ") for note in self._input_notes)
+        return "\n".join([wrap(f"{self.title}."), *warnings, "", table, "", "Notes:", *map(bullet, self._notes)])
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw a tornado chart: the nodes needed at both ends of each input. An infeasible end leaves the axes."""
@@ -170,7 +173,9 @@ def sensitivity(plan: BaseDescription, swing: float = DEFAULT_SWING) -> Tornado:
         tornado = Tornado(_table(inputs, variations.nodes_with), variations.nodes, _note=variations.note)
     resizes = _resizes(plan, inputs, tornado)
     labels = {case: fix.label for case, fix in resizes.items()}
-    return replace(tornado, table=_by_resizes(tornado.table, resizes), _horizon=horizon_of(plan), _resizes=labels)
+    table = _by_resizes(tornado.table, resizes)
+    notes = tuple(texts_of(caveats_of(plan).on_input))
+    return replace(tornado, table=table, _horizon=horizon_of(plan), _resizes=labels, _input_notes=notes)
 
 
 def _by_resizes(table: "pd.DataFrame", resizes: Mapping[tuple[str, float] | None, Fix[Any]]) -> "pd.DataFrame":

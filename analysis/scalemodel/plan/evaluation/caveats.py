@@ -1,0 +1,191 @@
+"""The one record of an evaluation's caveats, which every answer reads."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, Generic
+
+from ..._planner.interface import M
+from ..cluster_model.state.uncertain_defaults import Variation
+from ..cluster_model.wording.calibration_notes import (
+    CalibratedComponent,
+    calibration_warnings,
+    observed_design_note,
+    samples_text,
+)
+from ..values.note import Note, as_notes, distinct, not_covered, of_kind, summary_texts, texts_of
+from .decision import Decision
+from .display.file_warnings import file_warnings
+from .display.sample_checks import SampleCheck, sample_checks, sample_warnings
+from .display.wording import warning_text
+from .estimates.estimate_wording import guess_note, named_estimates
+from .estimates.estimates import Estimate
+
+
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class Caveats(ABC, Generic[M]):
+    """What the figures of a plan rest on, and what its targets do not cover.
+
+    Each group is computed when it is first read. None needs a search for options or a simulation.
+
+    Attributes
+    ----------
+    decision : Decision
+    plan_notes : sequence of Note
+        The notes that follow from the plan's keys alone.
+    origin : Caveats, optional
+        For a design that a search has found, the record of its plan. The design inherits the files and the doubts.
+    """
+
+    decision: Decision[M]
+    plan_notes: Sequence[Note]
+    origin: "Caveats[Any] | None" = None
+
+    @abstractmethod
+    def _find_notes(self) -> list[Note]:
+        """Return the notes on the plan and its model, of any kind. One without a text does not apply."""
+
+    @abstractmethod
+    def _machine_warnings(self) -> list[str]:
+        """Return the sentences of the verdict that doubt the name of a machine."""
+
+    # ---- by meaning
+
+    @cached_property
+    def files(self) -> list[Note]:
+        """One line for each history, and for each observation from Series: what was read, and the result."""
+        if self.origin is not None:
+            return self.origin.files
+        histories = [reading.text for reading in self.decision.timeline.readings]
+        return as_notes([*histories, *map(samples_text, self.decision.calibrated)], "file")
+
+    @cached_property
+    def doubts(self) -> list[Note]:
+        """The inputs that may be wrong."""
+        return distinct([*self.load_doubts, *self.other_doubts])
+
+    @cached_property
+    def risks(self) -> list[Note]:
+        """The dangers of the design that no target covers."""
+        return of_kind([*self._model_notes, *self.design_warnings, *self.uncovered, *self.retry_risks], "risk")
+
+    @property
+    def on_input(self) -> list[Note]:
+        """The files and the doubts. Every figure rests on the input, so every answer shows these notes."""
+        return [*self.files, *self.doubts]
+
+    def notes(self, named: Sequence[Estimate] = (), extra: Sequence[Variation[M]] = ()) -> list[Note]:
+        """Return the notes on the observations, on the guesses that affect a target, and on the model.
+
+        They include what is assumed or unchecked. The last line leaves out what the sentence on the `named` estimates
+        names. `extra` are further guesses.
+        """
+        notes = [*as_notes(map(observed_design_note, self.decision.calibrated)), *self.observation_doubts]
+        named_variations = [estimate.variation for estimate in named_estimates(named)]
+        for variation in self.decision.variations:
+            is_listed = variation.name == "popularity" or variation in (*self.decision.relevant_variations, *extra)
+            if is_listed and variation.value:
+                note = guess_note(variation)
+                notes.append(replace(note, kind="other") if variation in named_variations else note)
+        return distinct([*notes, *self._model_notes])
+
+    # ---- the parts that have a place of their own in a verdict or in JSON
+
+    @cached_property
+    def load_doubts(self) -> list[Note]:
+        """The doubts about partial histories, an implausible load, and samples that contradict the plan."""
+        if self.origin is not None:
+            return self.origin.load_doubts
+        decision = self.decision
+        missed = decision.missed if decision.timeline.load else ()  # only a history is judged by the checks
+        loads = self._highest_rates, self._peak_share
+        warnings = file_warnings(decision.timeline, missed, lambda: decision.limit, *loads, decision.planned.targets)
+        return as_notes(warnings + sample_warnings(self.sample_checks), "doubt")
+
+    @cached_property
+    def other_doubts(self) -> list[Note]:
+        """The doubts that are not about the load."""
+        machine_doubts = as_notes(self._machine_warnings(), "doubt")
+        return of_kind([*self.observation_doubts, *self._model_notes, *machine_doubts], "doubt")
+
+    @cached_property
+    def observation_doubts(self) -> list[Note]:
+        """The doubts about measurements that are unused, implausible or extrapolated too far."""
+        peaks = [(part, self._peak_share * rate) for part, rate in self._highest_rates]
+        doubts = as_notes((text for part, rate in peaks for text in calibration_warnings(part, rate)), "doubt")
+        return distinct([*doubts, *(Note(guess.warning, "doubt", guess.name) for guess in self.decision.variations)])
+
+    @cached_property
+    def uncovered(self) -> list[Note]:
+        """The risk of the situations in which requests fail and no target applies, if there are any."""
+        decision = self.decision
+        return as_notes([warning_text(decision.words, decision.uncovered, decision.planned.demand.once)], "risk")
+
+    @cached_property
+    def design_warnings(self) -> list[Note]:
+        """The risks and the doubts with which the verdict ends."""
+        doubts_by_text = {doubt.text: doubt for doubt in self.other_doubts}
+        return distinct(doubts_by_text.get(text, Note(text, "risk")) for text in self.decision.words.risks)
+
+    @property
+    def retry_risks(self) -> list[Note]:
+        """The risk that retries prolong an outage, unless the verdict has it."""
+        return []
+
+    @cached_property
+    def sample_checks(self) -> list[SampleCheck]:
+        """The comparison of each observed Series with the plan."""
+        peaks = [(part, self._peak_share * rate) for part, rate in self._highest_rates if part.sampled]
+        return [check for part, rate in peaks for check in sample_checks(self.decision.planned, part, rate)]
+
+    # ---- for display
+
+    def with_result(self, result_notes: Sequence[Note]) -> list[Note]:
+        """Return the notes of a finished verdict. Those on its options replace those on the same subject."""
+        notes = not_covered(self.notes(self.decision.estimates), result_notes)
+        return distinct([*notes, *result_notes, *self.retry_risks])
+
+    def below_table(self, situations: str, result_notes: Sequence[Note]) -> list[Note]:
+        """Return the notes below a verdict's table, which leave out the warnings in its paragraphs."""
+        notes = [note for note in self.with_result(result_notes) if note.kind != "file"]
+        return [*self.files, *as_notes([situations], "situation"), *not_covered(notes, self.design_warnings)]
+
+    def short_texts(
+        self, notes: Sequence[Note], estimates: Sequence[Estimate], extra: Sequence[Variation[M]] = ()
+    ) -> list[str]:
+        """Return the warnings and the last line, without the guesses that the verdict tried and that decide nothing.
+
+        The `extra` guesses stay. So do the key popularity and the latency tail, because a single hot key and a pause
+        lie beyond their ranges.
+        """
+        shown_guesses = [*(estimate.variation for estimate in estimates), *extra]
+        guesses = self.decision.relevant_variations
+        tried = [guess for guess in guesses if guess.adverse and guess.name not in ("popularity", "tail")]
+        omitted_notes = {guess_note(guess) for guess in tried if guess not in shown_guesses}
+        return summary_texts([note for note in notes if note not in omitted_notes])
+
+    def input_fields(self) -> dict[str, Any]:
+        """Return the files and the doubts as the fields that answers share in JSON."""
+        return {
+            "files": [reading.to_dict() for reading in (self.origin or self).decision.timeline.readings],
+            "file_warnings": texts_of(self.load_doubts),
+            "warnings": texts_of(self.other_doubts),
+        }
+
+    @cached_property
+    def _model_notes(self) -> list[Note]:
+        notes = self._find_notes()
+        inherited_doubts = [] if self.origin is None else self.origin.other_doubts
+        return [*not_covered(inherited_doubts, [*self.observation_doubts, *notes]), *notes]
+
+    @cached_property
+    def _highest_rates(self) -> list[tuple[CalibratedComponent, float]]:
+        model: Any = self.decision.planned  # of a cluster or of a system
+        return [(part, model.highest_rate(part.name, model.demand.at_peak)) for part in self.decision.calibrated]
+
+    @property
+    def _peak_share(self) -> float:
+        """Today's peak as a share of the highest load, which may be that of an event."""
+        demand = self.decision.planned.demand
+        return demand.peak / max(situation.load for situation in demand.situations if situation.binding)

@@ -1,0 +1,49 @@
+"""The caveats that only one cluster has."""
+
+from dataclasses import dataclass
+from functools import cached_property
+
+from ..cluster_model.design.clients import risk_of_retries
+from ..cluster_model.model import ClusterModel
+from ..cluster_model.wording.availability_wording import availability_notes, timeout_warnings
+from ..cluster_model.wording.machine_wording import machine_warnings, node_price_note
+from ..cluster_model.wording.notes import hit_ratio_note, trace_note, unchecked_note
+from ..file.inputs.defaults import Assumption, assumed_price
+from ..values.note import Note, as_notes, assumed
+from .caveats import Caveats
+
+
+@dataclass(frozen=True, eq=False, repr=False, kw_only=True)
+class ClusterCaveats(Caveats[ClusterModel]):
+    """The caveats of a cluster, whose plan uses the `defaults`."""
+
+    defaults: tuple[Assumption, ...]
+
+    def _find_notes(self) -> list[Note]:
+        cluster = self.decision.planned
+        design = cluster.design
+        placing = design.placing
+        notes = [unchecked_note({"": cluster.model}), *self.plan_notes]
+        if len(design.regions) > 1 and placing.led and not (placing.everywhere or placing.hosted or placing.partition):
+            advice = "Requests from other regions take longer. To change it, list another region first."
+            notes.append(assumed(f"every {placing.head} in {design.regions[0]}", "cluster.regions", advice=advice))
+        if cluster.stated_targets.cost is not None and self.decision.bill.has_assumed_price:
+            notes.append(assumed_price(self.defaults))
+        notes += availability_notes(cluster.model, cluster.stated_targets.availability)
+        notes += as_notes(timeout_warnings(cluster), "risk")
+        notes.append(hit_ratio_note(design, cluster.workload, design.cache))
+        return notes + as_notes([node_price_note(design.node), trace_note(cluster.workload)])
+
+    def _machine_warnings(self) -> list[str]:
+        design = self.decision.planned.design
+        return machine_warnings(design.node.machine, design.placing.system)
+
+    @cached_property
+    def retry_risks(self) -> list[Note]:
+        """The risk that retries prolong an outage, unless a target covers it."""
+        cluster = self.decision.planned
+        design = cluster.design
+        if cluster.stated_targets.recovery is not None or design.placing.partition or design.clients is None:
+            return []
+        peak, servable, _ = cluster.model.at_peak
+        return as_notes([risk_of_retries(design.clients, servable, peak)], "risk")
