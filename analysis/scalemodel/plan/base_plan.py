@@ -45,13 +45,27 @@ class BasePlan(BaseDescription, Taught):
     def compare(self, *, sized: bool = False, **vary: Iterable[Any]) -> "Comparison":
         """Evaluate the plan with other values, and name the cheapest option that meets all targets.
 
+        The result's `best` is that option, and `to_frame()` has the figures of each option.
+
         Parameters
         ----------
         sized : bool
-            Whether to resize each option to its minimum node count first.
+            Whether to give each option its best size first, which can have another machine.
         **vary : list
             Values by key, such as ``replicas=[3, 5]``. Each combination is an option. By default, the options are the
             plan and its [alternatives.NAME].
+
+        Examples
+        --------
+        >>> from scalemodel import Plan
+        >>> plan = Plan.of(
+        ...     workload={"rate": 4000, "peak": 1},
+        ...     cluster={"nodes": 4, "zones": 1, "capacity": 1000},
+        ...     placement={"replicas": 1, "scheme": "jump"},
+        ...     targets={"utilisation": "75%"},
+        ... )
+        >>> plan.compare(nodes=[4, 6, 8]).best
+        'nodes 6'
         """
         from .search.comparison.comparison import compare
 
