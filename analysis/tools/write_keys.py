@@ -47,7 +47,7 @@ READERS = {
     **dict.fromkeys(("risks.failures_per_year", "risks.repair"), "`ask data-loss`"),
     **dict.fromkeys(("placement.least_shards", "placement.most_nodes"), "the options of `evaluate`, and every search"),
     **dict.fromkeys(("placement.advised_fill", "placement.advised_data"), "a warning of `evaluate`"),
-    "explore": "`explore`, `optimize` and `pareto`; its `horizon` also by `forecast` and the options of `evaluate`",
+    "explore": "`explore`, `optimize` and `pareto`; its `horizon` and `machine` also by `forecast` and `evaluate`",
     "alternatives": "`compare`",
 }
 """The keys and tables that change no figure or check of the verdict, each with what reads it. A test tries them all."""
