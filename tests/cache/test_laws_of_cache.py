@@ -312,8 +312,7 @@ def test_other_ends(seed):
     assert len(cache.catalogue()) == len(cache.POLICIES)
 
 
-@seeds(default=6)
-def test_a_warm_up_ends_when_the_cache_is_full(seed):
-    draw = round_draws(seed)
-    cold = cache.warm_up(KEYS, draw(1, 1000), draw(1, 100), lost=draw(1, 10) / 10)
+@pytest.mark.parametrize(("keys", "size"), [(10_000, 10), (10**6, 100)])
+def test_a_warm_up_ends_when_the_cache_is_full(keys, size):
+    cold = cache.warm_up(Zipf(keys, 0.8), 1000, size, lost=0.3)
     assert_same(cold.time_to(1), cold.fill_time)

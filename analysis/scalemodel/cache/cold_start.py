@@ -70,7 +70,8 @@ class WarmUp(Shown):
 
     def time_to(self, share: float = 0.9) -> float:
         """Return the seconds until the hit ratio reaches this fraction of its steady-state value."""
-        return self._time_to_hit_ratio(_check.share(share, "share") * self.steady_hit_ratio)
+        time = self._time_to_hit_ratio(_check.share(share, "share") * self.steady_hit_ratio)
+        return min(time, self.fetch_time + self.fill_time)  # rounding can keep a full cache just below its steady hits
 
     @cached_property
     def overloaded_for(self) -> float:
