@@ -265,7 +265,8 @@ def test_in_a_hierarchy_some_keys_move_needlessly():
 def test_reweighting_a_node_leaves_its_host_weight_unchanged():
     crush = Crush(HOSTS)
     change = movement(crush, crush.reweight("r5-2", 0))
-    assert change.needless == pytest.approx(1 / 40, rel=0.05)  # all its keys, and no others
+    assert change.moved == pytest.approx(1 / 40, rel=0.05)  # all its keys, and no others
+    assert change.needless == 0
     assert change.moved == change.needless
     half = crush.reweight("r5-2", 0.5)
     assert half.ownership()[HOSTS.index("r5-2")] == pytest.approx(0.5 / 40, rel=0.05)

@@ -238,7 +238,7 @@ FORMS = {
         np.sort(shown(pl.join_cost(n, *sizes)).to_frame().iloc[:, 1:], axis=0) for sizes in [(1e9, 1e12), (1e12, 1e9)]
     ],
     "arrays of sizes": lambda n: [
-        pl.expected_peak_to_mean([[1], [n]], pd.Series([1, 16]))[1],
+        pl.expected_peak_to_mean([[n]], pd.Series([1, 16]))[0],
         [pl.expected_peak_to_mean(n, vnodes) for vnodes in (1, 16)],
     ],
     "unused nodes": lambda n: [pl.transaction_fan_out(shares, n).law for shares in ([0.2, 0.8], [0.8, 0, 0.2])],
@@ -272,7 +272,7 @@ FORMS = {
 }
 
 
-@seeds()
+@seeds(default=1)
 @pytest.mark.parametrize("name", FORMS)
 def test_order_and_form(name, seed):
     assert_all_agree(FORMS[name], seed)

@@ -175,7 +175,7 @@ def test_hashed_keys_are_uint64_of_one_dimension(scheme, keys):
 
 @pytest.mark.slow(after=29)
 @each_scheme
-@pytest.mark.parametrize("keys", ["user:1", 7, [1, "a"], [1.5], None])
+@pytest.mark.parametrize("keys", [1.5, True, [1, "a"], [1.5], None])
 def test_keys_are_checked_as_everywhere(scheme, keys):
     with pytest.raises(TypeError, match="keys"):
         scheme.make(3).lookup(keys)

@@ -37,7 +37,8 @@ class Movement(Shown):
         An unbalanced scheme can move less. So can replicas with a `spread`, which this figure ignores. With three
         replicas in three zones, a 13th node takes a fifth of its zone's data, which is 1/15 and not 1/13.
     needless : float
-        Fraction that moves between nodes whose weights did not change. It is 0 for a monotone scheme.
+        Fraction that moves between nodes whose weights did not change. It is 0 for a monotone scheme. A reweight
+        of `Crush` counts as a change of weight.
     standard_error : float
         Standard error of `moved`, or 0 if the result is exact.
     """
