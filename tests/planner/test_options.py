@@ -301,8 +301,9 @@ def test_a_small_size_is_found_even_if_all_larger_ones_fail():
 @pytest.mark.slow
 def test_a_busy_index_gets_nodes_with_replicas_or_a_reindex():
     plan = planned("elasticsearch", machines(3, "m6i.2xlarge", disk="300 GB"), (2_000, 2, 0.95), (10**7, "2 kB", 0))
-    (resize,) = (option for option in plan.evaluate().options if option.disruption == "resize")
-    assert resize.change.keys() <= {"cluster.nodes", "placement.replicas", "cluster.machine"}
+    resize, larger = (option for option in plan.evaluate().options if option.disruption == "resize")
+    assert resize.change.keys() == {"cluster.nodes", "placement.replicas"}
+    assert "cluster.machine" in larger.change
     assert resize.cost > plan.evaluate().cost
     assert plan.replace(**resize.change).evaluate().holds
 

@@ -59,3 +59,12 @@ def test_sized_cases_keep_their_machine():
         (24, "m6i.2xlarge"),
         (30, "m6i.2xlarge"),
     ]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("system", "nodes", "growth"), [("cassandra", 6, "150%"), ("cockroachdb", 12, "100%")])
+def test_no_listed_resize_is_clearly_cheaper_and_lasts_as_long(system, nodes, growth):
+    best, *others = growing(system, nodes, growth).evaluate().options
+    assert best.change.keys() == {"cluster.nodes"}
+    rivals = [option for option in others if option.disruption == "resize" and option.months >= best.months]
+    assert all(best.cost <= 1.1 * rival.cost for rival in rivals)

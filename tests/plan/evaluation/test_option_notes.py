@@ -78,7 +78,7 @@ def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
         cluster={"nodes": 4, "zones": 3, "machine": "db.r7g.xlarge"},
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
-    assert [option.label for option in plan.evaluate().options] == ["db.r7g.4xlarge", "12 nodes"]
+    assert [option.label for option in plan.evaluate().options] == ["12 nodes", "db.r7g.4xlarge"]
 
 
 @pytest.mark.slow

@@ -56,7 +56,7 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
 
 @pytest.mark.slow
 def test_a_store_gets_its_best_fix_within_the_budget_of_the_system():
-    """Four nodes of r7g.4xlarge tie with six of r7g.2xlarge, but only the six are within the budget."""
+    """Four nodes of r7g.4xlarge tie with twelve of today's machine, but only the twelve are within the budget."""
     data = {"objects": 17_000_000, "object_bytes": 4_000, "alpha": 0.5}
     plan = Plan.of(
         system="memorydb",
@@ -64,14 +64,29 @@ def test_a_store_gets_its_best_fix_within_the_budget_of_the_system():
         cluster={"nodes": 4, "zones": 3, "machine": "db.r7g.xlarge"},
         targets={"utilisation": "70%", "tolerate": "zone"},
     )
+    best, larger = plan.evaluate().options
+    assert (best.label, larger.label) == ("12 nodes", "db.r7g.4xlarge")
+    plan = plan.replace(**{"targets.cost": larger.cost - 100})
+    assert plan.evaluate().recommended.label == "12 nodes"
+    assert as_only_store(plan).evaluate().recommended.change == {"stores.db.nodes": 12}
+
+
+@pytest.mark.slow
+def test_a_store_loses_a_tie_that_exceeds_the_budget_of_the_system():
+    """Twice the nodes also need twice the volumes, so they cost a little more than double machines."""
+    hardware = {"nodes": 3, "machine": "m6i.4xlarge"}
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 12_000, "read_fraction": 0.8},
+        cluster=hardware | {"zones": 3, "disk": "300 GB"},
+        observed=hardware | {"rate": 6_000, "cpu": "55%"},
+        targets={"utilisation": "70%"},
+    )
     best = plan.evaluate().recommended
-    assert best.label == "db.r7g.4xlarge"
+    assert best.label == "6 nodes"
     plan = plan.replace(**{"targets.cost": best.cost - 100})
-    assert plan.evaluate().recommended.label == "db.r7g.2xlarge, 6 nodes"
-    assert as_only_store(plan).evaluate().recommended.change == {
-        "stores.db.machine": "db.r7g.2xlarge",
-        "stores.db.nodes": 6,
-    }
+    assert plan.evaluate().recommended.label == "m6i.8xlarge"
+    assert as_only_store(plan).evaluate().recommended.change == {"stores.db.machine": "m6i.8xlarge"}
 
 
 @pytest.mark.slow
