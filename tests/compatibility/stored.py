@@ -36,6 +36,7 @@ RELEASES = [
         "5863d554",
         "da2592de",
         "3fbb88aa",
+        "4f17bc84",
     )
 ]
 """Unpacked folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""

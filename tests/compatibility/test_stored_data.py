@@ -187,6 +187,13 @@ def test_the_confidence_of_a_system_is_read_as_it_was_meant(release):
     assert "nodes needed (p90)" in plan.forecast().table.to_frame()
 
 
+@releases_with("overhead.toml")
+def test_the_overhead_of_cached_objects_is_read_as_it_was_meant(release):
+    plan = read_plan("overhead.toml")
+    assert plan.value("cache.object_overhead") == 120
+    assert plan.design != plan.with_values({"cache.object_overhead": 0}).design
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
