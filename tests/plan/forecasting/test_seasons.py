@@ -161,7 +161,7 @@ def test_the_sale_stays_a_multiple_of_the_mean_through_further_changes(change, h
 def test_the_sale_survives_an_override_and_a_pickle(tmp_path):
     with_sale("2026-06-30").to_csv(tmp_path / "load.csv")
     path = tmp_path / "plan.toml"
-    path.write_text('[workload]\nhistory = "load.csv"\n[cluster]\nnodes = 24\ncapacity = 8000\n')
+    path.write_text('[workload]\nhistory = "load.csv"\n[cluster]\nnodes = 24\ncapacity = 8000\n', encoding="utf-8")
     plan = read_plan(path, {"growth": 0})
     assert pickle.loads(pickle.dumps(plan)).forecast().paths.max() == pytest.approx(2 * PEAK, rel=0.01)
     assert plan != plan.replace(history=None)
