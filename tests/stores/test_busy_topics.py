@@ -50,7 +50,7 @@ def test_no_added_broker_makes_a_log_with_a_busy_topic_busier():
 
 def test_a_message_key_stays_a_key():
     design = log({"user-42": 0.2, "orders: 6 of 120 partitions": 0.54}).design
-    assert dict(design.hot_keys) == {"user-42": 0.2}
+    assert dict(design.hot_keys) == pytest.approx({"user-42": 0.2})
     assert np.sort(design.tables.shards.share)[-7:] == pytest.approx([0.46 / 114, *[0.09] * 6])
 
 
@@ -84,3 +84,12 @@ def test_more_partitions_are_advised_for_a_topic_that_no_broker_can_lead():
 def test_the_named_topics_must_leave_something_for_the_others(hot_keys):
     with pytest.raises(InputError, match="hot_keys"):
         log(hot_keys)
+
+
+@pytest.mark.parametrize("brokers", [6, 9, 12])
+def test_the_busy_partitions_of_a_failed_zone_go_to_different_brokers(brokers):
+    zone = np.arange(brokers) // (brokers // 3)
+    layout = reassigned(((brokers // 3,) * 3,), (3,), 120, 1, None)
+    shards = with_busy_partitions(layout, zone, [BusyPartitions(brokers, 120, 0.6)], 120)
+    leaders, successors, _ = shards.members[shards.share > 0.01].T
+    assert len(set(leaders)) == len(set(zip(zone[leaders], successors, strict=True))) == brokers

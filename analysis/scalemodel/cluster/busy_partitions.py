@@ -110,8 +110,8 @@ def _with_spread_followers(members: Ints, zone: Ints, rows: list[int], excesses:
     The first follower takes over in a failure, so the first followers of one zone's leaders are spread first of all.
     """
     members = members.copy()
-    held = np.bincount(members[rows, 0], excesses, len(zone))
-    inherited = np.zeros((zone.max() + 1, len(zone)))
+    held_excess = np.bincount(members[rows, 0], excesses, len(zone))
+    inherited_excess = np.zeros((zone.max() + 1, len(zone)))
     is_free = np.ones(members.shape, bool)
     is_free[:, 0] = False
     for column in range(1, members.shape[1]):
@@ -123,10 +123,12 @@ def _with_spread_followers(members: Ints, zone: Ints, rows: list[int], excesses:
             is_partner = is_free & is_candidate[members] & ~(members == follower).any(axis=1, keepdims=True)
             cells = np.append(row * members.shape[1] + column, np.flatnonzero(is_partner))
             brokers = members.flat[cells]
-            from_zone = inherited[zone[leader], brokers] * (column == 1)
-            best = np.lexsort((cells % members.shape[1] != column, held[brokers].round(12), from_zone.round(12)))[0]
+            from_zone = inherited_excess[zone[leader], brokers] * (column == 1)
+            best = np.lexsort(
+                (cells % members.shape[1] != column, held_excess[brokers].round(12), from_zone.round(12))
+            )[0]
             members.flat[cells[best]] = follower
             members[row, column] = brokers[best]
-            held[brokers[best]] += excess
-            inherited[zone[leader], brokers[best]] += excess
+            held_excess[brokers[best]] += excess
+            inherited_excess[zone[leader], brokers[best]] += excess
     return members
