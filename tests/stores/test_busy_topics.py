@@ -7,7 +7,7 @@ import pytest
 
 from scalemodel import Plan
 from scalemodel.cluster.busy_partitions import BusyPartitions, with_busy_partitions
-from scalemodel.cluster.striped import reassigned
+from scalemodel.cluster.striped import reassigned, striped
 from scalemodel.errors import InputError
 from scalemodel.plan import Model
 
@@ -87,9 +87,10 @@ def test_the_named_topics_must_leave_something_for_the_others(hot_keys):
 
 
 @pytest.mark.parametrize("brokers", [6, 9, 12])
-def test_the_busy_partitions_of_a_failed_zone_go_to_different_brokers(brokers):
+@pytest.mark.parametrize("topics", [1, 3, 7, 11])
+def test_the_busy_partitions_of_a_failed_zone_go_to_different_brokers(brokers, topics):
     zone = np.arange(brokers) // (brokers // 3)
-    layout = reassigned(((brokers // 3,) * 3,), (3,), 120, 1, None)
+    layout = striped(((brokers // 3,) * 3,), (3,), 120, topics)
     shards = with_busy_partitions(layout, zone, [BusyPartitions(brokers, 120, 0.6)], 120)
     leaders, successors, _ = shards.members[shards.share > 0.01].T
     assert len(set(leaders)) == len(set(zip(zone[leaders], successors, strict=True))) == brokers

@@ -75,8 +75,8 @@ def topics_with(partitions, rates):
 
 def test_the_other_partitions_spread_beside_a_busy_one(tmp_path):
     """The busiest of n brokers has 9% + 91% / n of the bytes, less the partition that the busy one displaces."""
-    shares = bytes_sent(tmp_path, 6, topics_with([1, *[12] * 10], [9, *[9.1] * 10]), 0.09 + 0.91 / 6, (9, 18))
-    assert shares == pytest.approx([0.09 + 0.91 / 9, 0.09 + 0.91 / 18], abs=0.01)
+    shares = bytes_sent(tmp_path, 6, topics_with([1, *[12] * 10], [9, *[9.1] * 10]), 0.09 + 0.91 / 6, (9, 18, 60))
+    assert shares == pytest.approx(0.09 + 0.91 / np.array([9, 18, 60]), abs=0.01)
     plan = read_plan(tmp_path / "plan.toml").replace(**{"cluster.network": 1e9})
     model = Model(plan.design, plan.workload)
     healthy, degraded = (model.under(1e4, lost).resources["network out"] for lost in (None, "node"))
