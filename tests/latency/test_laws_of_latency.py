@@ -154,13 +154,13 @@ def test_every_public_name_has_a_law():
     assert names_without_law(latency, __file__) == []
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("name", DISTRIBUTIONS)
 def test_units_of_distributions(name, seed):
     assert_units_agree(lambda draw, *unit: figures(DISTRIBUTIONS[name](draw(), *unit), *unit), seed, margin=1e-12)
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize(("operation", "part"), CASES)
 def test_units_of_operations(operation, part, seed):
     def call(draw, *unit):
@@ -215,7 +215,7 @@ def test_order_and_form(name):
     assert_same(*map(figures, SAME_FORMS[name]()))
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("name", DISTRIBUTIONS)
 def test_two_routes_of_distributions(name, seed):
     law = DISTRIBUTIONS[name](round_draws(seed)(), *UNITS["1/1000 s"])
@@ -223,7 +223,7 @@ def test_two_routes_of_distributions(name, seed):
     assert_displays(law)
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize(("operation", "part"), CASES)
 def test_two_routes_of_operations(operation, part, seed):
     law = expression(operation, part, round_draws(seed + 100), *UNITS["1/1000 s"])

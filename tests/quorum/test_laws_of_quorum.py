@@ -87,8 +87,9 @@ def test_every_public_name_has_a_law():
     assert names_without_law(quorum, __file__) == []
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("kind", LATENCIES)
+@pytest.mark.slow(unless=["constant-0"])
 def test_units(kind, seed):
     def call(draw, time, unit):
         nodes = [*drawn_nodes(draw, "ab", kind, time), Node("c", latency=LATENCIES[kind](1, time))]
@@ -106,14 +107,14 @@ def test_units(kind, seed):
     assert_units_agree(call, seed, rel=1e-7, units=tuple(UNITS)[:4])
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_order_of_nodes(name, seed):
     nodes = drawn_nodes(round_draws(seed))
     assert_same(figures(SYSTEMS[name](nodes)), figures(SYSTEMS[name](nodes[::-1])), rel=1e-7)
 
 
-@seeds(1)
+@seeds(1, 5)
 def test_order_and_form_of_searches(seed):
     def results(nodes, down):
         return [
@@ -128,7 +129,7 @@ def test_order_and_form_of_searches(seed):
     assert_same(results(nodes, down), results(nodes[::-1], pd.Series(down)), rel=1e-7)
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("name", SYSTEMS | ORDERED_SYSTEMS)
 def test_two_routes_of_systems(name, seed):
     system = (SYSTEMS | ORDERED_SYSTEMS)[name](drawn_nodes(round_draws(seed), kind="log"))
@@ -204,6 +205,7 @@ ARGUMENTS = {
 
 
 @pytest.mark.parametrize("name", ARGUMENTS)
+@pytest.mark.slow(after=3)
 def test_arguments_count(name):
     model, values, others = ARGUMENTS[name]
     assert_arguments_count(lambda **arguments: numbers(model(**arguments)), values, others)

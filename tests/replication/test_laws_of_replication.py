@@ -90,7 +90,7 @@ def logged_legs(draw, time):
     return {"write": LEGS["log"](draw(3, 10), time), "ack": LEGS["log"](draw(1, 2), time)}
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("name", STORES)
 def test_units_of_stores(name, seed):
     def call(draw, time, unit):
@@ -100,7 +100,7 @@ def test_units_of_stores(name, seed):
     assert_units_agree(call, seed, margin=1e-12, units=tuple(UNITS)[:4])
 
 
-@seeds(1)
+@seeds(1, 5)
 def test_units_of_methods_and_tables(seed):
     def call(draw, time, unit):
         legs = logged_legs(draw, time)
@@ -171,12 +171,13 @@ KINDS = [
 ]
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize(
     ("mode", "kinds"),
     [("all", kinds) for kinds in KINDS] + [(mode, KINDS[0]) for mode in list(MODES)[1:]] + [("random", KINDS[2])],
     ids=str,
 )
+@pytest.mark.slow(after=3)
 def test_two_routes_of_replication(mode, kinds, seed):
     def legs(time):
         draw = round_draws(seed)
@@ -195,7 +196,7 @@ def test_two_routes_of_replication(mode, kinds, seed):
     assert low * 63 / 64 <= simulation.write_quantile(0.5) <= high * 65 / 64
 
 
-@seeds(1)
+@seeds(1, 5)
 @pytest.mark.parametrize("kinds", KINDS, ids=str)
 def test_two_routes_of_cassandra(kinds, seed):
     def legs(time):
@@ -208,6 +209,7 @@ def test_two_routes_of_cassandra(kinds, seed):
     assert_stale_as(store.staleness, drawn_waits([write] * 3, [ack, read, read], 1, "random", seed))
 
 
+@pytest.mark.slow
 def test_two_routes_of_tables_and_visibility():
     store = Replication(3, 1, 1, write=LOG, ack=HOP)
     cassandra = Cassandra(regions(), {"us": 3}, "us", reads="ONE", writes="ONE", write=LOG, ack=HOP)

@@ -313,7 +313,7 @@ class Sum(Latency):
 
     @property
     def _has_unlisted_knots(self) -> bool:
-        return not self._coupling_variables and self._distribution._has_unlisted_knots
+        return super()._has_unlisted_knots if self._coupling_variables else self._distribution._has_unlisted_knots
 
     @property
     def _spread(self) -> float:

@@ -144,11 +144,11 @@ class Tabulated(Latency, ArrayHolder):
         has_mass = self.panels[:, MASS] > 0
         return self.edges[has_mass], self.panels[has_mass, MASS]
 
-    @property
+    @cached_property
     def _jumps(self) -> Floats:
         return self.atoms[0]
 
-    @property
+    @cached_property
     def _has_unlisted_knots(self) -> bool:
         is_piecewise_linear = len(self.edges) > 2 * _LINEAR_TABLE_POINTS and self.error > 1e-8
         return is_piecewise_linear or super()._has_unlisted_knots
