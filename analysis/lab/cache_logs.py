@@ -35,13 +35,15 @@ SMALL_MEMORY = 2_000_000
 
 TAKE_STEPS = f"""
 local ttl, has_bookkeeping, reads_twice = ARGV[1], ARGV[2] == 'True', ARGV[3] == 'True'
+local databases = tonumber(ARGV[4])
 local value, hits = string.rep('x', {VALUE_BYTES}), {{}}
 local function read(key)
     hits[#hits + 1] = redis.call('GET', key) and 1 or 0
     return hits[#hits] == 1
 end
 for index, key in ipairs(KEYS) do
-    local action = ARGV[3 + index]
+    local action = ARGV[4 + index]
+    if databases > 1 then redis.call('SELECT', index % databases) end
     if action == 'delete' then
         redis.call('DEL', key)
     elseif action == 'write' then
@@ -72,6 +74,7 @@ class Habits(NamedTuple):
     ttl: int = 3600
     reads_twice: bool = False
     absent_share: float = 0.0
+    databases: int = 1
     remark: str = ""
 
 
@@ -81,6 +84,7 @@ CLIENTS = {
     "PTTL, EXISTS and locks": Habits(has_bookkeeping=True),
     "TTL of 4 s": Habits(ttl=4),
     "TTL of 15 s": Habits(ttl=15),
+    "the same keys in four databases": Habits(databases=4),
     "a second GET before the fill": Habits(reads_twice=True, remark="the replay fills a key at its first miss"),
     "10% of the keys never exist": Habits(absent_share=0.1, remark="MONITOR does not show that a key was absent"),
 }
@@ -104,7 +108,7 @@ class Client:
         habits = self.habits
         conditions = [draws < habits.delete_share, draws < habits.write_share, self._is_absent[numbers]]
         actions = np.select(conditions, ["delete", "write", "read absent"], "read").tolist()
-        settings = map(str, (habits.ttl, habits.has_bookkeeping, habits.reads_twice))
+        settings = map(str, (habits.ttl, habits.has_bookkeeping, habits.reads_twice, habits.databases))
         self.hits += self._script(list(map(name_of, numbers.tolist())), [*settings, *actions])
 
     def monitor(self) -> socket.socket:
@@ -129,7 +133,7 @@ class Client:
         self.hits.clear()
         self.redis.flushall()
         self.redis.config_set("maxmemory", self.redis.info("memory")["used_memory"] + SMALL_MEMORY)
-        writes = ["3600", "False", "False", *["write"] * STEPS_PER_CALL]
+        writes = ["3600", "False", "False", "1", *["write"] * STEPS_PER_CALL]
         for start in range(0, KEYS, STEPS_PER_CALL):
             self._script(list(map(name_of, range(start, start + STEPS_PER_CALL))), writes)
         room = int(self.redis.dbsize())

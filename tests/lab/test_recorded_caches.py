@@ -58,9 +58,10 @@ def test_a_log_predicted_the_hits_of_redis(client, cache):
 
 @pytest.mark.slow
 @pytest.mark.skipif(bool(missing(["redis-server"])), reason="redis-server is not installed")
-def test_a_log_with_deletes_writes_and_bookkeeping_has_the_hits_that_its_client_saw():
+@pytest.mark.parametrize("databases", [1, 4])
+def test_a_log_with_deletes_writes_and_bookkeeping_has_the_hits_that_its_client_saw(databases):
     with Servers() as servers:
-        client = Client(servers, Habits(delete_share=0.15, write_share=0.3, has_bookkeeping=True))
+        client = Client(servers, Habits(delete_share=0.15, write_share=0.3, has_bookkeeping=True, databases=databases))
         monitor = client.monitor()
         send_requests([client], steps=500, seconds=0)
         with client.redis:
