@@ -236,16 +236,19 @@ class Table:
         numbers: Sequence[str] = (),
         times: Sequence[str] = (),
         categories: Sequence[str] = (),
+        numbers_or_texts: Sequence[str] = (),
     ) -> Iterator[dict[str, Any]]:
         """Yield columns in blocks of 4 MB: `texts` as Arrow strings, and `numbers` and `times` as floats.
 
         Numbers and times are NaN where a field is empty, texts are null. Dates become seconds since 1970; other times
         stay in their unit. `categories` have few distinct values, and become Arrow dictionary arrays.
+        `numbers_or_texts` are numbers, but stay text in a block that has any other value.
         """
         kinds = (
             dict.fromkeys(texts, "text")
             | dict.fromkeys(categories, "word")
             | dict.fromkeys(numbers, "number")
+            | dict.fromkeys(numbers_or_texts, "number or text")
             | dict.fromkeys(times, "time")
         )
         return _Reader(self, kinds).blocks()
@@ -288,12 +291,12 @@ class _Reader:
         self.rows_read = 0
         self.is_date_column: dict[str, bool] = {}
         for name, kind in self.kinds.items():
-            if kind == "number":
+            if kind in ("number", "number or text"):
                 table.decimal(name)  # raises an error for ambiguous numbers
 
     def blocks(self) -> Iterator[dict[str, Any]]:
         date_columns = {name for name, kind in self.kinds.items() if kind == "time" and self._are_dates(name)}
-        float_columns = {name for name, kind in self.kinds.items() if kind in ("number", "time")} - date_columns
+        float_columns = {name for name, kind in self.kinds.items() if kind not in ("text", "word")} - date_columns
         while True:
             try:
                 for batch in self._batches(float_columns):
@@ -397,7 +400,12 @@ class _Reader:
             return _floats(column)
         if self.kinds[name] == "time" and self._are_dates(name):
             return self.table.seconds(name, column)
-        return self.table.amounts(name, column, "time" if self.kinds[name] == "time" else "number")
+        try:
+            return self.table.amounts(name, column, "time" if self.kinds[name] == "time" else "number")
+        except InputError:
+            if self.kinds[name] == "number or text":
+                return column
+            raise
 
 
 def _floats(column: Any) -> Floats:

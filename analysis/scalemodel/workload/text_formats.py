@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from itertools import groupby
 from pathlib import Path
 from typing import Any
@@ -172,23 +171,12 @@ def read_csv(
             f"column {column_by_role['key']!r} of {path} contains decimal numbers; keys must be integers or strings"
         )
     columns = TableColumns(table.names, column_by_role, requested, table.blocks, table.examples, dates)
-    numbers = [column_by_role["size"]] if "size" in column_by_role else []
+    ttls = [column_by_role["ttl"]] if "ttl" in column_by_role else []
+    sizes = [column_by_role["size"]] if "size" in column_by_role else []
     times = [] if columns.clock.named is None else [columns.clock.named]
-    for block in table.blocks(columns.names, numbers, times):
+    for block in table.blocks(columns.names, sizes, times, numbers_or_texts=ttls):
         block[column_by_role["key"]] = _cast_keys(block[column_by_role["key"]], keys_as)
-        if ttl_name := column_by_role.get("ttl"):
-            block[ttl_name] = _numbers_if_valid(table, ttl_name, block[ttl_name])
         yield columns.requests(block)
-
-
-def _numbers_if_valid(table: Table, name: str, texts: Any) -> Any:
-    """Return a column as numbers in the notation of its table, or unchanged if it has other text."""
-    if table.decimal(name) == ".":
-        with suppress(pa.ArrowInvalid):
-            return texts.cast(pa.float64()).to_numpy(zero_copy_only=False)
-    with suppress(InputError):
-        return table.amounts(name, texts)
-    return texts
 
 
 def _cast_keys(column: Any, keys_as: str) -> Any:
@@ -203,7 +191,9 @@ def _cast_keys(column: Any, keys_as: str) -> Any:
 
 
 def _are_integers(column: Any) -> bool:
-    return not len(column) or bool(pc.all(pc.match_substring_regex(column, r"^(0|-?[1-9]\d*)$")).as_py())
+    is_plain = pc.and_not(pc.ascii_is_decimal(column), pc.starts_with(column, "0"))  # much faster than a pattern
+    others = column.filter(pc.invert(is_plain))
+    return not len(others) or bool(pc.all(pc.match_substring_regex(others, r"^(0|-?[1-9]\d*)$")).as_py())
 
 
 def _line_blocks(source: Source) -> Iterator[Any]:
