@@ -166,7 +166,7 @@ class TableColumns:
             is_invalid = ttls < 0
         else:
             codes, texts = pd.factorize(pd.Series(values).astype("string").fillna(""))
-            ttls = np.asarray(pd.to_numeric(texts, errors="coerce"), np.float64)[codes]
+            ttls = np.asarray(pd.to_numeric(texts.to_numpy(), errors="coerce"), np.float64)[codes]
             is_invalid = ~(ttls >= 0) & ~texts.str.strip().str.lower().isin(MISSING_VALUES)[codes]
         if is_invalid.any():
             if not self._has_warned_of_ttls:

@@ -98,7 +98,7 @@ class Trace(Shown):
         count: str = "auto",
     ) -> None:
         requests = requests_in(keys, "keys") if is_frame(keys) else Columns(keys)
-        stated_columns = without_none({"sizes": sizes, "times": times, "writes": writes, "ttls": ttls})
+        stated_columns: dict[str, Any] = without_none({"sizes": sizes, "times": times, "writes": writes, "ttls": ttls})
         if writes is not None:
             stated_columns["operations"] = None
         self._gather([requests._replace(**stated_columns).counting(count)])
