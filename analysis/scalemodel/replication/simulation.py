@@ -235,8 +235,8 @@ def _listed_atoms(leg: Latency) -> tuple[Floats, Floats]:
 
 def _most_likely(times: Floats, masses: Floats) -> tuple[Floats, Floats]:
     likely = np.flatnonzero(masses >= MIN_WAIT_PROBABILITY)
-    kept = np.sort(likely[np.argsort(-masses[likely], kind="stable")[:MAX_COMMON_WAITS]])
-    return times[kept], masses[kept]
+    indices = np.sort(likely[np.argsort(-masses[likely], kind="stable")[:MAX_COMMON_WAITS]])
+    return times[indices], masses[indices]
 
 
 def at_common_wait(time: float, replicas: Collection[Legs]) -> float:
