@@ -135,7 +135,7 @@ class MissRatioCurve(Shown):
             index = np.searchsorted(self.sizes, sizes, side="right") - 1
             return np.where(index < 0, 1.0, self.miss_ratios[np.maximum(index, 0)])[()]
         if self._formula is not None:
-            ratios = {0: 1.0} | dict(zip(self.sizes.tolist(), self.miss_ratios.tolist(), strict=True))
+            ratios = {0.0: 1.0} | dict(zip(self.sizes.tolist(), self.miss_ratios.tolist(), strict=True))
             ratios |= {other: self._formula(other) for other in set(sizes.ravel().tolist()) - set(ratios)}
             return np.vectorize(ratios.get, otypes=[float])(sizes)[()]
         if ((sizes >= 1) & (sizes < self.sizes[0])).any():

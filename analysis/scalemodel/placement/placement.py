@@ -73,7 +73,7 @@ class Placement(ABC):
         return ", ".join([type(self).__name__, f"{len(self.nodes)} nodes", *options])
 
     @overload
-    def lookup(self, keys: str | bytes | int | np.integer, hashed: bool = False) -> int: ...  # type: ignore[overload-overlap]
+    def lookup(self, keys: str | bytes | int | np.integer, hashed: bool = False) -> int: ...
     @overload
     def lookup(self, keys: Any, hashed: bool = False) -> Positions: ...
     def lookup(self, keys: Any, hashed: bool = False) -> Positions | int:
