@@ -1,5 +1,6 @@
 """Bounded loads against their slow twin, the figures of buraksezer/consistent and the bounds of the papers."""
 
+import zlib
 from functools import partial
 
 import numpy as np
@@ -9,7 +10,7 @@ from hypothesis import strategies as st
 from reference import maglev as reference
 from reference import placement as rings
 
-from scalemodel.placement import BoundedLoad, HashRing, Topology, moved_slots, movement
+from scalemodel.placement import BoundedLoad, HashRing, Topology, moved_slots, movement, restore
 from scalemodel.streams import random_keys
 
 VARIANTS = ("linear", "jump", "buraksezer")
@@ -84,6 +85,21 @@ def test_no_node_is_above_its_cap(variant, factor):
     assert placement.counts.sum() == 1000
     assert (placement.counts <= placement.caps).all()
     assert (placement.caps == np.ceil(1000 * placement.topology.shares * factor)).all()
+
+
+@pytest.mark.parametrize(
+    ("variant", "checksum"), [("linear", 4235741696), ("jump", 1508749813), ("buraksezer", 2630742299)]
+)
+def test_a_saved_placement_keeps_its_keys_where_rounding_decides_the_cap(variant, checksum):
+    """The checksums are those of release 0.9.0."""
+    placement = restore(BoundedLoad(10, 1.1, 1000, variant).state())
+    assert zlib.crc32(bytes(placement.replicas(range(5000), 2).ravel().tolist())) == checksum
+    assert placement.counts.max() == placement.caps.max()
+
+
+@pytest.mark.parametrize(("variant", "cap"), [("linear", 110), ("jump", 110), ("buraksezer", 111)])
+def test_only_the_go_library_assigns_a_key_above_a_whole_cap(variant, cap):
+    assert BoundedLoad(10, 1.1, variant=variant, vnodes=2).assign(range(1000)).loads.max() == cap
 
 
 def test_copies_of_equal_nodes_are_bounded_too():

@@ -212,13 +212,11 @@ class BoundedLoad(SlotTable):
 
     @property
     def caps(self) -> Ints:
-        """Maximum partitions per node, ``int64[nodes]``: ``ceil(partitions * weight / total weight * load_factor)``."""
-        return kernels.caps(self.partitions, self._weights, self._cap_factor)
+        """Maximum partitions per node, ``int64[nodes]``: ``ceil(partitions * weight / total weight * load_factor)``.
 
-    @property
-    def _cap_factor(self) -> float:
-        """The load factor less its rounding error, so that 100 x 1.1 is 110. The Go library rounds that up to 111."""
-        return self.load_factor if self.variant == "buraksezer" else self.load_factor * (1 - 1e-14)
+        The product is a float, as in the Go library, so 100 x 1.1 is rounded up to 111. Saved placements rely on this.
+        """
+        return kernels.caps(self.partitions, self._weights, self.load_factor)
 
     def assign(self, keys: Any, hashed: bool = False, *, growing: bool = False) -> BoundedAssignment:
         """Assign keys in order, without partitions. Each key goes to the first node that has room.
@@ -237,13 +235,15 @@ class BoundedLoad(SlotTable):
         hashes = self._hashes(keys, hashed)
         if not len(hashes):
             raise InputError("keys must contain at least one key")
-        owners, probes = self._assign(hashes, growing)
-        caps = kernels.caps(len(hashes), self._weights, self._cap_factor)
+        # Without its rounding error, 100 x 1.1 is 110. The Go library keeps that error.
+        factor = self.load_factor if self.variant == "buraksezer" else self.load_factor * (1 - 1e-14)
+        owners, probes = self._assign(hashes, factor, growing)
+        caps = kernels.caps(len(hashes), self._weights, factor)
         return BoundedAssignment(nodes=self.nodes, fair=self.topology.shares, caps=caps, owners=owners, asked=probes)
 
-    def _assign(self, hashes: Words, growing: bool) -> tuple[Positions, Ints]:
+    def _assign(self, hashes: Words, factor: float, growing: bool) -> tuple[Positions, Ints]:
         node_hashes = hash_keys(self.nodes, seed=self.seed) if self.variant == "jump" else np.empty(0, np.uint64)
-        return kernels.assign(hashes, *self._index, self._weights, self._cap_factor, node_hashes, growing)
+        return kernels.assign(hashes, *self._index, self._weights, factor, node_hashes, growing)
 
     @cached_property
     def _weights(self) -> Floats:
@@ -277,9 +277,9 @@ class BoundedLoad(SlotTable):
         return self.partitions
 
     def _fill(self) -> Positions:
-        return self._assign(self._partition_hashes, growing=False)[0]
+        return self._assign(self._partition_hashes, self.load_factor, growing=False)[0]
 
     def _preference_lists(self, n: int, domains: Ints) -> Positions:
         return kernels.copies(
-            self._partition_hashes, self.table, *self._index, self._weights, self._cap_factor, domains, n
+            self._partition_hashes, self.table, *self._index, self._weights, self.load_factor, domains, n
         )
