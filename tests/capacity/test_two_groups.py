@@ -4,7 +4,7 @@ import pytest
 
 from scalemodel import Plan
 from scalemodel.capacity import GGc, Station, simulate
-from scalemodel.latency import Empirical, Gamma, Hyperexponential, LogNormal, Mixture
+from scalemodel.latency import Constant, Empirical, Gamma, Hyperexponential, LogNormal, Mixture, from_percentiles
 
 
 def two_groups(slow_share, slow):
@@ -38,6 +38,21 @@ def test_the_p99_is_within_a_tenth_of_a_simulation(name, servers):
 @pytest.mark.parametrize(("slow_share", "slow", "utilisation"), [(0.005, 0.1, 0.8), (0.002, 1.0, 0.5)])
 def test_the_whole_variance_of_a_rare_group_causes_waits(slow_share, slow, utilisation):
     assert_p99_is_simulated(two_groups(slow_share, slow), 2, utilisation)
+
+
+def test_many_servers_wait_behind_slow_requests():
+    assert_p99_is_simulated(SERVICES["two values"], 16, 0.9)
+
+
+def test_rare_pauses_hardly_delay_many_servers():
+    service = Mixture([from_percentiles({0.5: 0.001, 0.99: 0.005}), Constant(1.0)], [0.9999, 0.0001])
+    assert_p99_is_simulated(service, 16, 0.75)
+
+
+def test_a_long_tail_causes_its_waits():
+    """A simulation of 12 million requests gives 33.9 ms."""
+    service = from_percentiles({0.5: 0.001, 0.99: 0.003, 0.999: 0.03})
+    assert GGc(1.6 / service.mean(), service, 2).response.quantile(0.99) == pytest.approx(0.0339, rel=0.06)
 
 
 @pytest.mark.parametrize(("target", "holds"), [("55 ms", False), ("67 ms", True)])

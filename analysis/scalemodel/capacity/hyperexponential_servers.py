@@ -83,10 +83,7 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
     residual_tail = np.interp(fit_times, times, areas)  # survival function of the residual service time
     fitted_area = float(np.diff(fit_times) @ residual_tail[:-1])  # at least the mean residual within the fitted times
     mean_residual = min((1 + service.var() / mean**2) / 2, max(_MAX_MEAN_RESIDUAL, fitted_area))
-    # With this mean residual, a mixture falls no faster than one exponential. Where the true tail ends sooner, as
-    # after a narrow group of slow requests, its unavoidable error must not outweigh the mean and the variance.
-    reachable_tail = np.maximum(residual_tail, np.exp(-fit_times / mean_residual))
-    fit_weights = 1 / np.sqrt(len(fit_times) * (reachable_tail + 3e-4))
+    fit_weights = 1 / np.sqrt(len(fit_times) * (residual_tail + 3e-4))
     # A very rare phase that outlasts all requests would supply the variance, but cause none of the waits.
     longest_mean = max(times[areas > _MIN_WEIGHT].max(initial=0.0), 2 * mean_residual)
     target_values = np.append(residual_tail * fit_weights, [_MOMENT_WEIGHT] * 3)
@@ -112,6 +109,7 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
         best_shortest, best_ratio = best_candidate(
             (shortest_mean, (mean_residual - shortest_mean) / (1 - shortest_mean) / shortest_mean)
             for shortest_mean in np.linspace(0.02, 0.99, 200)
+            if (mean_residual - shortest_mean) / (1 - shortest_mean) <= longest_mean
         )
     else:
         shortest_means = np.geomspace(0.05, 0.95, 12)
@@ -130,9 +128,7 @@ def fit_phases(service: Latency, k: int) -> tuple[Floats, Floats]:
 
 _MIN_WEIGHT = 1e-9  # a smaller share of the residual service time is negligible
 _MOMENT_WEIGHT = 30.0  # weight of the mean and the variance in the fit, relative to the tail
-_MAX_MEAN_RESIDUAL = (
-    50.0  # in mean service times; caps the variance from beyond the fitted times, which may be infinite
-)
+_MAX_MEAN_RESIDUAL = 50.0  # in mean service times; caps the variance from beyond the fitted times
 
 
 def _level_transitions(c: int, shares: Floats, means: Floats) -> tuple[Ints, list[Floats], list[Floats], list[Floats]]:
