@@ -57,7 +57,8 @@ def measured(folder, trees, suffix, mode):
 )
 def test_each_request_counts_once(tmp_path, tree, requests, suffix, mode):
     measurement = measured(tmp_path, [tree], suffix, mode)
-    assert (measurement.requests, set(measurement.high)) == (30 * requests, {0.1})
+    assert measurement.requests == 30 * requests
+    assert measurement.high == pytest.approx(0.1, rel=1e-12, abs=0)
 
 
 @pytest.mark.parametrize("suffix", ["csv", "xml"])

@@ -9,6 +9,7 @@ from scalemodel import resilience
 from scalemodel.latency import Exponential
 
 DECIMAL_UNITS = ("1/1000 s", "numpy", "pandas", "datetime")
+CONCURRENCY = "at_once"  # the argument of Policy; in a plan, this key is only an alias
 OUTAGES = [(100, 200), (300, 330)]
 
 
@@ -26,7 +27,7 @@ def tuning_figures(tuning, unit=1):
 
 
 def recovery_counts(**settings):
-    return resilience.after_stall(20, 10, 0.05, resilience.Policy(**settings), stall=5, within=10, clients=1).counts
+    return resilience.simulate_outage(20, 10, 0.05, resilience.Policy(**settings), stall=5, within=10, clients=1).counts
 
 
 # --- units
@@ -65,7 +66,7 @@ def recovery(draw, time, unit):
         breaker=resilience.Resilience4j("time", time(10_000), 5, wait=time(1000)),
         codel=resilience.CoDel(time(draw()), time(100)),
     )
-    result = resilience.after_stall(20, 10, time(50), policy, stall=time(3000), within=time(10_000))
+    result = resilience.simulate_outage(20, 10, time(50), policy, stall=time(3000), within=time(10_000))
     chart = resilience.metastability_map(policy, capacity=20, loads=[0.5], stalls=[time(3000)], within=time(10_000))
     return [result.counts, chart.recovery, chart.stalls, chart.within]
 
@@ -155,7 +156,7 @@ ARGUMENTS = {
         recovery_counts,
         {"retries": resilience.Retries()},
         {"timeout": 2, "retries": None, "budget": resilience.TokenBudget(5), "hedge": 0.5, "late": "skipped"}
-        | {"at_once": resilience.AdaptiveLimit(), "breaker": resilience.Consecutive(), "codel": resilience.CoDel()},
+        | {CONCURRENCY: resilience.AdaptiveLimit(), "breaker": resilience.Consecutive(), "codel": resilience.CoDel()},
     ),
     # Exceptions: the strategy "none" has no `base`, and "fixed" never reaches `longest`.
     "Retries": (
@@ -180,7 +181,7 @@ def test_arguments_count(name):
         {"retries": resilience.Retries(1)},
         {"retries": resilience.Retries(3), "budget": resilience.TokenBudget(0, 0)},
         {"hedge": 1},
-        {"at_once": 1000},
+        {CONCURRENCY: 1000},
         {"breaker": resilience.Consecutive(1000)},
     ],
 )

@@ -266,7 +266,7 @@ def best_linger(batching: Batching, promise: float, p: float = 0.99) -> LingerCh
     >>> print(best_linger(batches, promise=0.025).title)
     Linger 18 ms: p99 25 ms is met at a utilisation of 36%
     """
-    promise = _check.duration(promise, "promise", may_be_zero=False)
+    target = _check.duration(promise, "promise", may_be_zero=False)
     _check.share(p, "p", ends=False)
     if not batching.per_batch:
         raise InputError("per_batch is 0, so larger batches save nothing: do not linger, or set per_batch")
@@ -274,18 +274,18 @@ def best_linger(batching: Batching, promise: float, p: float = 0.99) -> LingerCh
     def latency_at(linger: float) -> float:
         return replace(batching, linger=float(linger)).time_within(p)
 
-    lingers = promise * np.linspace(0, 1, _LINGER_GRID_SIZE)
-    feasible_lingers = [linger for linger in lingers if latency_at(linger) <= promise]
-    chosen_linger = feasible_lingers[-1] if feasible_lingers else _fastest_linger(latency_at, promise)
-    if chosen_linger < promise and latency_at(chosen_linger) <= promise:
+    lingers = target * np.linspace(0, 1, _LINGER_GRID_SIZE)
+    feasible_lingers = [linger for linger in lingers if latency_at(linger) <= target]
+    chosen_linger = feasible_lingers[-1] if feasible_lingers else _fastest_linger(latency_at, target)
+    if chosen_linger < target and latency_at(chosen_linger) <= target:
         too_long_linger = lingers[lingers > chosen_linger].min()
         while too_long_linger - chosen_linger > 1e-3 * too_long_linger:
             middle = (chosen_linger + too_long_linger) / 2
             chosen_linger, too_long_linger = (
-                (middle, too_long_linger) if latency_at(middle) <= promise else (chosen_linger, middle)
+                (middle, too_long_linger) if latency_at(middle) <= target else (chosen_linger, middle)
             )
     candidates = tuple(replace(batching, linger=float(linger)) for linger in np.union1d(lingers, chosen_linger))
-    return LingerChoice(best=replace(batching, linger=float(chosen_linger)), promise=promise, p=p, tried=candidates)
+    return LingerChoice(best=replace(batching, linger=float(chosen_linger)), promise=target, p=p, tried=candidates)
 
 
 def _fastest_linger(latency_at: Callable[[float], float], target: float) -> float:

@@ -8,6 +8,7 @@ from .._base import check as _check
 from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, format_time
 from ..latency import Constant
+from ..topology import Topology
 from .elections import RaftElection
 from .time_without_leader import ElectionDowntime, election_downtime
 
@@ -89,7 +90,7 @@ def failover_timeline(election: RaftElection, trials: int = 20_000, seed: int = 
     >>> print(failover_timeline(group).title)
     A leader failure stops writes for 1.3 s (p99 2 s)
     """
-    names = election.members.nodes  # without the round trips of their topology
-    without_delays = replace(election, members=names, network=Constant(0.0), disk=Constant(0.0), until="leader")
+    members = Topology(election.members.nodes)  # without their round trips
+    without_delays = replace(election, members=members, network=Constant(0.0), disk=Constant(0.0), until="leader")
     variants = (without_delays, replace(election, until="leader"), replace(election, until="commit"))
     return FailoverTimeline(*(election_downtime(run, trials, seed) for run in variants))
