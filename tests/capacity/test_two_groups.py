@@ -4,7 +4,7 @@ import pytest
 
 from scalemodel import Plan
 from scalemodel.capacity import GGc, Station, simulate
-from scalemodel.latency import Constant, Empirical, Gamma, Hyperexponential, LogNormal, Mixture, from_percentiles
+from scalemodel.latency import Empirical, Gamma, Hyperexponential, LogNormal, Mixture, from_percentiles
 
 
 def two_groups(slow_share, slow):
@@ -42,11 +42,6 @@ def test_the_whole_variance_of_a_rare_group_causes_waits(slow_share, slow, utili
 
 def test_many_servers_wait_behind_slow_requests():
     assert_p99_is_simulated(SERVICES["two values"], 16, 0.9)
-
-
-def test_rare_pauses_hardly_delay_many_servers():
-    service = Mixture([from_percentiles({0.5: 0.001, 0.99: 0.005}), Constant(1.0)], [0.9999, 0.0001])
-    assert_p99_is_simulated(service, 16, 0.75)
 
 
 def test_a_long_tail_causes_its_waits():

@@ -5,6 +5,7 @@ import pytest
 
 from scalemodel.measured import Measurement
 from scalemodel.measured.file_sets import read_files
+from scalemodel.measured.rows import Rows
 from scalemodel.plan import fit_plan
 
 SERVED = (20, 24, 28)  # p50, p90 and p99 in milliseconds
@@ -88,3 +89,15 @@ def test_quick_rejections_do_not_hide_saturation(capacity):
 def test_too_few_successes_give_no_estimate():
     fitted = fit_plan(Measurement(np.full(1000, 0.01), np.arange(1000) / 10, ok=np.arange(1000) % 20 == 0))
     assert fitted.planned_capacity == fitted.capacity
+
+
+def test_a_tenth_of_rejections_gives_no_estimate(capacity):
+    assert capacity(wrk(400)) == pytest.approx(180)
+
+
+def test_a_log_in_whole_seconds_separates_its_failures():
+    numbers = np.arange(4000)
+    latencies = (18 + numbers % 7) / 1000
+    fitted = fit_plan(Measurement.of([Rows(latencies, latencies, numbers // 200, ok=numbers % 10 > 0, step=1.0)]))
+    assert fitted.capacity.estimate.value == pytest.approx(180)
+    assert fitted.planned_capacity.estimate.value > 250
