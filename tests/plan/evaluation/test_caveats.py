@@ -4,11 +4,12 @@ import html
 import json
 import re
 
+import pandas as pd
 import pytest
 from click.testing import CliRunner
 
 from scalemodel.cli import main
-from scalemodel.plan import Plan, read_plan
+from scalemodel.plan import Plan, evaluate, read_plan
 from scalemodel.plan.evaluation.decision import Decision
 from scalemodel.plan.evaluation.evaluate import caveats_of
 from scalemodel.plan.questions import QUESTIONS
@@ -213,3 +214,24 @@ def test_a_review_lists_an_overdue_order_unless_the_plan_fails_today(tmp_path, r
     (review,) = json.loads(run("check", plan_file(tmp_path, text), "--output-format=json").stdout)
     assert not review["passed"]
     assert ["overdue" in line for line in review["missed"]] == [not fails_today]
+
+
+def test_a_sized_comparison_doubts_the_load_of_the_plan_as_given(tmp_path):
+    times = pd.date_range("2026-06-01", periods=2400, freq="h")
+    rows = (f"{time},{30_000 + 100 * abs(time.hour - 12)}" for time in times)
+    history = plan_file(tmp_path, "\n".join(["time,rate", *rows]), "load.csv")
+    plan = Plan.of(workload={"history": history}, cluster={"nodes": 3, "capacity": 500})
+    (doubt,) = plan.evaluate().file_warnings
+    comparison = plan.compare(sized=True, replicas=[2, 3])
+    assert not comparison.options[1].evaluation.file_warnings
+    assert plain(comparison).count(doubt) == 1
+
+
+def test_retries_are_a_risk_unless_a_target_covers_them():
+    workload = {"rate": 2000, "read_fraction": 0}
+    plan = Plan.of(workload=workload, cluster={"nodes": 3, "capacity": 3000}, clients={"timeout": 1, "attempts": 3})
+    assert caveats_of(plan).risks == []  # stated attempts imply a target on recovery
+    evaluation = evaluate(plan.design, plan.workload)
+    (risk,) = evaluation.to_dict()["warnings"]
+    assert "retries" in risk
+    assert plain(evaluation).count(risk) == 1
