@@ -98,6 +98,15 @@ def test_a_table_names_its_ignored_commands_too():
 def test_a_longer_log_is_advised_where_first_reads_decide(log_of, commands, target, is_too_short):
     for curve in curves_of(log_of(commands)):
         assert ("starts empty" in PolicyCurves((curve,)).enough_for(target)) == is_too_short
+        if curve.compulsory > target:
+            with pytest.raises(InputError) as error:
+                curve.size_for(target)
+            assert ("starts empty" in str(error.value)) == is_too_short
+
+
+def test_a_longer_log_is_not_advised_for_sizes_that_are_too_small():
+    with pytest.raises(InputError, match=r"compulsory misses$"):
+        miss_ratio_curve(list("ababab"), sizes=[1]).size_for(0.5)
 
 
 def test_the_messages_of_the_client_do_not_hide_a_log(log_of):

@@ -8,9 +8,9 @@ import pytest
 from reference.cache import server_misses
 
 from scalemodel.cache import che_curve, compare_curves, miss_ratio_curve, read_lru_curve, simulate
-from scalemodel.errors import InputTypeError
+from scalemodel.errors import InputError, InputTypeError
 from scalemodel.placement import HashRing, balance_report
-from scalemodel.workload import Empirical, Trace
+from scalemodel.workload import Empirical, Trace, count_keys, formats
 from scalemodel.workload.operations import without_namespaces
 from scalemodel.workload.trace import workload_and_sizes
 
@@ -50,6 +50,8 @@ SPELLINGS = [
     ("op", "cmd", "query_cache:" + OPERATIONS.replace({"del": "remove"})),
     ("op", "Operation", "cache_" + OPERATIONS.replace({"del": "delete", "pttl": "ttl"})),
     ("op", "method", "Cache" + OPERATIONS.str.title()),
+    ("op", "op", "search." + OPERATIONS),
+    ("op", "verb", "post_cache_" + OPERATIONS),
 ]
 
 
@@ -121,6 +123,39 @@ def test_an_unknown_column_of_expiry_is_named(tmp_path):
         assert (curve.method, curve.misses.tolist()) == ("exact", misses_in_a_server(LOG))
 
 
+def test_stated_ttls_replace_those_of_a_frame():
+    for log in (LOG.rename(columns={"ttl": "expires_in"}), LOG.assign(ttl=-1)):
+        curve = miss_ratio_curve(Trace(log, ttls=TTLS))
+        assert (curve.method, curve.misses.tolist()) == ("exact", misses_in_a_server(LOG))
+
+
+def test_a_fraction_of_a_second_does_not_replace_the_clock():
+    log = LOG.assign(ts_us=np.random.default_rng(1).integers(0, 10**6, ROWS))
+    assert miss_ratio_curve(log).misses.tolist() == misses_in_a_server(LOG)
+
+
+def test_a_namespace_holds_in_later_blocks(tmp_path, monkeypatch):
+    monkeypatch.setattr(formats, "BLOCK_RECORDS", 1)
+    pd.DataFrame({"key": "a", "op": ["search.get", "search.del", "search.get"]}).to_parquet(tmp_path / "log.parquet")
+    assert read_lru_curve(tmp_path / "log.parquet").misses.tolist() == [2]
+
+
+@pytest.mark.parametrize("keys", [["a", "b"], [7, 3]])
+def test_counts_by_key_are_no_trace_in_any_format(keys, tmp_path):
+    for path in files_of(pd.DataFrame({"key": keys, "count": [30, 10]}), tmp_path):
+        popularity = count_keys(path)
+        assert (popularity.keys.tolist(), popularity.counts.tolist()) == (keys, [30, 10])
+        for read in (Trace.read, read_lru_curve):
+            with pytest.raises(InputError, match="counts per key"):
+                read(path)
+
+
+@pytest.mark.parametrize("columns", [{"key": [1, 2, 1]}, {"key": [1, 2, 3], "time": [1, 2, 3]}])
+def test_a_file_of_requests_can_have_a_count(columns, tmp_path):
+    for path in files_of(pd.DataFrame(columns).assign(count=5), tmp_path):
+        assert Trace.read(path).requests == 3
+
+
 def test_durations_keep_their_own_unit():
     log = LOG.drop(columns="ttl").assign(ttl_ms=pd.to_timedelta(TTLS, unit="s"))
     assert miss_ratio_curve(log).misses.tolist() == misses_in_a_server(LOG)
@@ -139,7 +174,7 @@ def test_a_unit_does_not_make_a_clock_of_other_numbers(name):
 
 def test_the_object_of_a_verb_is_no_operation():
     labels = ["get_user", "get_deleted", "getOrSet", "delete.keys", "clear_keys", "wait_ms", "hDel", "CF.DEL"]
-    labels += ["GET /cart/delete", "OPTIONS /cart/delete", "HGET to_delete"]
+    labels += ["GET /cart/delete", "OPTIONS /cart/delete", "HGET to_delete", "updateAndGet", "POST /get", "hGet"]
     assert without_namespaces(labels) == labels
     assert without_namespaces(["USER_TYPE_UPDATE", "r.hGetAll", "redis.JSON.DEL"]) == ["UPDATE", "hGetAll", "JSON.DEL"]
 

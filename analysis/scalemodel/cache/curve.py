@@ -160,6 +160,7 @@ class MissRatioCurve(Shown):
         is_sufficient = self.miss_ratios <= _check.share(miss_ratio, "miss_ratio")
         if not is_sufficient.any():
             minimum_text = f"{self.miss_ratios.min():.4g}, including {self.compulsory:.4g} from compulsory misses"
+            minimum_text += empty_start_note(self, miss_ratio)
             raise InputError(f"no cache size reaches a miss ratio of {miss_ratio:g}; the minimum is {minimum_text}")
         index = int(np.argmax(is_sufficient))
         low = int(self.sizes[index - 1]) if index else 0
@@ -220,6 +221,18 @@ class MissRatioCurve(Shown):
         ax.set(ylabel="miss ratio", ylim=(0, None), title="Miss ratio curve")
         ax.legend()
         return ax
+
+
+def empty_start_note(curve: MissRatioCurve, target: float) -> str:
+    """Return sentences to append if only a cache that held its keys from the start could reach a miss ratio."""
+    if not curve.requests or curve.compulsory <= target:
+        return ""
+    later_misses = round(curve.compulsory * curve.requests) - curve._limits.first_reads
+    if curve.count == "reads" and later_misses / curve.requests > target:
+        return ""
+    return (
+        ". The replay starts empty, so even a key that a running cache already held counts as new. Record a longer log"
+    )
 
 
 def with_limits(curve: MissRatioCurve, ignored: frozenset[str], first_read_count: int) -> MissRatioCurve:

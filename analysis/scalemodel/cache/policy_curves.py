@@ -17,6 +17,7 @@ from .curve import (
     curve_of,
     curve_text,
     default_sizes,
+    empty_start_note,
     format_size,
     smallest_enough,
     warn_of_unused_ttls,
@@ -93,11 +94,7 @@ class PolicyCurves(Shown):
             reason = f"{format_share(compulsory)} of requests are compulsory misses (first requests for an object)"
             if self.curves[0].count == "reads":
                 reason = f"{format_share(compulsory)} of reads are for keys that are new, deleted or expired"
-            if _is_decided_by_first_reads(self.curves[0], miss_ratio):
-                reason += (
-                    ". The replay starts empty, so even a key that a running cache already held counts as new. "
-                    "Record a longer log"
-                )
+            reason += empty_start_note(self.curves[0], miss_ratio)
             return f"No cache size reaches a miss ratio of {format_share(miss_ratio)}: {reason}"
         clauses = []
         for curve, size in zip(self.curves, self.sizes_for(miss_ratio).values(), strict=True):
@@ -117,13 +114,6 @@ class PolicyCurves(Shown):
         handles = dict(zip(*ax.get_legend_handles_labels()[::-1], strict=True))
         ax.legend(handles.values(), handles)
         return ax
-
-
-def _is_decided_by_first_reads(curve: MissRatioCurve, target: float) -> bool:
-    """Return whether a cache that held every key from the start would reach a miss ratio."""
-    if curve.count == "requests":
-        return curve.requests > 0
-    return (round(curve.compulsory * curve.requests) - curve._limits.first_reads) / curve.requests <= target
 
 
 def compare_curves(

@@ -26,11 +26,11 @@ class Columns(NamedTuple):
         columns = {name: getattr(self, name) for name in ROW_FIELDS}
         return self._replace(**{name: column[rows] for name, column in columns.items() if column is not None})
 
-    def with_verbs(self, verbs: Any) -> "Columns":
+    def with_verbs(self, verbs: Any, known_prefixes: set[str] | None = None) -> "Columns":
         """Add the operations, which are Arrow strings. A missing one reads."""
         labels = verbs.unique().drop_null()
         codes = np.asarray(pc.index_in(verbs, labels).fill_null(-1))
-        commands = [*without_namespaces(labels.to_pylist()), "get"]
+        commands = [*without_namespaces(labels.to_pylist(), known_prefixes), "get"]
         is_write = np.array([side_of(command) != "read" for command in commands])
         return self._replace(
             writes=is_write[codes] if self.writes is None else self.writes,

@@ -2,14 +2,16 @@
 
 import re
 from collections.abc import Callable, Iterable
+from typing import Any
 
 import numpy as np
 
 from .._base.keys import COUNT_COLUMN_NAMES
 from .._base.lazy import pa, pc, pd
-from .._tables import Table
+from .._tables import Table, plain
 from ..errors import InputError
 from .popularity import Empirical
+from .time_columns import TIME_NAMES
 
 UNIQ_LINE = re.compile(r"\s*(?P<count>\d+) (?P<key>\S.*?)\s*")
 """A line of `uniq -c` output, whose counts are right-aligned."""
@@ -29,11 +31,36 @@ class Counted(InputError):
         self.popularity = popularity
 
 
-def count_column(table: Table, key_column: str, time_names: Iterable[str]) -> str | None:
+def _count_name(names: Iterable[str], key_column: str) -> str | None:
+    """Return the column that is named like counts, unless the table has times."""
+    column_by_plain_name = {plain(name): name for name in names if name != key_column}
+    if any(plain(name) in column_by_plain_name for name in TIME_NAMES):
+        return None
+    return next(filter(None, map(column_by_plain_name.get, map(plain, COUNT_COLUMN_NAMES))), None)
+
+
+def refuse_counts(names: Iterable[str], key_column: str, read: Callable[[list[str]], Iterable[Any]]) -> None:
+    """Raise `Counted` if a Parquet or npz table has a count for each key. `read` yields the blocks of some columns."""
+    if (count_name := _count_name(names, key_column)) is None:
+        return
+    parts = []
+    for block in read([key_column, count_name]):
+        keys = np.asarray(block[key_column])
+        counts = np.asarray(block[count_name])
+        if keys.ndim != 1 or counts.shape != keys.shape or counts.dtype.kind not in "iuf":
+            return
+        parts.append(pd.Series(counts, keys))
+        if parts[-1].index.has_duplicates or parts[-1].index.hasnans:
+            return
+    if parts and (count_by_key := pd.concat(parts).fillna(0)).index.is_unique:
+        raise Counted(lambda: Empirical(count_by_key.to_numpy(), count_by_key.index.to_numpy()))
+
+
+def count_column(table: Table, key_column: str) -> str | None:
     """Return the column with the request count of each key, or None if every row is one request."""
-    name = table.find(*COUNT_COLUMN_NAMES)
+    name = _count_name(table.names, key_column)
     keys = table.examples(key_column)
-    if name in (None, key_column) or table.find(*time_names) or len(set(keys)) < len(keys):
+    if name is None or len(set(keys)) < len(keys):
         return None
     return name if all(re.fullmatch(r"\d[\d.,]*", example) for example in table.examples(str(name))) else None
 

@@ -46,6 +46,7 @@ from .._base.check import known, quoted
 from .._base.lazy import pa, pd, pq
 from ..errors import PARSER_ERRORS, InputError
 from .columns import Columns
+from .counted import refuse_counts
 from .operations import COUNTS, GET
 from .table_columns import COLUMN_NAMES_BY_ROLE, RequestedColumns, TableColumns, as_texts, find_columns, may_have_a_role
 from .text_formats import (
@@ -336,6 +337,7 @@ def _read_parquet(path: Path, requested: RequestedColumns, dates: str | None) ->
     try:
         file = pq.ParquetFile(path)
         column_names = find_columns(file.schema_arrow.names, requested, path)
+        refuse_counts(file.schema_arrow.names, column_names["key"], read)
         columns = TableColumns(file.schema_arrow.names, column_names, requested, read, examples, dates)
         for batch in file.iter_batches(BLOCK_RECORDS, columns=columns.names):
             # pandas would convert the integers to floats
@@ -366,6 +368,7 @@ def _read_npz(path: Path, requested: RequestedColumns, dates: str | None) -> Ite
         with path.open("rb") as file, np.lib.npyio.NpzFile(file, allow_pickle=False) as arrays:
             column_names = find_columns(arrays.files, requested, path)
             block = _LoadedArrays(arrays)
+            refuse_counts(arrays.files, column_names["key"], lambda _: [block])
             names = [name for name in arrays.files if may_have_a_role(name)]  # other arrays may have any shape
             columns = TableColumns(
                 names, column_names, requested, lambda _: [block], lambda name: np.unique(block[name]), dates

@@ -119,18 +119,34 @@ _MODULE_COMMAND = re.compile(r"(?i)(?:json|ft|ts|bf|cf|cms|topk|tdigest)\.[a-z]+
 _NOUNS = ("keys", "type", "ttl", "ms", "md")
 """Commands that can also be the object of an unknown verb, as in ``refresh_ttl``."""
 
+_PREFIXED_GET = re.compile(r"([\w.:-]+)(?:(?<=[_.:-])(?i:get)|Get)")
 
-def without_namespaces(labels: Sequence[str]) -> list[str]:
+
+def without_namespaces(labels: Sequence[str], known_prefixes: set[str] | None = None) -> list[str]:
     """Return the labels of a log without the words before their operations.
+
+    Even a verb is a namespace if it precedes a ``get``: beside ``search.get``, ``search.del`` deletes. Such prefixes
+    are added to `known_prefixes`, for the later blocks of the log.
 
     Examples
     --------
     >>> without_namespaces(["cache.remove", "redis_del", "redis_ttl", "get_user", "refresh_ttl", "TS.DEL"])
     ['remove', 'del', 'ttl', 'get_user', 'refresh_ttl', 'TS.DEL']
     """
-    parts = list(map(_split_namespace, labels))
+    prefixes = set() if known_prefixes is None else known_prefixes
+    prefixes.update(filter(None, map(_verb_before_get, labels)))
+    short_labels = [min(map(label.removeprefix, prefixes), key=len, default=label) for label in labels]
+    parts = list(map(_split_namespace, short_labels))
     namespaces = {prefix for prefix, operation in parts if operation.lower() not in _NOUNS}
     return [operation if prefix in namespaces else prefix + operation for prefix, operation in parts]
+
+
+def _verb_before_get(label: str) -> str:
+    """Return what precedes a final ``get``, if it looks like an operation but is none, unlike in ``updateAndGet``."""
+    match = _PREFIXED_GET.fullmatch(label)
+    if match is None or {"and", "or"} & {word.lower() for word in _WORD.findall(label)}:
+        return ""
+    return match[1] if _ANY_VERB.search(match[1]) else ""
 
 
 def _split_namespace(label: str) -> tuple[str, str]:

@@ -116,6 +116,7 @@ class TableColumns:
         self._column_by_role = column_by_role | without_none({"operation": operation_name})
         self._needs_writes = "size" in requested  # a curve of the keys needs them only to recognise fills
         self._has_warned_of_ttls = False
+        self._known_prefixes: set[str] = set()
         clock_names = unused_names if "time" in requested else []
         self.clock = TimeColumns(clock_names, column_by_role["key"], read, dates, column_by_role.get("time"))
         self.names = list(dict.fromkeys([*self._column_by_role.values(), *self.clock.names]))
@@ -137,7 +138,7 @@ class TableColumns:
             ttls=self._ttls(columns["ttl"]) if "ttl" in columns else None,
             ignored=self._ignored,
         )
-        return part.with_verbs(as_texts(columns["operation"])) if "operation" in columns else part
+        return part.with_verbs(as_texts(columns["operation"]), self._known_prefixes) if "operation" in columns else part
 
     def _sizes(self, column: Any) -> Any:
         unit = unit_in_name(str(self._column_by_role["size"]), of_sizes=True).size or 1
@@ -192,10 +193,12 @@ def as_texts(column: Any) -> Any:
     return column if isinstance(column, pa.Array) else pa.array(pd.Series(column).astype("string"))
 
 
-def frame_columns(frame: "pd.DataFrame", key_column: Any) -> Columns:
+def frame_columns(frame: "pd.DataFrame", key_column: Any, with_ttls: bool = True) -> Columns:
     """Return the requests of a frame, whose columns mean what they do in a file. Its index can hold the times."""
     block: dict[Any, Any] = ({"datetime": frame.index} if frame.index.dtype.kind == "M" else {}) | dict(frame.items())
     requested = dict.fromkeys(COLUMN_NAMES_BY_ROLE) | {"key": key_column}
+    if not with_ttls:
+        del requested["ttl"]
     names = list(block)
     column_by_role = find_columns(names, requested, "the frame")
     columns = TableColumns(

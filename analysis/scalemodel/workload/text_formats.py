@@ -161,7 +161,7 @@ def read_csv(
     if requested_key is None and is_series:
         requested = requested | {"key": table.names[1]}
     column_by_role = find_columns(list(table.names), requested, path)
-    if count_name := count_column(table, column_by_role["key"], COLUMN_NAMES_BY_ROLE["time"]):
+    if count_name := count_column(table, column_by_role["key"]):
         raise Counted(lambda: popularity_from_table(table, column_by_role["key"], count_name))
     examples = table.examples(column_by_role["key"])
     if examples and requested_key is None and len(table.names) == 1:

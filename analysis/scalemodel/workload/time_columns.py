@@ -80,7 +80,8 @@ class TimeColumns:
         self.names = usual_names[:1]
         is_open = specified is None and bool(samples)
         if block is not None and is_open and (keys := np.asarray(_first_rows(block[key]))).ndim == 1:
-            other_clocks = [name for name in samples if name not in usual_names and _is_clock(name, samples[name])]
+            other_names = [name for name in samples if name not in usual_names]
+            other_clocks = [name for name in other_names if _is_clock(name, samples[name], bool(usual_names))]
             self.names = _choose(samples, usual_names + other_clocks, self._date_formats, pd.Series(keys))
         self.named = usual_names[0] if usual_names and self.names == usual_names[:1] else None
 
@@ -195,9 +196,12 @@ def _names_arrivals(name: Any) -> bool:
     return bool(_ARRIVAL_NAME.fullmatch(_name_and_unit(name)[0]))
 
 
-def _is_clock(name: Any, times: Floats) -> bool:
-    """Return whether a column outside `TIME_NAMES` is a clock. `time_us` and `op_time` can be response times too."""
-    if _name_and_unit(name)[0] in _DURATION_NAMES:
+def _is_clock(name: Any, times: Floats, has_usual_clock: bool) -> bool:
+    """Return whether a column outside `TIME_NAMES` is a clock.
+
+    `time_us` and `op_time` can be response times too. Beside a `time`, `ts_us` can be its fraction of a second.
+    """
+    if _name_and_unit(name)[0] in (_CLOCK_NAMES if has_usual_clock else _DURATION_NAMES):
         return bool(np.median(times) > MIN_UNIX_TIME) or runs_like_a_clock(times)
     return _name_and_unit(name)[0] in _CLOCK_NAMES
 

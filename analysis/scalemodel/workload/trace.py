@@ -97,7 +97,7 @@ class Trace(Shown):
         *,
         count: str = "auto",
     ) -> None:
-        requests = requests_in(keys, "keys") if is_frame(keys) else Columns(keys)
+        requests = requests_in(keys, "keys", with_ttls=ttls is None) if is_frame(keys) else Columns(keys)
         stated_columns: dict[str, Any] = without_none({"sizes": sizes, "times": times, "writes": writes, "ttls": ttls})
         if writes is not None:
             stated_columns["operations"] = None
@@ -298,7 +298,7 @@ def as_trace(value: Any, name: str = "trace") -> Trace:
     return trace
 
 
-def requests_in(value: Any, name: str) -> Columns:
+def requests_in(value: Any, name: str, with_ttls: bool = True) -> Columns:
     """Return the requests of a column or a frame. Counts by key are refused, because they have no order."""
     keys = keys_or_counts(value) if is_frame(value) else value
     if are_counts(keys):
@@ -312,7 +312,7 @@ def requests_in(value: Any, name: str) -> Columns:
         advice = ": read a file with workload.Trace.read(path)" if isinstance(value, str | Path) else ""
         raise InputTypeError(must_be(name, "a Trace or a column of keys", value) + advice)
     if is_frame(value):
-        return frame_columns(with_keys_as_column(value), keys.name)
+        return frame_columns(with_keys_as_column(value), keys.name, with_ttls)
     has_times = is_series(keys) and keys.index.dtype.kind == "M" and not keys.index.hasnans
     return Columns(keys, times=keys.index if has_times else None)
 
