@@ -466,3 +466,8 @@ def test_worked_losses_of_stripes():
 def test_a_backup_that_always_restores_can_be_plotted():
     loss = shown(av.cluster_loss(STRIPE, 12, 10, **DISKS, restore_fails=0))
     assert loss.total == len(loss.plot().patches) == 0
+
+
+def test_stripes_survive_two_failures_on_opposite_sides_of_a_ring():
+    """Of the nine other nodes, only the opposite one is more than four steps away."""
+    assert_same(av.copyset_loss(10, 2, ReedSolomon(2, 1), 4, "random").probability, 8 / 9)

@@ -1,5 +1,7 @@
 """Sizes outside a curve's grid, times that equal their limit, and a published table."""
 
+from dataclasses import replace
+
 import numpy as np
 import pytest
 
@@ -88,3 +90,15 @@ def test_lru_has_the_hits_of_go_cache_benchmark():
     trace = Trace(ranks)
     hit_ratios = [cache.simulate(trace, "lru", size).hit_ratio for size in (500, 5000, 50_000)]
     assert hit_ratios == pytest.approx([0.3657, 0.5536, 0.7552], abs=0.001)
+
+
+def test_a_slow_fetch_delays_the_end_of_a_warm_up():
+    cold = cache.warm_up(Zipf(10_000, 0.8), 1000, 10, lost=0.3)
+    assert replace(cold, fetch_time=2).time_to(1) == pytest.approx(2 + cold.fill_time)
+
+
+def test_a_cache_that_never_pays_keeps_the_default_sizes():
+    curve = cache.che_curve(Zipf(10**6, 0.9), object_size=1e6)
+    cost = cache.cache_cost(curve, 1, 5, 0.1)
+    assert not cost.pays
+    assert np.array_equal(cost.sizes, curve.sizes)
