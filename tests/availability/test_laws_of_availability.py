@@ -471,3 +471,9 @@ def test_a_backup_that_always_restores_can_be_plotted():
 def test_stripes_survive_two_failures_on_opposite_sides_of_a_ring():
     """Of the nine other nodes, only the opposite one is more than four steps away."""
     assert_same(av.copyset_loss(10, 2, ReedSolomon(2, 1), 4, "random").probability, 8 / 9)
+
+
+def test_evenly_spaced_failures_keep_a_loss_uncertain():
+    """Five of the 455 triples have their nodes five steps apart."""
+    loss = av.copyset_loss(15, 3, ReedSolomon(2, 1), 4, "random")
+    assert loss.low <= 450 / 455 <= loss.high
