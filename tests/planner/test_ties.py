@@ -1,11 +1,14 @@
 """Between options of nearly the same cost, today's machine stays."""
 
+import random
 from types import SimpleNamespace
 
+import numpy as np
+import pandas as pd
 import pytest
 
 from scalemodel import Plan
-from scalemodel._planner.moves import MACHINE_FAMILY, MACHINE_SIZE, NODES, VOLUME
+from scalemodel._planner.moves import ARCHITECTURE, MACHINE_FAMILY, MACHINE_SIZE, NODES, VOLUME
 from scalemodel._planner.rule import best_of, tie_with_fewer_nodes
 
 
@@ -68,3 +71,36 @@ def test_no_listed_resize_is_clearly_cheaper_and_lasts_as_long(system, nodes, gr
     assert best.change.keys() == {"cluster.nodes"}
     rivals = [option for option in others if option.disruption == "resize" and option.months >= best.months]
     assert all(best.cost <= 1.1 * rival.cost for rival in rivals)
+
+
+def drawn_plan(seed):
+    """Return a cluster that outgrows its nodes. Odd seeds have a history, and a volume makes fewer nodes cheaper."""
+    choose = random.Random(seed).choice
+    nodes = choose([6, 12, 24])
+    growth = choose([0.7, 1.0, 1.5])
+    days = pd.date_range(end="2026-12-31", periods=365)
+    noise = np.random.default_rng(seed).lognormal(0, 0.05, len(days))
+    history = pd.Series(1000 * nodes * noise * (1 + growth) ** np.linspace(-1, 0, len(days)), days, name="qps")
+    hardware = {"nodes": nodes, "machine": choose(["m6i.xlarge", "r6i.2xlarge"])}
+    return Plan.of(
+        system=choose(["cassandra", "cockroachdb", "mongodb"]),
+        workload={"history": history} if seed % 2 else {"rate": 1000 * nodes, "growth": growth},
+        cluster=hardware | {"zones": 3, "disk": choose(["50 GB", "200 GB", "800 GB"])},
+        observed=hardware | {"rate": 1000 * nodes, "cpu": choose([0.46, 0.6])},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(12))
+def test_no_option_of_the_same_level_beats_the_recommended_one(seed):
+    """Unequal zones are exempt: they are listed because they are cheaper, and never recommended."""
+    best, *others = drawn_plan(seed).evaluate().options
+    assert best.disruption == "resize"
+    rivals = [option for option in others if option.disruption == "resize" and option.nodes % 3 == 0]
+    assert [rival.label for rival in rivals if rival.months >= best.months and rival.cost < 0.9 * best.cost] == []
+
+
+def test_another_architecture_is_not_listed_for_a_tie():
+    best = change(200, 12, NODES)
+    assert tie_with_fewer_nodes([best, change(200, 6, ARCHITECTURE)], best) is None
