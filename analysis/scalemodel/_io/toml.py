@@ -80,6 +80,6 @@ def context_lines(values: Mapping[str, Any]) -> str:
     return " and ".join(
         f"`{name}` (TOML cannot hold {value}: save the data with to_csv() and name the file, or state its percentiles)"
         if isinstance(value, HeldData)
-        else f"`{name} = {toml(value)}`"
+        else f"`{'.'.join(map(key, name.split('.')))} = {toml(value)}`"
         for name, value in values.items()
     )
