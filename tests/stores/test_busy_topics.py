@@ -1,11 +1,13 @@
 """A log whose topics are not equally busy."""
 
 import random
+import tomllib
 
 import numpy as np
 import pytest
 
 from scalemodel import Plan
+from scalemodel._io.toml import context_lines
 from scalemodel.cluster.busy_partitions import BusyPartitions, with_busy_partitions
 from scalemodel.cluster.striped import reassigned, striped
 from scalemodel.errors import InputError
@@ -94,3 +96,31 @@ def test_the_busy_partitions_of_a_failed_zone_go_to_different_brokers(brokers, t
     shards = with_busy_partitions(layout, zone, [BusyPartitions(brokers, 120, 0.6)], 120)
     leaders, successors, _ = shards.members[shards.share > 0.01].T
     assert len(set(leaders)) == len(set(zip(zone[leaders], successors, strict=True))) == brokers
+
+
+@pytest.mark.parametrize(("partitions", "share"), [(119, 0.3), (61, 0.3), (60, 0.6)])
+def test_a_busy_topic_loses_only_whole_partitions(partitions, share):
+    plan = log({"orders: 2 of 120 partitions": 0.6}, partitions=partitions)
+    assert plan.design.tables.shards.share.max() == pytest.approx(share)
+
+
+def test_a_topic_is_never_taken_for_one_key():
+    with pytest.raises(InputError, match=r"needs placement\.partitions"):
+        log({"orders: 4 of 120 partitions": 0.72}).replace(**{"placement.partitions": None})
+
+
+def test_message_keys_share_a_leader_where_partitions_do_not():
+    """Six hashed keys reach six different brokers with a chance of 6! / 6^6 = 1.5%."""
+    plans = log(dict.fromkeys("abcdef", 0.12)), log({"orders: 6 of 120 partitions": 0.72})
+    of_keys, of_topic = (Model(plan.design, plan.workload).under(60_000).utilisation.median for plan in plans)
+    assert of_keys > 1.2 * of_topic
+
+
+@pytest.mark.parametrize("name", ["orders: 6 of 120 partitions", "tenant:1", "user-42"])
+def test_a_suggested_line_with_a_hot_key_is_valid_toml(name):
+    line = context_lines({f"workload.hot_keys.{name}": "54%"}).strip("`")
+    assert tomllib.loads(line) == {"workload": {"hot_keys": {name: "54%"}}}
+
+
+def test_the_advice_adds_one_broker_per_zone():
+    assert log({}, targets={"utilisation": 0.395}).evaluate().recommended.change == {"cluster.nodes": 9}

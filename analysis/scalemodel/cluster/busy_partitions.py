@@ -32,8 +32,8 @@ class BusyPartitions(NamedTuple):
     share: float
 
     def among(self, partitions: int) -> int:
-        """Return the topic's partitions for another total, to which all topics grow or shrink in proportion."""
-        return max(self.partitions * partitions // self.total, 1)
+        """Return the topic's partitions for another total. It gains or loses only whole ones, in proportion."""
+        return self.partitions + math.trunc(self.partitions * (partitions - self.total) / self.total)
 
 
 def split_hot_keys(hot_keys: Mapping[str, float]) -> tuple[tuple[BusyPartitions, ...], dict[str, float]]:
@@ -49,8 +49,10 @@ def split_hot_keys(hot_keys: Mapping[str, float]) -> tuple[tuple[BusyPartitions,
     return busy, {name: share for name, share in hot_keys.items() if name not in matches}
 
 
-def check_busy_partitions(busy: Sequence[BusyPartitions], partitions: int) -> None:
+def check_busy_partitions(busy: Sequence[BusyPartitions], partitions: int | None) -> None:
     """Refuse busy partitions that leave no partition or no message for the other topics."""
+    if partitions is None:
+        raise InputError("a topic in workload.hot_keys needs placement.partitions: set that to the total of all topics")
     if (named_count := sum(topic.among(partitions) for topic in busy)) >= partitions:
         raise InputError(
             f"placement.partitions must exceed the {named_count:,} that workload.hot_keys names (got {partitions:,}): "

@@ -8,7 +8,8 @@
   returned, because they feed it again and still lead its partitions.
 - Limits: network, disks, and partitions per broker. Every replica writes each message. Consumer groups and followers
   read it from the leader.
-- Growth: one broker at a time, after partitions are reassigned. A single partition does not get faster.
+- Growth: one broker per zone, after partitions are reassigned. Fewer brokers also take their share of the leaders, but
+  leave the zones unequal. A single partition does not get faster.
 """
 
 import math
@@ -141,7 +142,7 @@ KAFKA = Store(
         Rule("placement.max_fill", MAX_FILL, "disks hold the retained messages and keep 20% free", SIZING_SOURCE),
     ),
     cpu=CPU,
-    grows_by="one broker, after partitions are reassigned; a single partition does not get faster",
+    grows_by="one broker per zone, after partitions are reassigned; a single partition does not get faster",
     priced_by="machines",
     fresh_reads="nothing extra, because consumers see only messages that all in-sync replicas have",
     write_levels=FrozenMapping({"acks=1": 1, **dict.fromkeys(ACKS_ALL_WORDS, "IN_SYNC")}),

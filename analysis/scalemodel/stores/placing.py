@@ -277,7 +277,7 @@ class Placing:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "options", _frozen(self.options))
-        if self._busy_partitions and self.partitions:
+        if self._busy_partitions:
             check_busy_partitions(self._busy_partitions, self.partitions)
         if self.everywhere and self.hosted:
             raise InputError('placement.replicas must be a number for a hosted store (got "nodes")')

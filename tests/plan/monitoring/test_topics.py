@@ -41,3 +41,8 @@ def test_busy_topics_after_the_eighth_share_one_entry():
     hot_keys = topics_of([*[100] * 20, *range(300, 310)]).hot_keys
     assert (len(hot_keys), hot_keys[0][0]) == (9, "29: 10 of 300 partitions")
     assert hot_keys[-1] == ("other topics: 20 of 300 partitions", pytest.approx(601 / 5045))
+
+
+def test_the_shares_leave_out_idle_topics():
+    """The plan spreads all bytes over the busy partitions, so these keep their ratio of 2 to 1."""
+    assert dict(topics_of([660, 330, 5, 5]).hot_keys) == pytest.approx({"0: 10 of 20 partitions": 2 / 3})

@@ -178,7 +178,7 @@ class PlanTables(StrictTable):
         placing = placement.build(_scheme_options(placement), self._system)
         _check_topics(placing)
         hot_keys = self.workload.hot_keys
-        if placing.sequential and placing.partitions:
+        if placing.sequential:
             busy_partitions, hot_keys = split_hot_keys(hot_keys)
             placing = replace(placing, _busy_partitions=busy_partitions)
         if placing.reads_from == "all_shards" and self.workload.retention is not None:
