@@ -104,3 +104,25 @@ def test_no_option_of_the_same_level_beats_the_recommended_one(seed):
 def test_another_architecture_is_not_listed_for_a_tie():
     best = change(200, 12, NODES)
     assert tie_with_fewer_nodes([best, change(200, 6, ARCHITECTURE)], best) is None
+
+
+@pytest.mark.slow
+def test_no_option_beats_an_order_for_two_histories():
+    """The order serves load and data together, so it is larger than the size at which its machine was chosen."""
+    days = pd.date_range("2026-01-01", periods=365)
+    rates = np.linspace(21_000, 42_000, 365) * np.random.default_rng(0).lognormal(0, 0.05, 365)
+    hardware = {"nodes": 12, "machine": "m6i.2xlarge"}
+    plan = Plan.of(
+        system="cockroachdb",
+        workload={
+            "history": pd.Series(rates, days, name="qps"),
+            "data_history": pd.Series(np.linspace(2_100, 5_400, 365), days, name="used (GB)"),
+            "read_fraction": 0.85,
+            "object_bytes": 600,
+        },
+        cluster=hardware | {"zones": 3, "disk": "800 GB"},
+        observed=hardware | {"rate": 40_000, "cpu": "53.3%"},
+        targets={"utilisation": "70%", "tolerate": "zone", "lead_time": "3 weeks"},
+    )
+    best, *others = plan.evaluate().options
+    assert min(option.cost for option in others if option.disruption == "resize") >= 0.9 * best.cost
