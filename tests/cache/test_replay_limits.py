@@ -61,6 +61,7 @@ def test_a_log_of_one_database_keeps_its_names(log_of):
         ("GET a; flushall async; GET a", "FLUSHALL"),
         ("SET a x; SWAPDB 0 1; GET a", "SWAPDB"),
         ("EXISTS a; SET a x; EXISTS a; GET a", "EXISTS"),
+        ("EXISTS a; SET a x; GET a; GET a; GET a", "EXISTS"),
     ],
 )
 def test_an_answer_names_the_commands_that_it_ignored(log_of, commands, ignored):
@@ -140,3 +141,10 @@ def test_a_log_has_the_columns_and_attributes_of_a_list_of_keys(options):
     assert curve.misses.tolist() == [3, 2]
     if "miss_ratio_low" in curve.columns:
         assert curve.low.tolist() == curve.high.tolist() == curve.miss_ratios.tolist()
+
+
+def test_a_longer_log_is_not_advised_for_logged_misses_or_after_a_warmup():
+    absent_key = miss_ratio_curve(pd.DataFrame({"key": "a", "op": ["get_absent", "set", "get"]}))
+    deleted_key = miss_ratio_curve(pd.DataFrame({"key": "a", "op": ["get", "get", "del", "get"]}), warmup=2)
+    for curve in (absent_key, deleted_key):
+        assert PolicyCurves((curve,)).enough_for(0.1).endswith("deleted or expired")

@@ -27,6 +27,7 @@ SIZES = range(1, 9)
 
 SPELLINGS = [
     ("time", "time", SECONDS),
+    ("time", "clock_time", SECONDS + 46_000),
     ("time", "time (ms)", SECONDS * 1000),
     ("time", "Time [µs]", SECONDS * 10**6),
     ("time", "time_us", SECONDS * 10**6),
