@@ -108,6 +108,26 @@ def test_a_yearly_sale_is_expected_just_before_it(day):
     assert todays_peak(with_sale(f"2026-11-{day:02}")) == pytest.approx(2 * PEAK, rel=0.01)
 
 
+@pytest.mark.parametrize(
+    ("month", "factor", "end"),
+    [(12, 1.5, "2026-12-08"), (12, 1.5, "2027-01-12"), (8, 0.6, "2026-08-15"), (8, 0.6, "2026-09-08")],
+)
+def test_the_edge_of_a_yearly_season_is_no_growth(month, factor, end):
+    load = usual(end, 130)
+    load = scaled(load, load.index.month == month, factor)
+    plan = cluster(load)
+    assert plan.workload.load.peak() == pytest.approx(load[end].max(), rel=0.02)
+    assert plan.value("growth") == pytest.approx(0, abs=0.01)
+
+
+@pytest.mark.parametrize("weeks", [104, 130])
+def test_a_launch_a_year_after_another_is_no_season(weeks):
+    load = usual("2026-08-08", weeks)
+    for day in ("2025-08-01", "2026-08-01"):
+        load = scaled(load, load.index < day, 0.6)
+    assert todays_peak(load) > 0.95 * PEAK
+
+
 def test_a_whole_month_without_the_sale_refutes_it():
     load = with_sale("2026-12-31")
     assert cluster(load)._timeline.yearly_spikes == pytest.approx({10: 3}, rel=0.01)
