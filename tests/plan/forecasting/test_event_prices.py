@@ -82,3 +82,16 @@ def test_a_short_forecast_reserves_no_nodes_for_an_event_in_its_last_month():
     forecast = cluster(sales(1)).forecast(2, on_demand=3)
     assert forecast.reserved_nodes == 6
     assert forecast.cost == pytest.approx((2 * 6 + 3 * 21) * RESERVED / 12, rel=1e-3)
+
+
+def test_the_store_of_a_system_is_on_demand_for_an_event_too():
+    plan = Plan.of(
+        requests={"page": {"rate": RATE, "service": "web"}},
+        services={"web": {"nodes": 3, "capacity": 50_000, "latency": "0.5 ms", "price": 1200, "calls": ["db.read"]}},
+        stores={"db": {"system": "cassandra", "nodes": 6, "capacity": 8000, "machine": MACHINE}},
+        targets={"utilisation": 0.8},
+        events=sales(4),
+    )
+    increase = plan.forecast().to_frame()[["nodes", "cost"]].diff().loc[4]
+    assert increase["nodes"] > 0
+    assert 12 * increase["cost"] == pytest.approx(increase["nodes"] * ON_DEMAND, rel=1e-3)

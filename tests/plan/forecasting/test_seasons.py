@@ -78,6 +78,12 @@ def test_ended_saturdays_are_ordered_for_or_else_named(first_day, returns):
         assert returns or "2025-12-06" in text
 
 
+def test_a_monthly_run_has_ended_even_if_a_partial_first_month_lacks_it():
+    load = usual("2026-07-14")
+    plan = cluster(scaled(load, (load.index.day == 5) & (load.index < "2026-02"), 2))
+    assert plan.forecast().to_frame()["nodes"].max() == NODES
+
+
 # ---- the day of the export
 
 
@@ -176,6 +182,11 @@ def test_the_sale_stays_a_multiple_of_the_mean_through_further_changes(change, h
     plan = cluster(with_sale("2026-06-30"))
     for changed in (plan.replace(growth=0).replace(**change), plan.replace(**change).replace(growth=0)):
         assert changed.forecast().paths.max() == pytest.approx(highest_peak, rel=0.01)
+
+
+def test_a_sale_that_is_todays_peak_is_kept_once():
+    plan = cluster(with_sale("2026-11-12")).replace(growth=0)
+    assert plan.forecast().paths.max() == pytest.approx(2 * PEAK, rel=0.01)
 
 
 def test_the_sale_survives_an_override_and_a_pickle(tmp_path):
