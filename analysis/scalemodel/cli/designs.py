@@ -25,8 +25,7 @@ def explore(path: Path, as_json: bool, overrides: dict[str, Any]) -> None:
     [explore] defines the search space. By default, the replica count and cache size of a cluster are varied.
     For a whole system, the output also shows how many nodes are needed if one target at a time is dropped.
     """
-    plan = load_plan(path, overrides)
-    show(plan.explore(), as_json=as_json)
+    show(load_plan(path, overrides).explore(), as_json=as_json)
 
 
 @command()
@@ -76,8 +75,7 @@ def pareto(path: Path, objectives: str, as_json: bool, overrides: dict[str, Any]
     space is the same as for optimize.
     """
     names = None if objectives == DEFAULT_OBJECTIVES else [name.strip() for name in objectives.split(",")]
-    plan = load_plan(path, overrides)
-    show(plan.pareto(names), as_json=as_json)
+    show(load_plan(path, overrides).pareto(names), as_json=as_json)
 
 
 @command()

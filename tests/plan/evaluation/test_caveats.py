@@ -202,6 +202,7 @@ def test_a_review_always_says_what_it_did_not_check(tmp_path):
     assert "workload.objects" in lines[1]
     assert "Not checked: network, disk I/O and disk space" in plain(" ".join(lines[2:]))
     assert not any("Assumed" in line for line in lines)
+    assert "Not checked:" in run("check", tmp_path / "plan.toml", "--base", base, "--output-format=github").stdout
 
 
 @pytest.mark.parametrize(("rate", "fails_today"), [(2_000, False), (2_500, True)])
@@ -216,10 +217,27 @@ def test_a_review_lists_an_overdue_order_unless_the_plan_fails_today(tmp_path, r
     assert ["overdue" in line for line in review["missed"]] == [not fails_today]
 
 
-def test_a_sized_comparison_doubts_the_load_of_the_plan_as_given(tmp_path):
+@pytest.fixture
+def history(tmp_path):
     times = pd.date_range("2026-06-01", periods=2400, freq="h")
     rows = (f"{time},{30_000 + 100 * abs(time.hour - 12)}" for time in times)
-    history = plan_file(tmp_path, "\n".join(["time,rate", *rows]), "load.csv")
+    return plan_file(tmp_path, "\n".join(["time,rate", *rows]), "load.csv")
+
+
+@pytest.mark.parametrize(("nodes", "count"), [([3, 4, 5], 1), ([3, 30], 0), ([30, 3], 0)])
+def test_a_comparison_doubts_a_history_once_if_it_suits_no_option(history, nodes, count):
+    plan = Plan.of(workload={"history": history}, cluster={"nodes": nodes[-1], "capacity": 500})
+    assert plain(plan.compare(nodes=nodes)).count("the real load?") == count
+
+
+def test_a_review_doubts_a_history_once_if_it_scales_the_capacity(history):
+    text = 'workload.history = "load.csv"\ncluster = { nodes = %d, capacity = 1500, machine = "i4i.%s" }\n'
+    base = plan_file(history.parent, text % (6, "xlarge"), "base.toml")
+    output = run("check", plan_file(history.parent, text % (3, "large")), "--base", base).stdout
+    assert re.findall(r"its peak is (\d+) times", plain(output)) == ["28"]
+
+
+def test_a_sized_comparison_doubts_the_load_of_the_plan_as_given(history):
     plan = Plan.of(workload={"history": history}, cluster={"nodes": 3, "capacity": 500})
     (doubt,) = plan.evaluate().file_warnings
     comparison = plan.compare(sized=True, replicas=[2, 3])
@@ -235,3 +253,19 @@ def test_retries_are_a_risk_unless_a_target_covers_them():
     (risk,) = evaluation.to_dict()["warnings"]
     assert "retries" in risk
     assert plain(evaluation).count(risk) == 1
+
+
+@pytest.mark.parametrize(("setting", "count"), [("workload.rate=2500", 0), ("cluster.nodes=6", 1)])
+def test_an_override_ends_the_doubt_about_the_number_that_it_replaces(tmp_path, setting, count):
+    output = run("ask headroom", plan_file(tmp_path, CLUSTER), "--set", setting).stdout
+    assert counts(output)["a dot is a decimal point"] == count
+
+
+def test_a_search_has_the_doubt_about_its_caches_in_json(tmp_path):
+    trace = plan_file(tmp_path, "\n".join(["key", *(f"k{index % 700}" for index in range(2000))]), "keys.csv")
+    workload = {"rate": 9000, "trace": trace, "objects": 1e7}
+    space = {"cache": [0, 1_000_000], "replicas": [3]}
+    designs = Plan.of(workload=workload, cluster={"nodes": 3, "capacity": 5000}, explore=space).explore()
+    (doubt,) = designs.to_dict()["warnings"]
+    assert "too short" in doubt
+    assert plain(designs).count(doubt) == 1

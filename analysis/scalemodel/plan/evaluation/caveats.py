@@ -14,9 +14,9 @@ from ..cluster_model.wording.calibration_notes import (
     observed_design_note,
     samples_text,
 )
-from ..values.note import Note, as_notes, distinct, not_covered, of_kind, summary_texts, texts_of
+from ..values.note import Note, as_notes, distinct, not_covered, of_kind, summary_texts, texts_of, updated
 from .decision import Decision
-from .display.file_warnings import file_warnings
+from .display.file_warnings import file_warnings, unit_doubt
 from .display.sample_checks import SampleCheck, sample_checks, sample_warnings
 from .display.wording import warning_text
 from .estimates.estimate_wording import guess_note, named_estimates
@@ -45,10 +45,6 @@ class Caveats(ABC, Generic[M]):
     @abstractmethod
     def _find_notes(self) -> list[Note]:
         """Return the notes on the plan and its model, of any kind. One without a text does not apply."""
-
-    @abstractmethod
-    def _machine_warnings(self) -> list[str]:
-        """Return the sentences of the verdict that doubt the name of a machine."""
 
     # ---- by meaning
 
@@ -98,16 +94,14 @@ class Caveats(ABC, Generic[M]):
         if self.origin is not None:
             return self.origin.load_doubts
         decision = self.decision
-        missed = decision.missed if decision.timeline.load else ()  # only a history is judged by the checks
-        loads = self._highest_rates, self._peak_share
-        warnings = file_warnings(decision.timeline, missed, lambda: decision.limit, *loads, decision.planned.targets)
-        return as_notes(warnings + sample_warnings(self.sample_checks), "doubt")
+        warnings = file_warnings(decision.timeline, self._highest_rates, self._peak_share, decision.planned.targets)
+        contradictions = sample_warnings(self.sample_checks)
+        return distinct([*as_notes(warnings, "doubt"), unit_doubt(decision), *as_notes(contradictions, "doubt")])
 
     @cached_property
     def other_doubts(self) -> list[Note]:
         """The doubts that are not about the load."""
-        machine_doubts = as_notes(self._machine_warnings(), "doubt")
-        return of_kind([*self.observation_doubts, *self._model_notes, *machine_doubts], "doubt")
+        return of_kind([*self.observation_doubts, *self._model_notes], "doubt")
 
     @cached_property
     def observation_doubts(self) -> list[Note]:
@@ -143,8 +137,7 @@ class Caveats(ABC, Generic[M]):
 
     def with_result(self, result_notes: Sequence[Note]) -> list[Note]:
         """Return the notes of a finished verdict. Those on its options replace those on the same subject."""
-        notes = not_covered(self.notes(self.decision.estimates), result_notes)
-        return distinct([*notes, *result_notes, *self.retry_risks])
+        return distinct([*updated(self.notes(self.decision.estimates), result_notes), *self.retry_risks])
 
     def below_table(self, situations: str, result_notes: Sequence[Note]) -> list[Note]:
         """Return the notes below a verdict's table, which leave out the warnings in its paragraphs."""
@@ -165,12 +158,12 @@ class Caveats(ABC, Generic[M]):
         omitted_notes = {guess_note(guess) for guess in tried if guess not in shown_guesses}
         return summary_texts([note for note in notes if note not in omitted_notes])
 
-    def input_fields(self) -> dict[str, Any]:
+    def input_fields(self, result_doubts: Sequence[Note] = ()) -> dict[str, Any]:
         """Return the files and the doubts as the fields that answers share in JSON."""
         return {
             "files": [reading.to_dict() for reading in (self.origin or self).decision.timeline.readings],
             "file_warnings": texts_of(self.load_doubts),
-            "warnings": texts_of(self.other_doubts),
+            "warnings": texts_of(updated(self.other_doubts, result_doubts)),
         }
 
     @cached_property

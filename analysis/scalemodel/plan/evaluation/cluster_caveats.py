@@ -32,11 +32,8 @@ class ClusterCaveats(Caveats[ClusterModel]):
         notes += availability_notes(cluster.model, cluster.stated_targets.availability)
         notes += as_notes(timeout_warnings(cluster), "risk")
         notes.append(hit_ratio_note(design, cluster.workload, design.cache))
+        notes += as_notes(machine_warnings(design.node.machine, placing.system), "doubt")
         return notes + as_notes([node_price_note(design.node), trace_note(cluster.workload)])
-
-    def _machine_warnings(self) -> list[str]:
-        design = self.decision.planned.design
-        return machine_warnings(design.node.machine, design.placing.system)
 
     @cached_property
     def retry_risks(self) -> list[Note]:

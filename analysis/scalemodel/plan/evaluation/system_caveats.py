@@ -6,7 +6,7 @@ from ..system_model.connection_wording import unknown_limits_note
 from ..system_model.model import SystemModel
 from ..system_model.notes import price_notes_of
 from ..system_model.polling import assumed_polling
-from ..values.note import Note
+from ..values.note import Note, as_notes
 from .caveats import Caveats
 
 
@@ -15,17 +15,13 @@ class SystemCaveats(Caveats[SystemModel]):
 
     def _find_notes(self) -> list[Note]:
         model = self.decision.planned
-        return [
+        notes = [
             unchecked_note({name: store.model for name, store in model.stores.items()}),
             unknown_limits_note(model),
             *price_notes_of(model),
             *assumed_polling(model),
             *self.plan_notes,
         ]
-
-    def _machine_warnings(self) -> list[str]:
-        return [
-            warning
-            for name, store in self.decision.planned.stores.items()
-            for warning in machine_warnings(store.design.node.machine, store.design.placing.system, name)
-        ]
+        for name, store in model.stores.items():
+            notes += as_notes(machine_warnings(store.design.node.machine, store.design.placing.system, name), "doubt")
+        return notes

@@ -233,7 +233,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         if self.fix is not None:
             sizes = changed_sizes(self.system, self.fix.model.system)
             nodes = {name: number for name, number in sizes.items() if name in self.system.parts}
-        warnings = of_kind([*self._caveats.notes(), *self._caveats.other_doubts], *WARNING_KINDS)
         return answer | {
             "advice": {"nodes": nodes, "replicas": None} | answer["advice"],
             "situations": [
@@ -251,7 +250,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}
                 for name, bill in self.planned.bills.items()
             },
-            "warnings": [*self.warnings, *texts_of(warnings)],
+            "warnings": [*self.warnings, *texts_of(of_kind(self._caveats.notes(), *WARNING_KINDS))],
             "numbers": [{"subject": "system", "name": "cost", "value": self.cost, "unit": "a year"}],
         }
 

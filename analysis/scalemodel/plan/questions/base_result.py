@@ -17,7 +17,7 @@ from ..evaluation.options import Option, Options
 from ..evaluation.verdict import ALL_HINT
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.guesses import GUESSES
-from ..values.note import Note, not_covered, of_kind, summary_texts, texts_of
+from ..values.note import Note, of_kind, summary_texts, texts_of, updated
 from ..values.shape import brief, key_findings
 from ..values.taught import Taught
 from ..values.tradeoffs import tradeoffs
@@ -232,7 +232,7 @@ class Result(Shown, Taught):
     @property
     def _closing_notes(self) -> list[Note]:
         """The doubts that `file_notes` does not have, and then the assumptions."""
-        return [*not_covered(self.evaluation._caveats.other_doubts, self._assumptions), *self._assumptions]
+        return updated(self.evaluation._caveats.other_doubts, self._assumptions)
 
     @property
     def caveats(self) -> tuple[str, ...]:

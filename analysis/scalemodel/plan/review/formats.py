@@ -10,7 +10,7 @@ from ..._io.toml import printable
 from ..._tables import Text
 from ...errors import InputError
 from ..file.inputs.differences import current_name, flattened
-from ..values.note import WARNING_KINDS, last_line, texts_of
+from ..values.note import WARNING_KINDS, last_line, of_kind, texts_of
 from ..values.text import joined
 from .result import Review
 from .revision import path_in_repository
@@ -114,6 +114,8 @@ def _annotations(review: Review) -> Iterator[str]:
     line = line_of(review.path, (changed.name for changed in review.inputs))
     change = [_outcome(review), *map(str, review.differences)] if review.differences else []
     notes = [note for note in review.all_notes if note not in review.all_warnings]
+    if change and (unchecked := last_line(of_kind(review.assumptions, "unchecked"))):
+        notes.append(unchecked)
     if details := [*change, *([verdict] if review.holds else []), *notes]:
         yield annotation("notice", "\n".join(details), line)
     if not review.holds:

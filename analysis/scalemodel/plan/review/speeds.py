@@ -9,7 +9,7 @@ from ..file.inputs.differences import value_text
 from ..file.inputs.editing import BaseDescription
 from ..file.inputs.stated_hits import hits_text, memory_changes
 from ..file.inputs.stated_speeds import MachineChange, StatedSpeed, core_changes, scaled_keys
-from ..values.note import of_kind
+from ..values.note import not_covered, of_kind
 from .plan_review import review_alone
 from .result import Problem, Review, ReviewPolicy
 from .targets import ChangedValue
@@ -68,8 +68,9 @@ def merge_reviews(review: Review, second_review: Review, reasons: Sequence[Probl
         review.notes += [f"{reason.text} {reason.hint}" for reason in reasons]
     if review.holds or (reasons and not second_review.holds):  # the advice must be enough for the stricter version
         review.holds = second_review.holds
+        kept_caveats = not_covered(of_kind(review.caveats, "file", "doubt"), review.paragraphs)
+        review.caveats = [*kept_caveats, *of_kind(second_review.caveats, "risk")]
         review.paragraphs = second_review.paragraphs
-        review.caveats = [*of_kind(review.caveats, "file", "doubt"), *of_kind(second_review.caveats, "risk")]
         review.missed = second_review.missed
         review.keys = second_review.keys
         review.estimates = second_review.estimates

@@ -104,6 +104,11 @@ def not_covered(notes: Iterable[Note], others: Sequence[Note]) -> list[Note]:
     return [note for note in notes if note not in others and not (note.kind == "doubt" and note.label in labels)]
 
 
+def updated(notes: Iterable[Note], newer: Sequence[Note]) -> list[Note]:
+    """Return the notes that the `newer` ones do not cover, and then those."""
+    return [*not_covered(notes, newer), *newer]
+
+
 def texts_of(notes: Iterable[Note], kind: NoteKind | None = None) -> list[str]:
     """Return the texts that are not empty, of all notes or of those of one kind."""
     return [note.text for note in notes if note.text and kind in (None, note.kind)]

@@ -2,16 +2,18 @@
 
 import math
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from typing import Any
 
-from ...._planner.checks import Check, Target
-from ...._planner.headroom import LoadLimit
+from ...._planner.checks import Target
 from ....display import format_count, format_share, format_time
 from ....units import days
 from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...file.tables.timeline import Timeline
+from ...values.note import Note
 from ...values.text import listed
+from ..decision import Decision
 
 MAX_OBSERVED_OVER_PLANNED = 1.25
 """The factor by which an observed rate may exceed every planned load without a warning."""
@@ -22,16 +24,13 @@ MIN_OBSERVED_OVER_PEAK = 0.7
 
 def file_warnings(
     timeline: Timeline,
-    missed: Sequence[Check],
-    limit: Callable[[], LoadLimit],
     highest_rates: Sequence[tuple[CalibratedComponent, float]],
     peak_share: float,
     targets: Sequence[Target],
 ) -> list[str]:
     """Return the warnings about a plan's histories, and about observations that do not fit its peak.
 
-    `limit` is called only for a plan that misses no target. `highest_rates` has the highest planned load of each
-    observed component, of which today's peak is `peak_share`.
+    `highest_rates` has the highest planned load of each observed component, of which today's peak is `peak_share`.
     """
     warnings = [warning for reading in timeline.readings for warning in reading.warnings]
     warnings += filter(None, [timeline.size_warning])
@@ -68,18 +67,23 @@ def file_warnings(
             f"Warning: the CPU{names and f' of {names}'} was observed at only {shares} of the planned peak, so the "
             "CPU at peak can be far off. Observe at a higher load."
         )
-    reading = None if history is None else history.reading
-    if reading is None:
-        return warnings
+    return warnings
+
+
+def unit_doubt(decision: Decision[Any]) -> Note:
+    """Return the doubt about a history whose load is far from what the design can serve."""
+    load = decision.timeline.load
+    if load is None or (reading := load.history.reading) is None:
+        return Note("")
     utilisations = [
         check.value
-        for check in missed
+        for check in decision.missed
         if check.target.metric.name == "utilisation" and check.situation == check.model.demand.at_peak
     ]
     utilisation = max((value for value in utilisations if value is not None and math.isfinite(value)), default=None)
-    headroom = math.inf if missed else limit().factor
+    headroom = math.inf if decision.missed else decision.limit.factor
     load_warning = reading.implausible_load_warning(headroom if math.isfinite(headroom) else None, utilisation)
-    return [*warnings, load_warning] if load_warning else warnings
+    return Note(load_warning, "doubt", "unit")
 
 
 def _may_be_seconds(key: str, component: CalibratedComponent, targets: Sequence[Target]) -> bool:

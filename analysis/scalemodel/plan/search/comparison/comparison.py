@@ -31,7 +31,7 @@ from ...evaluation.estimates.estimates import Estimate
 from ...evaluation.verdict import finite
 from ...file.inputs.differences import KeyValue, inputs_of
 from ...file.inputs.editing import BaseDescription
-from ...values.note import last_line, texts_of
+from ...values.note import Note, last_line, texts_of
 from ...values.shape import brief
 from ...values.taught import Taught
 from ...values.text import joined, listed
@@ -100,7 +100,7 @@ class Comparison(Shown, Taught):
     _first_guarantees: dict[str, Guarantees] = field(default_factory=dict)
     _plan_name: str = ""
     _is_what_if: bool = False
-    _doubts_before_sizing: Mapping[str, Sequence[str]] = FrozenMapping({})
+    _doubts_before_sizing: Mapping[str, Sequence[Note]] = FrozenMapping({})
 
     _documented_names = (
         "title",
@@ -250,9 +250,21 @@ class Comparison(Shown, Taught):
         """The warnings, the combinations that are left out, the defaults in use, and how to read the table."""
         return *self._warnings, *self._explanations(everything=True)
 
-    def _doubts_about(self, option: EvaluatedOption) -> list[str]:
+    def _all_doubts(self, option: EvaluatedOption) -> list[Note]:
         """Return the doubts about an option. Sizing can hide one, such as a load that is far too high for the plan."""
-        return [*self._doubts_before_sizing.get(option.name, ()), *texts_of(option.evaluation._caveats.doubts)]
+        return [*self._doubts_before_sizing.get(option.name, ()), *option.evaluation._caveats.doubts]
+
+    def _doubts_about(self, option: EvaluatedOption) -> list[str]:
+        return [doubt.text for doubt in self._all_doubts(option) if doubt.label != "unit"]
+
+    @property
+    def _unit_doubts(self) -> list[str]:
+        """One doubt for each history whose load suits none of its options."""
+        texts_by_files: dict[tuple[str, ...], list[str]] = {}
+        for option in self._records:
+            text = next((doubt.text for doubt in self._all_doubts(option) if doubt.label == "unit"), "")
+            texts_by_files.setdefault(tuple(option.evaluation.files_read), []).append(text)
+        return [texts[0] for texts in texts_by_files.values() if all(texts)]
 
     def _risks_of(self, option: EvaluatedOption) -> list[str]:
         """Return all risks of the choice. Some take long to find, so other options have only those in their notes."""
@@ -261,7 +273,7 @@ class Comparison(Shown, Taught):
 
     @cached_property
     def _warnings(self) -> list[str]:
-        return [*self._grouped(self._doubts_about), *self._grouped(self._risks_of)]
+        return [*self._unit_doubts, *self._grouped(self._doubts_about), *self._grouped(self._risks_of)]
 
     @property
     def _urgent_notes(self) -> list[str]:
@@ -424,7 +436,7 @@ class Comparison(Shown, Taught):
     def _repr_html_(self) -> str:
         if len(self._records) > MAX_COLUMNS:
             option = (self._passing or self._records)[0]
-            warnings = dict.fromkeys([*self._doubts_about(option), *self._risks_of(option)])
+            warnings = dict.fromkeys([*self._unit_doubts, *self._doubts_about(option), *self._risks_of(option)])
             return html_table(self.to_frame().drop(columns="changes"), self.title) + "".join(map(small, warnings))
         reasons = "".join(f"<br>{html_text(reason)}" for reason in self._summary[0])
         notes = "".join(f"\n<p>{html_text(note)}</p>" for note in self._urgent_notes)
@@ -486,7 +498,7 @@ def comparison_of(
     is_what_if = _differ_only_in_workload(options)
     doubts = {}
     if sized:
-        doubts = {option.name: texts_of(option.evaluation._caveats.load_doubts) for option in options}
+        doubts = {option.name: option.evaluation._caveats.load_doubts for option in options}
         model_moves = [move for option in options for move in option._record.decision.candidate_moves(RESIZES)]
         choice = resizes_for([option.changes for option in options], model_moves)
         options = [option.sized(choice) for option in steps(options, "Sizing options")]

@@ -26,7 +26,7 @@ from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...forecasting.outlook import at_horizon, plan_outlook
 from ...forecasting.wording import provisional_basis
-from ...values.note import Note, not_covered, texts_of
+from ...values.note import Note, texts_of, updated
 from ...values.text import joined, listed
 from ...values.tradeoffs import tradeoffs
 from .search_options import proposal_rank
@@ -213,8 +213,8 @@ class SearchResult:
     def _recommendation(self) -> dict[str, Any]:
         """The best design, the options and the doubts for JSON."""
         fields = {"found": self._recommended is not None} | proposal_fields(self._recommended) | self.options.to_dict()
-        caveats = self._search_summary.caveats
-        return fields if caveats is None else fields | caveats.input_fields()
+        summary = self._search_summary
+        return fields if summary.caveats is None else fields | summary.caveats.input_fields(summary.doubts)
 
     @property
     def _chosen_evaluation(self) -> Verdict[Any] | None:
@@ -229,7 +229,7 @@ class SearchResult:
             notes = [*chosen._caveats.on_input, *chosen._caveats.risks]
         else:
             notes = [] if summary.caveats is None else summary.caveats.on_input
-        return texts_of([*not_covered(notes, summary.doubts), *summary.doubts])
+        return texts_of(updated(notes, summary.doubts))
 
     @property
     def _warnings_html(self) -> str:
