@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from scalemodel.cli import main
-from scalemodel.plan import Plan, evaluate, read_plan
+from scalemodel.plan import Plan, compare, evaluate, read_plan
 from scalemodel.plan.evaluation.decision import Decision
 from scalemodel.plan.evaluation.evaluate import caveats_of
 from scalemodel.plan.questions import QUESTIONS
@@ -269,3 +269,22 @@ def test_a_search_has_the_doubt_about_its_caches_in_json(tmp_path):
     (doubt,) = designs.to_dict()["warnings"]
     assert "too short" in doubt
     assert plain(designs).count(doubt) == 1
+
+
+def test_an_optimum_has_the_risks_of_its_design():
+    optimum = Plan.of(workload={"rate": 9000}, cluster={"nodes": 3, "capacity": 5000}).optimize()
+    assert plain(optimum).count("Warning: requests fail") == 1
+
+
+def test_the_class_of_another_product_is_a_doubt_in_a_system():
+    stores = {"db": {"system": "redis", "nodes": 6, "machine": "cache.r7g.large"}}
+    requests = {"page": {"rate": 100, "service": "web", "calls": ["db"]}}
+    plan = Plan.of(requests=requests, services={"web": {"nodes": 2, "latency": 0.005, "capacity": 1000}}, stores=stores)
+    for answer in (plan.evaluate().full_text(), plan.headroom()):
+        assert plain(answer).count("but the plan uses the rules of") == 1
+
+
+def test_a_comparison_judges_each_history_by_its_own_options(history):
+    cluster = {"nodes": 3, "capacity": 500}
+    plans = {key: Plan.of(workload={key: load}, cluster=cluster) for key, load in [("rate", 100), ("history", history)]}
+    assert plain(compare(plans)).count("the real load?") == 1
