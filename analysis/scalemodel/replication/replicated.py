@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
-from itertools import combinations
+from itertools import combinations_with_replacement
 from typing import Any, Literal, get_args, overload
 
 import numpy as np
@@ -24,9 +24,6 @@ from .staleness import Setting, is_integrable, warn_about_dependent_legs
 from .store import Store
 
 Method = Literal["exact", "monte_carlo"]
-
-MAX_SUBSETS = 10_000
-"""Maximum number of distinct replica sets that a read can be sent to."""
 
 QUANTILES = (0.5, 0.99, 0.999)
 """The read and write percentiles shown in tables."""
@@ -356,25 +353,25 @@ def _read_latency(setting: Setting) -> Latency:
     if setting.read_targets is None:
         return _kth_response(setting.r, [legs.answered for legs in setting.up])
     certain, candidates = ([legs.answered for legs in replicas.values()] for replicas in setting.read_choice)
-    choices = _subsets(candidates, setting.r - len(certain))
-    return _mixture([(weight, _kth_response(setting.r, [*certain, *chosen])) for weight, chosen in choices])
+    choices = _random_choices(candidates, setting.r - len(certain))
+    waits = [(weight, [*certain, *chosen]) for weight, chosen in choices]
+    return _mixture([(weight, _kth_response(len(latencies), latencies)) for weight, latencies in waits])
 
 
-def _subsets(latencies: Sequence[Latency], r: int) -> list[tuple[float, tuple[Latency, ...]]]:
-    """Return the distinct subsets of r latencies, each with its probability."""
+def _random_choices(latencies: Sequence[Latency], r: int) -> list[tuple[float, tuple[Latency, ...]]]:
+    """Return what a read waits for if it chooses r of the latencies at random, each case with its probability.
+
+    There are at most as many cases as latencies. If the distinct sets could be more, the cases are the ranks of the
+    slowest chosen response: it is the k-th of all if the other r - 1 are among the k - 1 before it.
+    """
+    n = len(latencies)
     counts = Counter(latencies)
-    if len(counts) == 1:
-        return [(1.0, tuple(latencies[:r]))]
-    if (subset_count := scipy.special.comb(len(latencies), r)) > MAX_SUBSETS:
-        raise InputError(
-            f"{subset_count:.3g} possible replica sets per read are too many: use send_to='all' or 'closest', "
-            "with fewer replicas that are equally close"
-        )
-    distinct_latencies = list(counts)
-    kind_indices = {latency: i for i, latency in enumerate(distinct_latencies)}
-    subset_counts = Counter(
-        tuple(sorted(kind_indices[latency] for latency in subset)) for subset in combinations(latencies, r)
-    )
-    return [
-        (count / subset_count, tuple(distinct_latencies[i] for i in subset)) for subset, count in subset_counts.items()
-    ]
+    cases: list[tuple[int, tuple[Latency, ...]]]
+    if math.comb(len(counts) + r - 1, r) > n:
+        cases = [(math.comb(k - 1, r - 1), (_kth_response(k, latencies),)) for k in range(r, n + 1)]
+    else:
+        cases = [
+            (math.prod(math.comb(counts[latency], count) for latency, count in Counter(chosen).items()), chosen)
+            for chosen in combinations_with_replacement(counts, r)
+        ]
+    return [(ways / math.comb(n, r), chosen) for ways, chosen in cases if ways]
