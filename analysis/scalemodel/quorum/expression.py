@@ -21,7 +21,7 @@ import numpy as np
 from .._base.arrays import Bools
 from .._base.check import duration, nearest, number, positive, quoted, whole
 from ..errors import InputError, InputTypeError
-from ..latency.data import is_latency_like, latency_of
+from ..latency.data import is_from_scipy, is_latency_like, latency_of
 
 if TYPE_CHECKING:
     from .diagram import Diagram
@@ -195,11 +195,21 @@ class Node(Expression):
         for label in ("read_capacity", "write_capacity"):
             object.__setattr__(self, label, positive(getattr(self, label), f"{label} of node {name}"))
         object.__setattr__(self, "cost", number(self.cost, f"cost of node {name}"))
-        label = f"latency of node {name}"
-        if is_latency_like(self.latency):
-            object.__setattr__(self, "latency", latency_of(self.latency, label))
-        elif self.latency is not None and not callable(getattr(self.latency, "sf", None)):
-            object.__setattr__(self, "latency", duration(self.latency, label, " in seconds, or a Latency"))
+        if self.latency is not None and not callable(getattr(self.latency, "sf", None)):
+            label = f"latency of node {name}"
+            if is_latency_like(self.latency):
+                object.__setattr__(self, "latency", latency_of(self.latency, label))
+            else:
+                object.__setattr__(self, "latency", duration(self.latency, label, " in seconds, or a Latency"))
+
+    @property
+    def _distribution(self) -> Any:
+        """The latency. One from SciPy is checked only here, because loads and availability do not need it."""
+        return self._scipy_latency if is_from_scipy(self.latency) else self.latency
+
+    @cached_property
+    def _scipy_latency(self) -> Any:
+        return latency_of(self.latency, f"latency of node {quoted(self.name)}")
 
     def __hash__(self) -> int:
         return hash(self.name)
@@ -222,7 +232,7 @@ class Node(Expression):
         if self.latency is None:
             name = quoted(self.name)
             raise InputError(f"node {name} has no latency; use Node({name}, latency=...) with seconds or a Latency")
-        low, high = (self.latency, self.latency) if isinstance(self.latency, float) else self.latency.support
+        low, high = (self.latency, self.latency) if isinstance(self.latency, float) else self._distribution.support
         return low if low == high else None
 
     def dual(self) -> "Expression":

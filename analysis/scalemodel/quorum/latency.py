@@ -31,7 +31,7 @@ def constant_latencies(nodes: Sequence[Node]) -> Floats | None:
 def latency_of(node: Node) -> Latency:
     """Return a node's latency as a distribution."""
     constant_seconds = node.constant_latency
-    return node.latency if constant_seconds is None else Constant(constant_seconds)
+    return node._distribution if constant_seconds is None else Constant(constant_seconds)
 
 
 def warn_about_dependent_nodes(nodes: Sequence[Node]) -> None:

@@ -15,7 +15,7 @@ from .._base.reprs import summarised
 from ..capacity.lag_scaling import LagScaler
 from ..errors import InputError
 from ..latency import Constant, Latency
-from ..latency.data import convert_latencies
+from ..latency.data import convert_latencies, is_latency_like
 from ..stores.connection_limits import Pools
 
 Kind = Literal["service", "store", "cache", "queue"]
@@ -65,7 +65,8 @@ class Call:
     caller: str = ""
 
     def __post_init__(self) -> None:
-        convert_latencies(self, "latency")
+        if is_latency_like(self.latency):
+            convert_latencies(self, "latency")
         _check.share(self.share, f"share of the call of {self.to}")
         _check.whole(self.times, f"times of the call of {self.to}", 1, 1_000_000)
 
@@ -298,7 +299,9 @@ class Part:
     _on_demand_ratio: float = field(default=1.0, compare=False, repr=False)
 
     def __post_init__(self) -> None:
-        convert_latencies(self, "latency", "usual_latency", "delivery_delay")
+        for name in ("latency", "usual_latency", "delivery_delay"):
+            if is_latency_like(getattr(self, name)):
+                convert_latencies(self, name)
         if not isinstance(self.pools, FrozenMapping):
             sizes = {name: _check.whole(size, f"pool of {self.name}", 1) for name, size in self.pools.items()}
             object.__setattr__(self, "pools", FrozenMapping(sizes))
