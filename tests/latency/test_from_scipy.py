@@ -141,3 +141,23 @@ def test_a_start_below_zero_by_rounding_is_zero():
 def test_ambiguous_forms_are_refused(call, message):
     with pytest.raises((InputError, InputTypeError), match=message):
         call()
+
+
+@pytest.mark.parametrize("shape", [0.3, 0.5])
+def test_an_infinite_density_after_a_shift(shape):
+    shifted = stats.gamma(shape, 0.001, 0.01)
+    unshifted = stats.gamma(shape, 0, 0.01)
+    assert kth_of(2, [shifted] * 3).mean() == pytest.approx(kth_of(2, [unshifted] * 3).mean() + 0.001, rel=1e-8)
+    expected = stats.gamma(shape + 1, 0.001, 0.01).ppf(SHARES)
+    np.testing.assert_allclose((Exponential(0.01) + shifted).quantile(SHARES), expected, rtol=1e-8)
+
+
+def test_a_latency_is_refused_only_where_it_counts():
+    normal = stats.norm(0.01, 0.001)
+    nodes = [sm.quorum.Node(name, latency=normal) for name in "abc"]
+    system = sm.quorum.read_one_write_all(nodes)
+    assert nodes[0].latency is normal
+    assert system.load(0.5) == pytest.approx(2 / 3)
+    with pytest.raises(InputError, match="negative"):
+        system.latency(0.5)
+    assert sm.services.Part("web", latency=0.01, capacity=100).node_rate == 100

@@ -5,7 +5,7 @@ import math
 import numpy as np
 import pytest
 
-from scalemodel.latency import Empirical, Exponential, LogNormal, Mixture, fan_out, hedged, kth_of, retry
+from scalemodel.latency import Empirical, Exponential, LogNormal, Mixture, fan_out, hedged, kth_of, retry, truncated
 from scalemodel.latency.sums import DiscretePlusTable
 
 LOG = Empirical(np.arange(1, 11) / 1000)
@@ -67,3 +67,9 @@ def test_the_mean_over_a_long_log_does_not_visit_every_sample(monkeypatch):
     draws = generator.choice(samples, (3, 300_000)) + generator.exponential(0.0003, (3, 300_000)) + 0.001
     assert mean == pytest.approx(np.median(draws, axis=0).mean(), rel=0.003)
     assert max(step_counts) <= 2048
+
+
+def test_truncation_keeps_a_point_mass_that_rounds_below_its_start():
+    law = truncated(Empirical([0.1, 0.2]) + 0.7, low=0.8)  # 0.1 + 0.7 < 0.8
+    np.testing.assert_allclose(law.atoms, [[0.8, 0.9], [0.5, 0.5]])
+    assert law.mean() == pytest.approx(0.85)

@@ -38,7 +38,7 @@ class SciPyLatency(Latency):
     keywords: tuple[tuple[str, float], ...]
 
     @classmethod
-    def of(cls, frozen: Any, name: str) -> "SciPyLatency":
+    def of(cls, frozen: Any, name: str) -> Latency:
         """Check a user's distribution, and return its latency."""
         family = getattr(frozen, "dist", frozen)
         if isinstance(family, scipy.stats.rv_discrete):
@@ -53,6 +53,10 @@ class SciPyLatency(Latency):
             raise InputError(f"{name} has invalid SciPy parameters: give one number for each, within its range")
         if low < 0 and low < -SAME_TIME * frozen.median():
             raise InputError(f"{name} can be negative: use a distribution that starts at 0, such as stats.truncnorm")
+        shapes = frozen.args[: family.numargs]
+        options = dict(zip(("loc", "scale"), frozen.args[family.numargs :], strict=False)) | frozen.kwds
+        if 0 < (shift := options.pop("loc", 0)) <= low:  # only the floats near 0 resolve an infinite density
+            return cls.of(family(*shapes, **options), name) + float(shift)
         if scipy_repr(frozen):
             family = family.name
         else:

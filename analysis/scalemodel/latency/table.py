@@ -291,7 +291,7 @@ class _TableBuilder:
         halvings = 1
         previous_residual = math.inf
         while a < stop:
-            b = min(a + step, 1e300)
+            b = min(a + max(step, 4 * math.ulp(a)), 1e300)  # an infinite density asks for ever shorter steps
             if b > stop - 0.1 * step:
                 b = stop
             start_distance = a - start
