@@ -15,6 +15,9 @@ NO_BREAK_SPACE = "\u00a0"
 Column = list[str]
 """A heading and its cells."""
 
+MAX_SHORT_TEXT = 2 * NARROW_CELL_WIDTH
+"""Texts that take two lines of a narrow column stay in the table."""
+
 
 def compact_text(table: Iterable[tuple[object, Iterable[object]]]) -> str:
     """Format a table, given the heading and the cells of each column.
@@ -23,7 +26,7 @@ def compact_text(table: Iterable[tuple[object, Iterable[object]]]) -> str:
     all rows have the same text.
     """
     columns = [[str(heading).strip(), *map(str, cells)] for heading, cells in table]
-    text_indices = [index for index in range(1, len(columns)) if _longest_cell(columns[index]) > MAX_UNBROKEN_CELL]
+    text_indices = [index for index in range(1, len(columns)) if _longest_cell(columns[index]) > MAX_SHORT_TEXT]
     text_indices.sort(key=lambda index: -_longest_cell(columns[index]))  # the widest become remarks first
     for max_unbroken in (MAX_UNBROKEN_CELL, NARROW_CELL_WIDTH):
         layouts = (_lines(columns, text_indices[:count], max_unbroken) for count in range(len(text_indices) + 1))
