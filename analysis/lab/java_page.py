@@ -43,8 +43,9 @@ Five replicas were not used to tune the model. Their healthy nodes served quorum
 added less than predicted. Replaying the hints for 80 MB of missed writes took {replay} s.
 
 On five nodes with flushes and compaction running, a write of 1 kB took the following CPU time. The nodes ran without
-the optimising compiler, on a busy machine. In [Microsoft's test](defaults.md#replicas-and-consistency-levels), the
-highest rates imply 0.60 and 1.70. The model's cost of one replica was chosen between the two sources, and that of five
+the optimising compiler, on a busy machine. In [Microsoft's test](../../data/published_replication.csv), a write
+to one replica cost 0.60 times as much as one to three, and a write to five 1.70 times.
+The model's cost of one replica was chosen between the two sources, and that of five
 is 15% below Microsoft's. A plan therefore [treats the cost as a range](../reference/guesses.md).
 
 {write_costs}"""
