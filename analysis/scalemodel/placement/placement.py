@@ -93,7 +93,8 @@ class Placement(ABC):
             Indices into `nodes`.
         """
         if isinstance(keys, (str, bytes, int, np.integer)):
-            batch = np.array([whole(keys, "a hashed key", 0)], np.uint64) if hashed else [keys]
+            is_hash = hashed and not isinstance(keys, str | bytes)
+            batch = np.array([whole(keys, "a hashed key", 0)], np.uint64) if is_hash else [keys]
             return int(self._lookup(self._hashes(batch, hashed))[0])
         return self._lookup(self._hashes(keys, hashed))
 
