@@ -174,9 +174,20 @@ def test_the_table_of_recovery_is_one_piece_with_a_short_header():
         assert cell == "none" or cell in one_line(answer.full_text())
 
 
+def many_events(times):
+    return "events = { " + ", ".join(f'"Event {number}" = {times}.{number:02}' for number in range(1, 46)) + " }"
+
+
+@pytest.mark.slow
+def test_the_doubts_of_a_question_are_never_cut():
+    answer, doubts = run("ask", "tail-latency", plan=SMALL_PLAN + many_events(1)).rsplit("\n\n", 1)
+    assert len(answer.splitlines()) <= 40
+    assert doubts.count("has no effect") == 45  # each event is below the daily peak
+
+
 @pytest.mark.slow
 def test_a_long_table_of_a_question_is_cut_to_40_lines():
-    events = "events = { " + ", ".join(f'"Event {number}" = 1.{number:02}' for number in range(1, 46)) + " }"
+    events = many_events(2)
     lines = run("ask", "tail-latency", plan=SMALL_PLAN + events).splitlines()
     assert 38 <= len(lines) <= 40
     assert re.fullmatch(r"… \d+ more rows with --all", "\n".join(lines).split("\n\n")[-2].splitlines()[-1])

@@ -66,7 +66,8 @@ def test_four_replication_factors_have_figures_in_one_table(system, nodes, survi
     assert frame["downtime"][0] == pytest.approx(REPLICA_DOWN * YEAR)
     options = json.loads(json.dumps(comparison.to_dict()))["options"]
     assert [option["stores"][0]["node_failures_survived"] for option in options] == survived
-    summary, table, _ = str(comparison).split("\n\n")
+    summary, table, *_ = str(comparison).split("\n\n")
+    assert all(name in table for name in frame["name"])
     assert len(summary.splitlines()) <= MAX_LINES_OF_COMPARISON_SUMMARY
     assert all(name in summary for name in frame["name"])
     assert max(map(len, table.splitlines())) <= 80
