@@ -82,7 +82,10 @@ def test_its_errors_are_those_of_the_page_on_accuracy(claim, measurement):
 
 @pytest.mark.parametrize(
     ("claim", "quantities"),
-    [("real p99 at a stronger level can be {:.1f} times", "write .* p99"), ("up to {:.1f} times longer", "stall of|catch-up")],
+    [
+        ("real p99 at a stronger level can be {:.1f} times", "write .* p99"),
+        ("up to {:.1f} times longer", "stall of|catch-up"),
+    ],
 )
 def test_its_misses_are_those_of_the_real_servers(claim, quantities):
     figures = measured("cassandra_levels", "cassandra_held_out", "kafka_partitions").filter(regex=quantities, axis=0)
