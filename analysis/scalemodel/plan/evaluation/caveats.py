@@ -1,5 +1,6 @@
 """The one record of an evaluation's caveats, which every answer reads."""
 
+import math
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -16,7 +17,7 @@ from ..cluster_model.wording.calibration_notes import (
 )
 from ..values.note import Note, as_notes, distinct, not_covered, of_kind, summary_texts, texts_of, updated
 from .decision import Decision
-from .display.file_warnings import file_warnings, unit_doubt
+from .display.file_warnings import file_warnings
 from .display.sample_checks import SampleCheck, sample_checks, sample_warnings
 from .display.wording import warning_text
 from .estimates.estimate_wording import guess_note, named_estimates
@@ -96,7 +97,7 @@ class Caveats(ABC, Generic[M]):
         decision = self.decision
         warnings = file_warnings(decision.timeline, self._highest_rates, self._peak_share, decision.planned.targets)
         contradictions = sample_warnings(self.sample_checks)
-        return distinct([*as_notes(warnings, "doubt"), unit_doubt(decision), *as_notes(contradictions, "doubt")])
+        return distinct([*as_notes(warnings, "doubt"), _unit_doubt(decision), *as_notes(contradictions, "doubt")])
 
     @cached_property
     def other_doubts(self) -> list[Note]:
@@ -182,3 +183,19 @@ class Caveats(ABC, Generic[M]):
         """Today's peak as a share of the highest load, which may be that of an event."""
         demand = self.decision.planned.demand
         return demand.peak / max(situation.load for situation in demand.situations if situation.binding)
+
+
+def _unit_doubt(decision: Decision[Any]) -> Note:
+    """Return the doubt about a history whose load is far from what the design can serve."""
+    load = decision.timeline.load
+    if load is None or (reading := load.history.reading) is None:
+        return Note("")
+    utilisations = [
+        check.value
+        for check in decision.missed
+        if check.target.metric.name == "utilisation" and check.situation == check.model.demand.at_peak
+    ]
+    utilisation = max((value for value in utilisations if value is not None and math.isfinite(value)), default=None)
+    headroom = math.inf if decision.missed else decision.limit.factor
+    load_warning = reading.implausible_load_warning(headroom if math.isfinite(headroom) else None, utilisation)
+    return Note(load_warning, "doubt", "unit")

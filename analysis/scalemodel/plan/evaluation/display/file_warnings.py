@@ -1,9 +1,7 @@
 """Warnings about the files behind a verdict: what may be missing from them, and a load that does not fit the plan."""
 
-import math
 import re
 from collections.abc import Sequence
-from typing import Any
 
 from ...._planner.checks import Target
 from ....display import format_count, format_share, format_time
@@ -11,9 +9,7 @@ from ....units import days
 from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...file.tables.timeline import Timeline
-from ...values.note import Note
 from ...values.text import listed
-from ..decision import Decision
 
 MAX_OBSERVED_OVER_PLANNED = 1.25
 """The factor by which an observed rate may exceed every planned load without a warning."""
@@ -68,22 +64,6 @@ def file_warnings(
             "CPU at peak can be far off. Observe at a higher load."
         )
     return warnings
-
-
-def unit_doubt(decision: Decision[Any]) -> Note:
-    """Return the doubt about a history whose load is far from what the design can serve."""
-    load = decision.timeline.load
-    if load is None or (reading := load.history.reading) is None:
-        return Note("")
-    utilisations = [
-        check.value
-        for check in decision.missed
-        if check.target.metric.name == "utilisation" and check.situation == check.model.demand.at_peak
-    ]
-    utilisation = max((value for value in utilisations if value is not None and math.isfinite(value)), default=None)
-    headroom = math.inf if decision.missed else decision.limit.factor
-    load_warning = reading.implausible_load_warning(headroom if math.isfinite(headroom) else None, utilisation)
-    return Note(load_warning, "doubt", "unit")
 
 
 def _may_be_seconds(key: str, component: CalibratedComponent, targets: Sequence[Target]) -> bool:
