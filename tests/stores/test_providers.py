@@ -104,8 +104,9 @@ def test_express_brokers_in_a_system_have_their_sustained_rates(table):
         **{table: {"log": brokers}},
     ).evaluate()
     assert not evaluation.holds
-    assert evaluation.recommended.change == {f"{table}.log.machine": "express.m7g.4xlarge"}
-    assert evaluation.recommended.headroom == pytest.approx(3 * 249.8 / 500 - 1, abs=0.01)
+    assert evaluation.recommended.change == {f"{table}.log.nodes": 6}  # a tie keeps today's machine
+    (larger,) = (row for row in evaluation.options if row.change == {f"{table}.log.machine": "express.m7g.4xlarge"})
+    assert [evaluation.recommended.headroom, larger.headroom] == pytest.approx([3 * 249.8 / 500 - 1] * 2, abs=0.01)
 
 
 @pytest.mark.slow
