@@ -128,7 +128,7 @@ def test_the_command_runs_seeds_in_parallel_with_the_same_result(four_cores, mon
 
     monkeypatch.setattr(SystemRun, "__call__", run_with_the_others)
     printed = json.loads(told(SHOP, "--duration", "5 s", "--seeds", "3", "--json").stdout)
-    assert printed == serial | {"files": [], "file_warnings": []}
+    assert printed == serial | {"files": [], "file_warnings": [], "warnings": []}
 
 
 def test_runs_that_exceed_their_share_of_memory_run_sequentially(four_cores):
