@@ -194,11 +194,11 @@ def test_the_model_is_in_view(path):
 
 
 @pytest.mark.parametrize("number", ["00", "01", "04", "05", "08", "10", "13", "17"])
-def test_a_main_notebook_folds_only_drawings_and_sentences(number):
+def test_a_main_notebook_folds_only_drawings_sentences_and_its_choice_of_plan(number):
     cells = code(next(path for path in NOTEBOOKS if path.name.startswith(number)))
     folded = [cell.source for cell in cells if "hide-input" in cell.metadata.get("tags", [])]
     visible = [cell.source for cell in cells if cell.source not in folded]
-    assert all("with chart(" in source or "lesson.says(" in source for source in folded)
+    assert all(re.search(r"(with chart|lesson\.says|Answer|Lesson\.of)\(", source) for source in folded)
     assert any("sns." in source for source in visible)
     assert any("sliders(" in source or ".interactive()" in source for source in (*folded, *visible))
 
