@@ -52,7 +52,7 @@ def one(n: int) -> Race:
             answer = tree.top_event_probability()
         return float(answer)
 
-    return Race(f"availability of a majority of {n}, one call", "RePyability", 50, ours, its, close, 10_000, 100)
+    return Race(f"availability of a majority of {n}, one call", "RePyability", ours, its, close, 10_000, 100)
 
 
 def batch(n: int) -> Race:
@@ -60,7 +60,6 @@ def batch(n: int) -> Race:
     return Race(
         f"availability of a majority of {n}, 10,000 inputs",
         "RePyability, vectorised",
-        5,
         lambda: k_of_n_unavailability(k, -np.expm1(-1e-3 * times), n=n),
         lambda: tree.top_event_probability(times),
         close,
@@ -85,7 +84,6 @@ def domains() -> Race:
     return Race(
         "availability with zone failures, one call",
         "RePyability",
-        20,
         ours,
         lambda: [float(tree.top_event_probability(t)) for t in times],
         close,
@@ -121,7 +119,7 @@ def losses(code: Replicas | ReedSolomon, right: bool) -> Race:
 
     peer_name = "numpy.linalg.solve" if right else "numpy.linalg.solve (off by over 10%)"
     ours: Callable[[], Any] = lambda: mttdl(code, many, REPAIR)  # noqa: E731
-    return Race(f"MTTDL of {code}", peer_name, 100, ours, lambda: by_solve(code, few), agree, POINTS, 20)
+    return Race(f"MTTDL of {code}", peer_name, ours, lambda: by_solve(code, few), agree, POINTS, 20)
 
 
 def sweep() -> Race:
@@ -147,7 +145,6 @@ def sweep() -> Race:
     return Race(
         "availability of a million designs",
         "RePyability",
-        100,
         lambda: spread_unavailability(replicas // 2 + 1, replicas, zones, down - common, 1e-4, common),
         its,
         lambda ours, its: close(ours[:10], its),

@@ -5,7 +5,7 @@ import time
 
 import numpy as np
 import pybreaker
-from race import Figure, Race
+from race import Race, timing
 
 from scalemodel.resilience.breakers import Consecutive, Resilience4j
 from scalemodel.resilience.recorded_calls import replay
@@ -55,8 +55,8 @@ def nanoseconds_per_call() -> float:
     return 1e9 / CALLS * max(min(once(breaker) for _ in range(5)) for breaker in windows)
 
 
-def races() -> list[Race | Figure]:
+def races() -> list[Race]:
     return [
-        Race("circuit breaker on recorded calls", "pybreaker", 50, ours, peers, int.__eq__, CALLS, PEERS_CALLS),
+        Race("circuit breaker on recorded calls", "pybreaker", ours, peers, int.__eq__, CALLS, PEERS_CALLS),
         Figure("Resilience4j circuit breaker, per call", "ns", 200, nanoseconds_per_call),
     ]

@@ -108,7 +108,6 @@ def replay(make: Callable[[int], Trace | None], requests: int, policy: str, size
     return Race(
         f"{policy} cache of {size:,} objects, {name}, {requests / 1e6:g}M requests",
         "libcachesim",
-        target,
         lambda: simulate(trace, policy, size).misses,
         lambda: replayed(trace, policy, size),
         lambda ours, its: ours == its if exact else abs(ours - its) < 0.01 * requests,
@@ -123,7 +122,6 @@ def with_remap(bits: int) -> Race:
     return Race(
         f"lru cache including the numbering of {bits}-bit keys, Zipf(1), 10M requests",
         "libcachesim",
-        5,
         lambda: simulate(Trace(keys), "lru", 100_000).misses,
         lambda: replayed(trace, "lru", 100_000),
         lambda ours, its: ours == its if bits == 64 else abs(ours - its) < 1e-3 * its,  # a few 32-bit keys collide
@@ -137,7 +135,6 @@ def numbering() -> Race:
     return Race(
         "numbering of uint32 keys, Zipf(1), 10M requests",
         "pandas.factorize",
-        2,
         lambda: Trace(keys).ids,
         lambda: pd.factorize(keys)[0],
         np.array_equal,
@@ -153,7 +150,6 @@ def curve() -> Race:
     return Race(
         "exact lru miss ratio curve, Zipf(1), 2M requests",
         "libcachesim, 16 sizes",
-        15,
         lambda: miss_ratio_curve(trace),
         lambda: [replayed(trace, "lru", size) for size in sizes],
         lambda ours, its: (ours.at(sizes) * trace.requests).round().astype(int).tolist() == its,
@@ -172,7 +168,6 @@ def curve_of_a_log() -> Race:
     return Race(
         "exact lru miss ratio curve of a cache's log with fills and TTLs, Zipf(1), 2M reads",
         "libcachesim, 16 sizes",
-        5,
         lambda: miss_ratio_curve(log._with_columns()),  # a new trace, because the distances of each are kept
         lambda: [replayed(reads, "lru", size) for size in sizes],
         lambda ours, its: (ours.at(sizes) * reads.requests).round().astype(int).tolist() == its,
@@ -198,7 +193,6 @@ def sixteen_sizes() -> Race:
     return Race(
         "fifo, lru and s3fifo caches at 16 sizes, Zipf(1), 1M requests, two threads",
         "libcachesim",
-        40,
         ours,
         its,
         lambda ours, its: ours == its,
@@ -227,7 +221,6 @@ def python_caches(policy: str) -> Race:
     return Race(
         f"{policy} cache of {size:,} objects, Zipf(1)",
         "cachetools in a loop",
-        50,
         lambda: simulate(trace, policy, size).misses,
         its,
         lambda _, missed: simulate(prefix, policy, size).misses == missed,

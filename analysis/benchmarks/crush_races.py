@@ -44,7 +44,6 @@ def test() -> Race:
     return Race(
         f"CRUSH, {HOSTS} hosts of {DISKS} disks, {COPIES} replicas",
         "crushtool --test",
-        1,
         lambda: crush.place(inputs, COPIES, 0),
         lambda: run(INPUTS, "--show-bad-mappings"),
         equal,

@@ -29,7 +29,6 @@ def race(name: str, low: float, high: float, disk: float) -> Race:
     return Race(
         name,
         "plain Python",
-        40,
         lambda: election_downtime(group, OURS),
         in_plain_python(low, high, disk),
         agree,

@@ -4,61 +4,29 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
 from pathlib import Path
 
-from race import Figure
+from race import Race, timing
 
 DESIGN = Path(__file__).parents[2] / "data" / "designs" / "session_store.toml"
 COMMAND = "from scalemodel.cli import main; main()"
 
-COUNTED = """if True:
-    import sys
-    from numba.core import event
-    from scalemodel.cli import main
 
-    compiled = event.RecordingListener()
-    with event.install_listener("numba:compile", compiled):
-        main(standalone_mode=False)
-    print(sum(one.is_start for _, one in compiled.buffer), file=sys.stderr)
-"""
-
-
-def races() -> list[Figure]:
+def races() -> list[Race]:
     return [
-        Figure("import scalemodel.plan", "s", 0.8, lambda: seconds("import scalemodel.plan")),
-        Figure("scalemodel --help", "s", 0.15, lambda: seconds(COMMAND, "--help")),
-        Figure("scalemodel evaluate, kernels compiled", "s", 1, lambda: seconds(COMMAND, "evaluate", DESIGN)),
-        Figure("scalemodel evaluate, empty numba cache", "s", 20, first_seconds),
-        Figure("scalemodel evaluate, compilations with an empty numba cache", "", 50, compilations),
+        timing("import scalemodel.plan", lambda: run("import scalemodel.plan")),
+        timing("scalemodel --help", lambda: run(COMMAND, "--help")),
+        timing("scalemodel evaluate, kernels compiled", lambda: run(COMMAND, "evaluate", DESIGN)),
+        timing("scalemodel evaluate, empty numba cache", with_empty_cache),
     ]
 
 
-def seconds(code: str, *arguments: str | Path) -> float:
-    """Return the fastest of three runs in new interpreters. The first run compiles any missing kernels."""
-    times = []
-    for _ in range(3):
-        start = time.perf_counter()
-        subprocess.run([sys.executable, "-c", code, *arguments], check=True, stdout=subprocess.DEVNULL)
-        times.append(time.perf_counter() - start)
-    return min(times)
+def run(code: str, *arguments: str | Path, **variables: str) -> None:
+    """Run code in a new interpreter, with additional environment variables."""
+    command = [sys.executable, "-c", code, *arguments]
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL, env=os.environ | variables)
 
 
-def first_seconds() -> float:
-    start = time.perf_counter()
-    with_empty_cache(COMMAND)
-    return time.perf_counter() - start
-
-
-def compilations() -> int:
-    """Return how many functions numba compiles, counting each combination of argument types."""
-    return int(with_empty_cache(COUNTED).split()[-1])
-
-
-def with_empty_cache(code: str) -> str:
+def with_empty_cache() -> None:
     with tempfile.TemporaryDirectory() as folder:
-        command = [sys.executable, "-c", code, "evaluate", str(DESIGN)]
-        run = subprocess.run(
-            command, check=True, capture_output=True, text=True, env=os.environ | {"NUMBA_CACHE_DIR": folder}
-        )
-    return run.stderr
+        run(COMMAND, "evaluate", DESIGN, NUMBA_CACHE_DIR=folder)

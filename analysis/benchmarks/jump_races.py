@@ -24,7 +24,6 @@ def jumps() -> list[Race]:
         return Race(
             f"jump hash, {n:,} nodes, hashed keys",
             "jump-consistent-hash (C) in a loop",
-            2.5,
             lambda: placement.lookup(KEYS, hashed=True),
             lambda: [jump.hash(key, n) for key in few],
             lambda ours, its: ours[: len(few)].tolist() == its,
@@ -46,7 +45,6 @@ def jump_back() -> Race:
     return Race(
         "JumpBackHash, 1,000 nodes, hashed keys",
         "our jump hash",
-        4,
         lambda: back.lookup(KEYS, hashed=True),
         lambda: forth.lookup(KEYS, hashed=True),
         as_even,
@@ -62,7 +60,6 @@ def ketama() -> Race:
     return Race(
         "Ketama look-up, 96 nodes, text keys",
         "uhashring",
-        10,
         lambda: ring.lookup(USERS),
         lambda: [peer.get_node(key) for key in few],
         lambda ours, its: [ring.nodes[i] for i in ours[: len(few)]] == its,

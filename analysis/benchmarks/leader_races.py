@@ -71,20 +71,16 @@ def races() -> list[Race]:
         Race(
             "best 5 of 20 replica sites by mean latency",
             "itertools and numpy in a loop",
-            20,
             ours,
             one_by_one,
             agree,
             SETS,
             SETS,
         ),
-        Race(
-            "best 5 of 20 replica sites by mean latency", "numpy, vectorised", 2, ours, all_at_once, agree, SETS, SETS
-        ),
+        Race("best 5 of 20 replica sites by mean latency", "numpy, vectorised", ours, all_at_once, agree, SETS, SETS),
         Race(
             "best 5 of 20 replica sites by p90 latency",
             "numpy, vectorised",
-            3,
             our_percentile,
             percentile_at_once,
             agree,

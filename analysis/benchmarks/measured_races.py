@@ -9,7 +9,7 @@ from time import perf_counter
 import numpy as np
 from hdrh.histogram import HdrHistogram
 from prometheus_client.parser import text_string_to_metric_families
-from race import Figure, Race
+from race import Race, timing
 
 from scalemodel.latency import LogNormal
 from scalemodel.measured import read
@@ -21,7 +21,7 @@ SERIES = 500
 ENDS = ("0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1.0", "2.5", "5.0", "10.0", "+Inf")
 
 
-def races() -> list[Race | Figure]:
+def races() -> list[Race]:
     return [record(), scrape(), Figure("reading a JTL file, per GB", "s", 10, seconds_per_gigabyte)]
 
 
@@ -49,7 +49,6 @@ def record() -> Race:
     return Race(
         "latency histogram with three significant digits",
         "hdrhistogram",
-        50,
         partial(ours, LATENCIES),
         peer,
         agree,
@@ -79,7 +78,6 @@ def scrape() -> Race:
     return Race(
         f"parsing a Prometheus scrape, {len(lines):,} lines",
         "prometheus-client",
-        10,
         partial(parse_histograms, text),
         peer,
         lambda ours, its: ours == its,

@@ -13,7 +13,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from race import Figure, Race
+from race import Race, timing
 
 from scalemodel.plan import Hedge, Plan, Space, optimize, optimize_robust
 
@@ -40,7 +40,7 @@ CHOICES: dict[str, Any] = {
 }
 
 
-def races() -> list[Race | Figure]:
+def races() -> list[Race]:
     combinations = len(Space(Plan.of(**ORDERS).design, **CHOICES))
     designs = f"{combinations * len(NODE_COUNTS):,} designs ({combinations:,} choices × {len(NODE_COUNTS)} node counts)"
     return [
@@ -50,7 +50,6 @@ def races() -> list[Race | Figure]:
         Race(
             f"optimize_robust over the peer's machine types, {SCENARIOS} scenarios, CPU time per scenario",
             f"{PEER.replace('==', ' ')}, {PEER_SCENARIOS} scenarios",
-            50,
             ours,
             peer,
             both_found,

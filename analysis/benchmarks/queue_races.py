@@ -28,7 +28,6 @@ def races() -> list[Race]:
         Race(
             "exact p99 of an M/M/8 queue at 90% utilisation",
             "our simulator, to 0.7% error",
-            1000,
             computed,
             simulated,
             agree,

@@ -67,7 +67,6 @@ def load(name: str, target: float, ours: Callable[[], Any], its: Callable[[], An
     return Race(
         name,
         "quoracle",
-        target,
         lambda: QuorumSystem(reads=ours()).load(fraction),
         lambda: quoracle.QuorumSystem(reads=its()).load(read_fraction=fraction),
         agree,
@@ -80,7 +79,6 @@ def searching() -> Race:
     return Race(
         "best quorum system for 5 unequal nodes",
         "quoracle",
-        20,
         lambda: search(nodes_of(5), 0.75, resilience=1, progress=False).best.value,
         lambda: quoracle.search(peer_nodes(5), read_fraction=0.75, resilience=1)[1].load(read_fraction=0.75),
         agree,

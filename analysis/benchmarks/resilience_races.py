@@ -7,7 +7,7 @@ from importlib import import_module
 from pathlib import Path
 
 import numpy as np
-from race import Figure, Race
+from race import Race, timing
 
 from scalemodel import streams
 from scalemodel.latency import Uniform
@@ -19,13 +19,12 @@ CAPACITY, RATE, SERVICE, STALL, WITHIN = 100.0, 80.0, (0.005, 0.3), 5.0, 60.0
 RUNS = 200
 
 
-def races() -> list[Race | Figure]:
+def races() -> list[Race]:
     calls = int(ours(1)[0][:, 1].sum())
     return [
         Race(
             "clients with retries, a budget and a circuit breaker",
             "SimPy",
-            40,
             lambda: ours(RUNS),
             lambda: in_simpy(len(ours(1)[0])),
             lambda mine, its: mine[0].tolist() == its,

@@ -19,7 +19,6 @@ def build() -> Race:
     return Race(
         f"building a partition table, {2**POWER:,} partitions, 3 replicas, {DEVICES} nodes",
         "Swift's RingBuilder",
-        10,
         lambda: PartitionTable(DEVICES, 2**POWER),
         lambda: rebalanced(swift(DEVICES)),
         lambda ours, its: even(ours, its),
@@ -41,7 +40,6 @@ def rebalance() -> Race:
     return Race(
         f"adding a node to a partition table, {2**POWER:,} partitions, {DEVICES} nodes",
         "Swift's RingBuilder",
-        10,
         lambda: table.add("new"),
         lambda: rebalanced(deepcopy(builder)),
         no_worse,

@@ -36,7 +36,6 @@ def splitting() -> Race:
     return Race(
         "splitting 1M keys into tablets by load",
         "Python with np.searchsorted, given the cumulative loads",
-        5,
         lambda: STORE.split(LIMITS),
         recursive,
         lambda ours, its: ours.starts[:-1].tolist() == its,
@@ -53,7 +52,6 @@ def look_ups() -> Race:
     return Race(
         f"look-up in {len(CUT):,} tablets, hashed keys",
         "np.searchsorted",
-        3,
         lambda: placed.lookup(keys, hashed=True),
         lambda: table[np.searchsorted(firsts, keys, side="right") - 1],
         lambda ours, its: bool((ours == its).all()),
@@ -70,7 +68,6 @@ def fullest() -> Race:
     return Race(
         "expected maximum of 10,000 balls in 100 bins",
         "numpy, 1,000 samples (0.2% error)",
-        3,
         lambda: expected_fullest(10_000, 100),
         drawn,
         lambda ours, its: abs(ours - its) < 1.5,

@@ -1,0 +1,67 @@
+"""The chart and the table of the page on performance, from races.csv."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from matplotlib.figure import Figure
+from page import PAGE, Table
+from results import REFERENCE, Result, against_fastest_peers, format_ratio
+
+from scalemodel.display import format_time
+
+CHART_RACES: dict[str, list[str]] = {}
+"""The races of the chart, by subject."""
+
+WIN_COLOUR = "#0173b2"
+LOSS_COLOUR = "#d55e00"
+
+
+def publish(results: Sequence[Result], page: Path = PAGE) -> None:
+    """Draw the chart, and list every race that we lose."""
+    table = Table("lost race", "fastest peer", "our time", "peer's time", "ratio", left=2, quiet=True)
+    for result in sorted(against_fastest_peers(results).values(), key=lambda result: result.ratio):
+        if result.ratio < 1:
+            times = format_time(result.ours_ns / 1e9), format_time(result.peer_ns / 1e9)
+            table.add(result.race, result.peer, *times, format_ratio(result.ratio))
+    table.publish("races", page=page, summary=summary(results))
+    picture = page.parent / "pictures" / "races.png"
+    picture.parent.mkdir(exist_ok=True)
+    chart(results).savefig(picture, dpi=110, metadata={"Software": None})
+
+
+def summary(results: Sequence[Result]) -> str:
+    """Count the wins, the losses and the floors that are met."""
+    races = against_fastest_peers(results).values()
+    losses = sum(result.ratio < 1 for result in races)
+    timings = sum(result.peer == REFERENCE for result in results)
+    return (
+        f"Against the fastest peer of each race, scalemodel wins {len(races) - losses} and loses {losses}. "
+        f"[races.csv](../../analysis/benchmarks/races.csv) also has the slower peers, and {timings} timings of work "
+        f"without a peer. {sum(result.met for result in results)} of its {len(results)} rows meet their floors."
+    )
+
+
+def chart(results: Sequence[Result]) -> Figure:
+    """Draw each ratio as a line from 1. Labels lie above the lines, so that the chart fits a narrow screen."""
+    fastest = against_fastest_peers(results)
+    heights = [len(names) for names in CHART_RACES.values()]
+    figure = Figure(figsize=(6, 1.6 + 0.55 * sum(heights)), layout="constrained")
+    panels = figure.subplots(len(heights), sharex=True, height_ratios=heights)
+    for axes, (subject, names) in zip(panels, CHART_RACES.items(), strict=True):
+        for row, result in enumerate(fastest[name] for name in names if name in fastest):
+            is_lost = result.ratio < 1
+            colour = LOSS_COLOUR if is_lost else WIN_COLOUR
+            axes.plot([1, result.ratio], [row, row], color=colour, linewidth=3, marker="o", markevery=[1])
+            offset, alignment = (-7, "right") if is_lost else (7, "left")
+            position = {"xy": (result.ratio, row), "xytext": (offset, 0), "textcoords": "offset points"}
+            axes.annotate(format_ratio(result.ratio), ha=alignment, va="center", color=colour, **position)
+            style = {"transform": axes.get_yaxis_transform(), "bbox": {"color": "white", "pad": 0}}
+            axes.text(0, row - 0.48, result.race, **style)
+            axes.text(0, row - 0.22, f"against {result.peer}", color="0.4", fontsize="small", **style)
+        axes.axvline(1, color="0.6", linewidth=1, zorder=0)
+        axes.set(xscale="log", yticks=[], ylim=(len(names) - 0.7, -0.75), xmargin=0.15)
+        axes.set_title(subject, loc="left", fontweight="bold")
+        axes.spines[["left", "top", "right"]].set_visible(False)
+    panels[-1].xaxis.set_major_formatter("{x:g}")
+    panels[-1].set_xlabel("fastest peer's time ÷ scalemodel's time (below 1, the peer wins)")
+    return figure
