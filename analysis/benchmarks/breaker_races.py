@@ -58,5 +58,5 @@ def nanoseconds_per_call() -> float:
 def races() -> list[Race]:
     return [
         Race("circuit breaker on recorded calls", "pybreaker", ours, peers, int.__eq__, CALLS, PEERS_CALLS),
-        Figure("Resilience4j circuit breaker, per call", "ns", 200, nanoseconds_per_call),
+        timing("Resilience4j circuit breaker, per call", lambda: replay(LOG, Resilience4j()), CALLS),
     ]

@@ -30,7 +30,6 @@ def maglev() -> Race:
     return Race(
         "Maglev look-up, 100 nodes, 65,537 slots, hashed keys",
         "our ring with 160 vnodes",
-        2,
         lambda: table.lookup(KEYS, hashed=True),
         lambda: ring.lookup(KEYS, hashed=True),
         agree,
@@ -64,7 +63,6 @@ def rendezvous() -> list[Race]:
         Race(
             name + ", text keys, murmur3",
             "clandestined (C murmur3)",
-            150,
             lambda: same.lookup(TEXTS),
             theirs,
             lambda ours, its: named(ours) == its,
@@ -73,7 +71,6 @@ def rendezvous() -> list[Race]:
         Race(
             name + ", text keys, default hash",
             "clandestined (C murmur3)",
-            150,
             lambda: default.lookup(TEXTS),
             theirs,
             peer_own,
@@ -82,7 +79,6 @@ def rendezvous() -> list[Race]:
         Race(
             name + ", hashed keys, default hash",
             "clandestined (C murmur3)",
-            150,
             lambda: default.lookup(hashes, hashed=True),
             theirs,
             peer_own,

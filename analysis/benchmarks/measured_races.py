@@ -22,7 +22,7 @@ ENDS = ("0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1.0", "2.5", "5
 
 
 def races() -> list[Race]:
-    return [record(), scrape(), Figure("reading a JTL file, per GB", "s", 10, seconds_per_gigabyte)]
+    return [record(), scrape(), timing("writing and reading a JTL file", seconds_per_gigabyte)]
 
 
 def record() -> Race:

@@ -28,7 +28,6 @@ def hashing() -> Race:
     return Race(
         "XXH64 of 64-bit keys",
         "xxhash in a loop",
-        30,
         lambda: hash_keys(KEYS),
         lambda: [xxhash.xxh64_intdigest(key) for key in few],
         lambda ours, peer: ours[: len(few)].tolist() == peer,
@@ -63,7 +62,6 @@ def rings() -> list[Race]:
         Race(
             "ring look-up, 100 nodes, 160 vnodes",
             "uhashring with XXH64",
-            150,
             lambda: ring.lookup(KEYS),
             lambda: [peer.get_node(key) for key in encoded],
             lambda ours, its: names(ours) == its,
@@ -73,7 +71,6 @@ def rings() -> list[Race]:
         Race(
             "ring look-up, 100 nodes, 160 vnodes",
             "uhashring with its default MD5",
-            150,
             lambda: ring.lookup(KEYS),
             lambda: [as_shipped.get_node(key) for key in numbers],
             lambda ours, its: its == expected,
@@ -83,7 +80,6 @@ def rings() -> list[Race]:
         Race(
             "ring look-up, 100 nodes, 160 vnodes, hashed keys",
             "np.searchsorted",
-            10,
             lambda: ring.lookup(KEYS, hashed=True),
             lambda: owners[np.searchsorted(points, KEYS) % len(points)],
             lambda ours, its: bool((ours == its).all()),
@@ -107,7 +103,6 @@ def ring_build() -> Race:
     return Race(
         "building a ring, 1,000 nodes, 160 vnodes",
         "uhashring with XXH64",
-        100,
         build,
         lambda: uhashring.HashRing(names, vnodes=160, hash_fn=encode),
         lambda ours, its: ours.points.tolist() == its.runtime._keys,
@@ -129,7 +124,6 @@ def text_rings() -> list[Race]:
         Race(
             name=f"ring look-up, a million text keys in {container}",
             peer_name="uhashring with its default MD5",
-            target=target,
             ours=partial(ring.lookup, column),
             peer=lambda: [peer.get_node(key) for key in few_keys],
             agree=lambda ours, _: [ring.nodes[i] for i in ours[: len(FEW)]] == list(map(same_ring.get_node, few_keys)),
@@ -166,7 +160,6 @@ def rendezvous() -> Race:
     return Race(
         "rendezvous hashing, 100 nodes, hashed keys",
         "plain Python",
-        100,
         lambda: placement.lookup(KEYS, hashed=True),
         pure_python,
         lambda ours, its: ours[: len(few)].tolist() == its,

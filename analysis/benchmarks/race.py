@@ -6,7 +6,6 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from statistics import median
-from subprocess import CalledProcessError
 from typing import Any
 
 import numpy as np
@@ -36,7 +35,7 @@ class Race:
     """Two implementations of the same work. Races with the same name are one race with several peers.
 
     `ours` and `peer` return their results for `our_items` and `peer_items` items, so a slow peer can do less work.
-    `agree` compares the results. `prepare` installs a peer, and does not count towards the timeout.
+    `agree` compares the results.
     """
 
     name: str
@@ -47,7 +46,6 @@ class Race:
     our_items: int
     peer_items: int
     clock: Callable[[], float] = cpu_seconds
-    prepare: Callable[[], None] | None = None
 
     def run(self) -> Result:
         """Check the results in a warm-up run, then compare the median times."""
@@ -86,11 +84,6 @@ def _reference_work() -> None:
 
 def run_alone(race: Race, timeout: float = TIMEOUT_SECONDS) -> Result:
     """Run a race in its own process, so that a crash or a timeout fails only one row."""
-    if race.prepare is not None:
-        try:
-            race.prepare()
-        except CalledProcessError:
-            return Result(race.name, race.peer_name, failed="the peer could not be installed")
     context = multiprocessing.get_context("fork")  # the child inherits the prepared inputs
     receiver, sender = context.Pipe(duplex=False)
     process = context.Process(target=lambda: sender.send(race.run()))

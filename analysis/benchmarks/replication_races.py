@@ -32,7 +32,6 @@ def nine_replicas() -> Race:
     return Race(
         "latency of the 5th of 9 unequal replicas, p50 to p99.99",
         "numpy, 1M samples (1% error)",
-        1000.0,
         lambda: kth_of(5, NINE).quantile(NAMED),
         peer,
         lambda ours, its: bool(np.allclose(ours, its, rtol=0.03)),
@@ -52,7 +51,6 @@ def many_replicas() -> Race:
     return Race(
         "latency of the 51st of 101 unequal replicas, p50 to p99.99",
         "numpy, 20k samples (1% error at p99)",
-        1.0,
         lambda: kth_of(51, laws).quantile(NAMED),
         peer,
         lambda ours, its: bool(np.allclose(ours[:3], its[:3], rtol=0.02)),
@@ -71,7 +69,6 @@ def visibility() -> Race:
     return Race(
         "t-visibility at p = 0.999, n = 3, r = w = 1",
         "numpy, 1M samples (equal accuracy needs 100M)",
-        100.0,
         lambda: Replication(3, 1, 1, write=WRITE, ack=OTHERS).t_visibility(0.999),
         peer,
         lambda ours, its: math.isclose(ours, its, rel_tol=0.1),
@@ -99,7 +96,6 @@ def one_pass() -> Race:
     return Race(
         "simulated staleness curve (WARS) for all r and w",
         "numpy, vectorised",
-        20.0,
         simulate,
         peer,
         lambda ours, its: bool(np.allclose(ours, its, rtol=0.05, atol=2e-3)),
@@ -145,7 +141,6 @@ def table() -> Race:
     return Race(
         "staleness table of 1,015 quorum configurations",
         "numpy, 100k samples each, timed on 50",
-        10.0,
         ours,
         lambda: [peer() for _ in range(50)][-1],
         lambda ours, its: math.isclose(ours, its, abs_tol=0.01),

@@ -31,13 +31,7 @@ def races() -> list[Race]:
             RUNS * calls,
             calls,
         ),
-        Figure(
-            "retries, a budget and a circuit breaker, per call",
-            "ns",
-            500,
-            lambda: 1e9 * cpu(lambda: ours(RUNS)) / RUNS / calls,
-        ),
-        Figure("recovery map of 40 outage durations × 40 loads", "s", 10, lambda: cpu(whole_map)),
+        timing("recovery map of 40 outage durations × 40 loads", whole_map),
     ]
 
 

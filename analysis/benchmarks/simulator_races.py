@@ -33,7 +33,6 @@ def race(
     return Race(
         name,
         peer,
-        target,
         lambda: simulate(rate, station, OURS / rate, timeout=timeout, progress=False),
         peer_runs(peer, rate, servers, math.inf if queue is None else queue, timeout),
         agree,

@@ -2,11 +2,11 @@
 
 from dataclasses import replace
 from functools import cache
+from itertools import count
 from pathlib import Path
 from typing import Any
 
-from planner_races import least
-from race import Figure, Race
+from race import Race, timing
 
 from scalemodel.plan import read_plan
 from scalemodel.plan.evaluation.system_evaluation import SystemEvaluation
@@ -15,26 +15,11 @@ from scalemodel.services import System
 SHOP = Path(__file__).parents[2] / "data" / "systems" / "shop.toml"
 
 
-def races() -> list[Race | Figure]:
+def races() -> list[Race]:
     return [
-        Figure(
-            "system of 11 components, checks",
-            "s",
-            0.05,
-            lambda: least(lambda run: SystemEvaluation(shop(run)).rows),
-        ),
-        Figure(
-            "system of 11 components, smallest fix",
-            "s",
-            0.5,
-            lambda: least(lambda run: SystemEvaluation(shop(run)).fix),
-        ),
-        Figure(
-            "system of 11 components, full evaluation",
-            "s",
-            0.15,
-            lambda: least(lambda run: str(SystemEvaluation(shop(run)))),
-        ),
+        timing("system of 11 components, checks", lambda: SystemEvaluation(shop()).rows),
+        timing("system of 11 components, smallest fix", lambda: SystemEvaluation(shop()).fix),
+        timing("system of 11 components, full evaluation", lambda: str(SystemEvaluation(shop()))),
     ]
 
 
@@ -45,6 +30,10 @@ def system() -> System:
     return found
 
 
-def shop(run: int) -> System:
+runs = count()
+
+
+def shop() -> System:
+    run = next(runs)
     requests = (replace(each, rate=each.rate * (1 + run / 10_000)) for each in system().requests)
     return replace(system(), requests=tuple(requests))
