@@ -1,14 +1,15 @@
 """The benchmark tools: isolation of races, terminal output, row selection and tables in the docs."""
 
-import csv
 import runpy
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from paths import ROOT
 
 RACES = ROOT / "analysis" / "benchmarks"
+RESULTS = SimpleNamespace(**runpy.run_path(str(RACES / "results.py")))
 
 
 def run(code):
@@ -17,38 +18,52 @@ def run(code):
 
 
 @pytest.mark.slow
-def test_a_crash_or_a_timeout_costs_one_row():
+def test_a_crash_a_wrong_result_or_a_timeout_costs_one_row():
     code = """
 import os, signal
-from race import Figure, Race, run_alone
+from race import Race, run_alone, timing
 for peer in (os.abort, lambda: 2, lambda: 1):
-    print(run_alone(Race("a", "b", 1, lambda: 1, peer, int.__eq__, 1, 1)).get("failed"))
-print(run_alone(Figure("endless", "s", 1, signal.pause), timeout=0.05)["failed"])
-print(run_alone(Figure("compilations", "functions", 40, lambda: 31)))
+    print(run_alone(Race("a", "b", lambda: 1, peer, int.__eq__, 1, 1)).failed)
+print(run_alone(timing("endless", signal.pause), timeout=0.05).failed)
 """
-    assert run(code).stdout.splitlines() == [
-        "exit status -6",
-        "exit status 1",
-        "None",
-        "stopped after 0.05 s",
-        "{'race': 'compilations', 'value': 31.0, 'unit': 'functions', 'target': 40}",
-    ]
+    assert run(code).stdout.splitlines() == ["exit status -6", "exit status 1", "", "stopped after 0.05 s"]
 
 
 @pytest.mark.slow
-def test_rows_fit_a_terminal():
+def test_rows_fit_a_terminal_and_mark_their_misses():
     code = """
 import os, runpy
+from results import Result
 described = runpy.run_path(f"{os.getcwd()}/__main__.py")["described"]
-times = {"ours_ns": 1.234e9, "peer_ns": 1.234e12, "ratio": 1000.4, "target": 1000}
-print(described({"race": "5th of nine " * 9, "peer": "numpy, 1,000,000 draws", **times}))
-print(described({"race": "first answer", "value": 31.04, "unit": "s", "target": 45}))
-print(described({"race": "lru", "failed": "exit status -6"}))
+print(described(Result("5th of nine " * 9, "numpy, 1,000,000 draws", 1.234e9, 1.234e12, floor=550)))
+print(described(Result("queue", "SciPy", 2e6, 1e5, floor=0.06)))
+print(described(Result("lru", "numpy", failed="exit status -6")))
 """
     lines = run(code).stdout.splitlines()
-    assert len(lines) == 4
+    assert ["✗" in line for line in lines] == [False, False, True, True]
     assert max(map(len, lines)) <= 120
-    assert lines[2].split() == ["31", "s", "≤", "45", "s", "first", "answer"]
+    assert " ".join(lines[2].split()) == "2 ms 100 µs 0.050 0.060 ✗ queue | SciPy"
+
+
+@pytest.mark.parametrize("peer_ns", [0.0191, 1, 20, 191, 10**6])
+@pytest.mark.parametrize(("slowdown", "met"), [(0.5, True), (1, True), (1.5, True), (2, False), (3, False)])
+def test_a_floor_allows_noise_but_no_regression(peer_ns, slowdown, met):
+    record = RESULTS.Result("a", "b", 10, peer_ns).with_floor([])
+    assert RESULTS.Result("a", "b", 10 * slowdown, peer_ns).with_floor([record]).met == met
+    assert RESULTS.Result("a", "b", 10 * slowdown, peer_ns * slowdown).with_floor([record]).met
+    assert RESULTS.Result("a", "another peer", 10 * slowdown, peer_ns).with_floor([record]).met
+
+
+def test_recorded_runs_never_lower_a_floor(tmp_path):
+    crash = RESULTS.Result("a", "b", failed="exit status 1")
+    first, slower, slowest = (RESULTS.Result("a", "b", ours_ns, 100) for ours_ns in (10, 14, 20))
+    records = []
+    verdicts = []
+    for result in (crash, first, slower, crash, slowest, slowest):
+        RESULTS.write_results([result.with_floor(records)], tmp_path / "races.csv")
+        records = RESULTS.read_results(tmp_path / "races.csv")
+        verdicts.append(records[0].met)
+    assert verdicts == [False, True, True, False, False, False]
 
 
 @pytest.mark.slow
@@ -95,36 +110,36 @@ for sys.argv[1:] in (["forecast"], ["feed", "check"], ["chek"]):
 
 
 @pytest.mark.slow
-def test_the_page_has_the_main_races_and_counts_the_misses_of_all(tmp_path):
+def test_a_slower_second_peer_does_not_hide_a_lost_race(tmp_path):
     page = tmp_path / "page.md"
     page.write_text("<!-- races -->\n| old |\n<!-- end -->\n", "utf-8")
     code = f"""
-import os, pathlib, runpy
-script = runpy.run_path(os.getcwd() + "/__main__.py")
-names = [("other", "numpy"), *script["MAIN_RACES"]]
-rows = [dict(race=race, peer=peer, ours_ns=1, peer_ns=3, ratio=3, target=3) for race, peer in names]
-rows[0]["ratio"] = 0.512345
-rows += [dict(race="slow", value=3.1, unit="s", target=3), dict(race="crash", peer="numpy", failed="exit status 1")]
-page = pathlib.Path({str(page)!r})
-script["publish"](rows, page, page.with_suffix(".csv"))
+import pathlib
+from race_page import CHART_RACES, chart, publish
+from results import REFERENCE, Result, read_results
+names = [name for names in CHART_RACES.values() for name in names]
+assert set(names) <= set(result.race for result in read_results())
+lost, won = names[:2]
+results = [Result(lost, "library", 2, 60, 9), Result(lost, "numpy", 2, 1, 0.3), Result(won, "numpy", 1, 3, 4)]
+results += [Result("verdict", REFERENCE, 9, 1, 0.1), Result("crash", "numpy", failed="exit status 1")]
+publish(results, pathlib.Path({str(page)!r}))
+print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines[:2]))
 """
-    assert run(code).stderr == ""
-    text = " ".join(page.read_text("utf-8").split())
-    assert text.count("| 3.0 |") == 10
-    assert "all 12 races. scalemodel is faster in 10, and misses the ratio that we set as a target in 2." in text
-    assert "1 of 1 exceed" in text
-    assert "| old |" not in text
-    rows = list(csv.DictReader(page.with_suffix(".csv").read_text("utf-8").splitlines()))
-    assert [row["race"] for row in rows if row["met"] == "False"] == ["other", "slow", "crash"]
-    assert (len(rows), rows[0]["ratio"]) == (13, "0.5123")
+    ended = run(code)
+    assert ended.stdout.split() == ["0.5", "3.0"], ended.stderr
+    text = page.read_text("utf-8")
+    (row,) = [line for line in text.splitlines() if line.startswith("|")][2:]
+    assert row.endswith("| numpy | 2 ns | 1 ns | 0.50 |")
+    assert all(count in " ".join(text.split()) for count in ("wins 1 and loses 1.", "3 of its 5 rows"))
+    assert (tmp_path / "pictures" / "races.png").exists()
 
 
-def test_the_page_counts_the_misses_of_the_stored_races():
+def test_the_page_has_the_losses_and_the_misses_of_the_recorded_run():
     text = " ".join((ROOT / "docs" / "accuracy" / "performance.md").read_text("utf-8").split())
-    rows = csv.DictReader((RACES / "races.csv").read_text("utf-8").splitlines())
-    has_peer = [bool(row["peer"]) for row in rows if row["met"] == "False"]
-    assert f"as a target in {has_peer.count(True)}." in text
-    assert f"where {has_peer.count(False)} of" in text
+    results = RESULTS.read_results()
+    lost = {result.race for result in results if result.ratio < 1 and result.peer != RESULTS.REFERENCE}
+    assert {result.race for result in results if f"| {result.race} |" in text} == lost
+    assert f"{sum(result.met for result in results)} of its {len(results)} rows" in text
 
 
 @pytest.mark.slow
@@ -132,8 +147,8 @@ def test_a_race_is_timed_by_its_own_clock():
     code = """
 from race import Race
 spent = []
-race = Race("a", "b", 1, lambda: spent.append(1), lambda: spent.append(6), lambda *_: True, 4, 2, lambda: sum(spent))
-print(race.run()["ratio"])
+race = Race("a", "b", lambda: spent.append(1), lambda: spent.append(6), lambda *_: True, 4, 2, lambda: sum(spent))
+print(race.run().ratio)
 """
     assert float(run(code).stdout) == pytest.approx((6 / 2) / (1 / 4))
 
