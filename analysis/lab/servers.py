@@ -17,6 +17,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Self
 
+from scalemodel.measured.benchmark.psql import debian_folders
+
 PACKAGES = {
     "etcd": "etcd-server",
     "haproxy": "haproxy",
@@ -56,8 +58,7 @@ PATIENCE = 10.0
 
 def find(program: str) -> str | None:
     """Return the path of a program. Search PATH, the conda environment, sbin and Debian's PostgreSQL folders."""
-    versions = sorted(map(str, Path("/usr/lib/postgresql").glob("*/bin")), reverse=True)
-    folders = [os.environ.get("PATH", ""), *conda_folder(), "/usr/sbin", "/usr/local/sbin", *versions]
+    folders = [os.environ.get("PATH", ""), *conda_folder(), "/usr/sbin", "/usr/local/sbin", *debian_folders()]
     return shutil.which(program, path=os.pathsep.join(folders))
 
 

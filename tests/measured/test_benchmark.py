@@ -9,7 +9,15 @@ from scalemodel.cli import main
 from scalemodel.measured import Benchmark, bench
 from scalemodel.measured.benchmark import bursts, run
 from scalemodel.measured.benchmark.address import parse_address
+from scalemodel.measured.benchmark.psql import debian_folders
 from scalemodel.measured.benchmark.server import LoadOutcome
+
+
+def test_the_newest_postgresql_is_tried_first(tmp_path):
+    folders = [tmp_path / version / "bin" for version in ("17", "10", "9.6", "local")]
+    for folder in folders:
+        folder.mkdir(parents=True)
+    assert debian_folders(tmp_path) == list(map(str, folders))
 
 
 @pytest.mark.parametrize(

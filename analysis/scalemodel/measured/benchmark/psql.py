@@ -1,6 +1,7 @@
 """PostgreSQL's client programs: where they are, how they get the password, and a session of psql."""
 
 import os
+import re
 import select
 import shutil
 import subprocess
@@ -13,9 +14,15 @@ from .server import Deadline
 _END_MARKER = b"(end of response)\n"
 
 
+def debian_folders(root: Path = Path("/usr/lib/postgresql")) -> list[str]:
+    """Return the folders in which Debian keeps the programs of each version, the newest first."""
+    versions = {str(folder): list(map(int, re.findall(r"\d+", folder.parent.name))) for folder in root.glob("*/bin")}
+    return sorted(versions, key=lambda folder: versions[folder], reverse=True)
+
+
 def find_program(name: str) -> str:
-    """Return the path of psql or pgbench. Debian keeps them in a folder per version."""
-    folders = [os.environ.get("PATH", ""), *sorted(map(str, Path("/usr/lib/postgresql").glob("*/bin")), reverse=True)]
+    """Return the path of psql or pgbench."""
+    folders = [os.environ.get("PATH", ""), *debian_folders()]
     path = shutil.which(name, path=os.pathsep.join(folders))
     if path is None:
         raise FileNotFoundError(
