@@ -45,7 +45,7 @@ class BasePlan(BaseDescription, Taught):
     def compare(self, *, sized: bool = False, **vary: Iterable[Any]) -> "Comparison":
         """Evaluate the plan with other values, and name the cheapest option that meets all targets.
 
-        The result's `best` is that option, and `to_frame()` has the figures of each option.
+        The result's `best` is that option's name, and `to_frame()` has the figures of each option.
 
         Parameters
         ----------
