@@ -37,7 +37,7 @@ ADVISED_CACHES = """\
 ## The advised memory of a cache
 
 `./dev measure advised_caches` takes a size from `ask cache-size`, gives that memory to Redis 7.0 and memcached 1.6, and
-counts the hits of independent Zipf reads, in one run. Keys have 30 to 45 B and a TTL. None of these workloads chose
+counts the hits of independent Zipf reads, in one run. Keys have 30 to 45 B and a TTL. No workload was used to fit
 [the rule for a server's memory](../methods/cache.md#a-servers-memory).
 
 {table}"""
@@ -52,7 +52,7 @@ measures at 1 kB (or 4 kB) and 100 kB.
 
 Other runs had larger errors: a benchmark at 1 kB overestimated the writes of 10 kB by 72% for PostgreSQL, and by 31%
 for Redis. PostgreSQL stores values above 2 kB separately, so benchmark it with 4 kB or more if your objects are large.
-The rows of the regression leave out the base load, as the p5 of a fit does. Use it on busy nodes.
+The rows of the regression leave out the base load, as the p5 of a fit does. Run the regression on busy nodes.
 
 For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of what the tool prints,
 and the p50 and p99 to within 5% (`tests/measured/test_real_sweeps.py`). A full pool of 10 connections to PostgreSQL

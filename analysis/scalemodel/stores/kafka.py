@@ -8,8 +8,8 @@
   returned, because they feed it again and still lead its partitions.
 - Limits: network, disks, and partitions per broker. Every replica writes each message. Consumer groups and followers
   read it from the leader.
-- Growth: one broker per zone, after partitions are reassigned. Fewer brokers also take their share of the leaders, but
-  leave the zones unequal. A single partition does not get faster.
+- Growth: one broker per zone, so that the zones stay equal. New brokers take load only after partitions are reassigned.
+  A single partition does not get faster.
 """
 
 import math
