@@ -110,3 +110,11 @@ def test_certain_outcomes_are_exactly_zero_or_one():
     assert k_of_n_unavailability(2, [1.0, 0.5]) == 1.0
     with pytest.raises(TypeError, match="integers"):
         spread_unavailability(2.5, 3)
+
+
+def test_a_design_does_not_depend_on_the_designs_before_it():
+    rng = np.random.default_rng(0)
+    replicas = rng.integers(1, 12, 100)
+    designs = np.array([rng.integers(1, replicas + 1), replicas, rng.integers(1, 6, 100)])
+    alone = [spread_unavailability(*design, 0.1, 0.01) for design in designs.T.tolist()]
+    np.testing.assert_allclose(spread_unavailability(*designs, 0.1, 0.01), alone, rtol=1e-13)

@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._base.jit import compiled_late, helper, kernel
+from scalemodel._base.jit import bare, compiled_late, kernel
 from scalemodel.latency._kernels.order import kth_tails
 
 BLOCK = 256
@@ -82,15 +82,41 @@ def fewer_alike(k, n, ways, down, answers):
     return -1
 
 
-@helper
-def _binomial(n, p, pmf):
-    for j in range(n + 1):
-        pmf[j] = 0.0
-    pmf[0] = 1.0
-    for done in range(n):
-        for j in range(done + 1, 0, -1):
-            pmf[j] = pmf[j] * (1.0 - p) + pmf[j - 1] * p
-        pmf[0] *= 1.0 - p
+@bare
+def _spread(need, replicas, zones, node, zone, common, scratch):
+    """Compute `spread_once` in ``scratch`` float64[4, replicas + 2] or wider."""
+    dead = replicas - need + 1
+    held, extra = replicas // zones, replicas % zones
+    count, moved, small, large = scratch[0], scratch[1], scratch[2], scratch[3]
+    # The number of replicas that are down in a small and in a large zone
+    large[0] = 1.0
+    for done in range(held + 1):
+        carried = 0.0
+        for d in range(done + 1):
+            small[d] = large[d]
+            large[d] = small[d] * (1.0 - node) + carried
+            carried = small[d] * node
+        large[done + 1] = carried
+    count[0] = 1.0
+    top = 0
+    lost = 0.0
+    for z in range(min(zones, replicas)):
+        of = held + (z < extra)
+        pmf = large if z < extra else small
+        for j in range(top + 1):
+            for d in range(of + 1):
+                chance = (1.0 - zone) * pmf[d]
+                if d == of:
+                    chance += zone
+                if j + d >= dead:
+                    lost += count[j] * chance
+                elif j == 0 or d == of:  # the first term of this count
+                    moved[j + d] = count[j] * chance
+                else:
+                    moved[j + d] += count[j] * chance
+        top = min(top + of, dead - 1)
+        count, moved = moved, count
+    return common + (1.0 - common) * lost
 
 
 @compiled_late
@@ -100,31 +126,15 @@ def spread_once(need, replicas, zones, node, zone, common):
     A zone is down with probability `zone`, and all replicas are down together with probability `common`. Each zone
     holds ``replicas // zones`` replicas, and the first ``replicas % zones`` zones hold one more.
     """
-    dead = replicas - need + 1
-    held, extra = replicas // zones, replicas % zones
-    count, moved = np.zeros(dead + 1), np.empty(dead + 1)
-    small, large = np.empty(held + 1), np.empty(held + 2)
-    count[0] = 1.0
-    _binomial(held, node, small)
-    _binomial(held + 1, node, large)
-    for z in range(min(zones, replicas)):
-        of = held + (z < extra)
-        pmf = large if z < extra else small
-        for j in range(dead):
-            moved[j] = 0.0
-        moved[dead] = count[dead]
-        for j in range(dead):
-            for d in range(of + 1):
-                chance = (1.0 - zone) * pmf[d]
-                if d == of:
-                    chance += zone
-                moved[min(j + d, dead)] += count[j] * chance
-        count, moved = moved, count
-    return common + (1.0 - common) * count[dead]
+    return _spread(need, replicas, zones, node, zone, common, np.empty((4, replicas + 2)))
 
 
 @kernel
 def spread(need, replicas, zones, node, zone, common, answers):
     """Write `spread_once` for each design."""
+    max_replicas = 0
+    for count in replicas:
+        max_replicas = max(max_replicas, count)
+    scratch = np.empty((4, max_replicas + 2))
     for i in range(len(need)):
-        answers[i] = spread_once(need[i], replicas[i], zones[i], node[i], zone[i], common[i])
+        answers[i] = _spread(need[i], replicas[i], zones[i], node[i], zone[i], common[i], scratch)
