@@ -211,12 +211,13 @@ class Deployment(Shown):
     @cached_property
     def trips(self) -> Floats:
         """``float64[clients, replicas]``: round trips in seconds."""
-        return np.array([[self.reach(client, replica).trip for replica in self.replicas] for client in self.clients])
+        return np.array([[distance(self.network, client, place) for place in self.places] for client in self.clients])
 
     @cached_property
     def apart(self) -> Floats:
         """``float64[replicas, replicas]``: round trips in seconds, 0 from a replica to itself."""
-        return np.array([[self.between(a, b).trip for b in self.replicas] for a in self.replicas])
+        places = list(enumerate(self.places))
+        return np.array([[0.0 if i == j else distance(self.network, a, b) for j, b in places] for i, a in places])
 
 
 @dataclass(frozen=True)

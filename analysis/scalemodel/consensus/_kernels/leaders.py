@@ -2,7 +2,7 @@
 
 import numpy as np
 
-from scalemodel._base.jit import helper, kernel
+from scalemodel._base.jit import bare, kernel
 
 
 @kernel
@@ -24,7 +24,7 @@ def combinations(m, n, total):
     return out
 
 
-@helper
+@bare
 def kth_smallest(row, members, k, best):
     """Return the k-th smallest of ``row[members]``; `best` has room for k numbers."""
     found = 0
@@ -41,18 +41,19 @@ def kth_smallest(row, members, k, best):
     return best[k - 1]
 
 
-@helper
+@bare
 def rising(values, order):
-    """Fill `order` with the indices that sort the values in ascending order."""
-    for i in range(len(values)):
+    """Sort the indices in `order` by their values. That is quick after similar values, such as the previous set's."""
+    for i in range(1, len(values)):
+        index = order[i]
         at = i
-        while at > 0 and values[order[at - 1]] > values[i]:
+        while at > 0 and values[order[at - 1]] > values[index]:
             order[at] = order[at - 1]
             at -= 1
-        order[at] = i
+        order[at] = index
 
 
-@helper
+@bare
 def percentile(first, first_order, shift, first_share, second, second_order, second_share, weights, p):
     """Return the `p` quantile of the union of ``first + shift`` and `second`, scanning from the largest value.
 
@@ -91,13 +92,14 @@ def values_of(sets, between, reach, weights, quorum, leaderless, read_share, nea
     to_lead = np.zeros(len(reach))
     orders = np.empty((len(reach), clients), np.int64)
     for i in range(len(reach)):
-        rising(reach[i], orders[i])
         for c in range(clients):
+            orders[i, c] = c
             to_lead[i] += weights[c] * reach[i, c]
+        rising(reach[i], orders[i])
     best, rounds = np.empty(quorum), np.empty(n)
     near = np.zeros(clients, np.int64)
     reads, commits = np.empty(clients), np.empty(clients)
-    read_order, commit_order = np.empty(clients, np.int64), np.empty(clients, np.int64)
+    read_order, commit_order = np.arange(clients), np.arange(clients)
     for s in range(len(sets)):
         members = sets[s]
         for j in range(n):
@@ -105,12 +107,14 @@ def values_of(sets, between, reach, weights, quorum, leaderless, read_share, nea
         to_near = 0.0
         if use_near:
             for c in range(clients):
-                at = 0
-                for j in range(1, n):
-                    if reach[members[j], c] < reach[members[at], c]:
-                        at = j
-                near[c] = at
-                reads[c] = reach[members[at], c]
+                reads[c] = np.inf
+                near[c] = 0
+            for j in range(n):
+                member = members[j]
+                for c in range(clients):
+                    near[c] = j if reach[member, c] < reads[c] else near[c]
+                    reads[c] = min(reads[c], reach[member, c])
+            for c in range(clients):
                 to_near += weights[c] * reads[c]
             if p > 0:
                 rising(reads, read_order)
