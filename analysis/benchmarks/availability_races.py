@@ -1,153 +1,186 @@
-"""Availability against RePyability, durability against numpy's linear algebra."""
+"""Availability and durability against their formulas in Python, numpy and SciPy, and against RePyability."""
 
+import itertools
 import math
 from collections.abc import Callable
 from typing import Any
 
 import numpy as np
-from numpy.typing import NDArray
 from race import Race
 from repyability import FaultTree
-from surpyval import Exponential
+from scipy.special import bdtrc
 
-from scalemodel.availability import Code, ReedSolomon, Replicas, k_of_n_unavailability, mttdl, spread_unavailability
+from scalemodel._base.arrays import Floats
+from scalemodel.availability import ReedSolomon, k_of_n_unavailability, mttdl, spread_unavailability
 from scalemodel.units import days, hours, years
 
+CALLS = 3000
 POINTS = 10_000
+BATCHES = 100
 DESIGNS = 1_000_000
-AFR, REPAIR = 0.02, 6 * hours
+P_ZONE = 1e-4
 
 
 def races() -> list[Race]:
+    return [equal_nodes(), *unequal_nodes(5), *unequal_nodes(31), curve(), zone_failures(), sweep(), data_loss()]
+
+
+def repeated(
+    name: str, peer_name: str, ours: Callable[[], Any], peer: Callable[[], Any], calls: int, peer_calls: int
+) -> Race:
+    """Race calls that are too short to time alone."""
+
+    def repeat(work: Callable[[], Any], count: int) -> Any:
+        for _ in range(count):
+            result = work()
+        return result
+
+    return Race(
+        name, peer_name, lambda: repeat(ours, calls), lambda: repeat(peer, peer_calls), agree, calls, peer_calls
+    )
+
+
+def agree(ours: Any, theirs: Any) -> bool:
+    return bool(np.allclose(ours, theirs, rtol=1e-12, atol=0))
+
+
+def equal_nodes() -> Race:
+    return repeated(
+        "availability, majority of 5 equal nodes",
+        "scipy.special.bdtrc",
+        lambda: k_of_n_unavailability(3, 1e-3, n=5),
+        lambda: bdtrc(2, 5, 1e-3),
+        CALLS,
+        CALLS,
+    )
+
+
+def unequal_nodes(n: int) -> list[Race]:
+    p_down = np.linspace(1e-3, 2e-3, n).tolist()
+    k = n // 2 + 1
+    events: dict[Any, Any] = {f"node {i}": p for i, p in enumerate(p_down)}
+    tree = FaultTree({"top": ("vote", n - k + 1, list(events))}, events)
+
+    def ours() -> Any:
+        return k_of_n_unavailability(k, p_down)
+
+    def recurrence() -> float:
+        p_count_up = [1.0] + [0.0] * (k - 1)
+        counts = range(k - 1, 0, -1)
+        for p in p_down:
+            q = 1 - p
+            for count in counts:
+                p_count_up[count] = p_count_up[count] * p + p_count_up[count - 1] * q
+            p_count_up[0] *= p
+        return sum(p_count_up)
+
+    name = f"availability, majority of {n} unequal nodes"
     return [
-        one(5),
-        one(31),
-        batch(5),
-        batch(31),
-        domains(),
-        *(losses(code, right) for code, right in ((ReedSolomon(6, 3), True), (ReedSolomon(10, 4), False))),
-        sweep(),
+        repeated(name, "recurrence in Python", ours, recurrence, CALLS, CALLS),
+        repeated(name, "RePyability", ours, tree.top_event_probability, CALLS, 50),
     ]
 
 
-def close(ours: Any, its: Any) -> bool:
-    return bool(np.allclose(ours, its, rtol=1e-12, atol=0))
+def horner(coefficients: Any, p_down: Floats) -> Floats:
+    """Return the sum of ``coefficients[j] * p_down ** j * (1 - p_down) ** (n - j)``, for j from 0 to n."""
+    p_up = 1 - p_down
+    odds = p_down / p_up
+    total = np.full_like(odds, coefficients[-1])
+    for coefficient in coefficients[-2::-1]:
+        total *= odds
+        if coefficient:
+            total += coefficient
+    return total * p_up ** (len(coefficients) - 1)
 
 
-def peer_majority(n: int, model: Any) -> FaultTree:
-    events: dict[Any, Any] = {f"node {i}": model for i in range(n)}
-    return FaultTree({"top": ("vote", n // 2 + 1, list(events))}, events)
-
-
-def one(n: int) -> Race:
-    tree, down, k = peer_majority(n, 1e-3), np.full(n, 1e-3), n // 2 + 1
-
-    def ours() -> float:
-        for _ in range(10_000):
-            answer = k_of_n_unavailability(k, down)
-        return float(answer)
-
-    def its() -> float:
-        for _ in range(100):
-            answer = tree.top_event_probability()
-        return float(answer)
-
-    return Race(f"availability of a majority of {n}, one call", "RePyability", ours, its, close, 10_000, 100)
-
-
-def batch(n: int) -> Race:
-    tree, times, k = peer_majority(n, Exponential.from_params([1e-3])), np.geomspace(0.1, 10, POINTS), n // 2 + 1
-    return Race(
-        f"availability of a majority of {n}, 10,000 inputs",
-        "RePyability, vectorised",
-        lambda: k_of_n_unavailability(k, -np.expm1(-1e-3 * times), n=n),
-        lambda: tree.top_event_probability(times),
-        close,
-        POINTS,
-        POINTS,
+def curve() -> Race:
+    p_down = np.geomspace(1e-4, 1e-2, POINTS)
+    return repeated(
+        "availability, majority of 5, 10,000 inputs",
+        "polynomial in numpy",
+        lambda: k_of_n_unavailability(3, p_down, n=5),
+        lambda: horner([math.comb(5, down) * (down > 2) for down in range(6)], p_down),
+        BATCHES,
+        BATCHES,
     )
 
 
-def domains() -> Race:
-    """Four of six replicas in three zones, in separate calls. The peer's fault tree is built in advance."""
-    times = np.geomspace(0.1, 10, 20).tolist()
-    nodes: dict[Any, Any] = {f"node {i}": Exponential.from_params([1e-3]) for i in range(6)}
-    gates: dict[Any, Any] = {f"down {i}": ("or", [f"node {i}", f"zone {i % 3}"]) for i in range(6)}
-    gates["top"] = ("vote", 3, [f"down {i}" for i in range(6)])
-    tree = FaultTree(gates, nodes | {f"zone {z}": 1e-4 for z in range(3)})
+def zone_failures() -> Race:
+    """Four of six replicas in three zones."""
+    p_node = 1e-3
 
-    def ours() -> list[float]:
-        for _ in range(20):
-            answers = [float(spread_unavailability(4, 6, 3, -math.expm1(-1e-3 * t), 1e-4)) for t in times]
-        return answers
+    def peer() -> float:
+        total = 0.0
+        for zones_up in range(4):
+            n = 2 * zones_up
+            p_zones = math.comb(3, zones_up) * (1 - P_ZONE) ** zones_up * P_ZONE ** (3 - zones_up)
+            if n < 4:
+                total += p_zones
+                continue
+            for up in range(4):
+                total += p_zones * math.comb(n, up) * (1 - p_node) ** up * p_node ** (n - up)
+        return total
 
-    return Race(
-        "availability with zone failures, one call",
-        "RePyability",
-        ours,
-        lambda: [float(tree.top_event_probability(t)) for t in times],
-        close,
-        400,
-        20,
+    return repeated(
+        "availability with zone failures",
+        "binomial sums in Python",
+        lambda: spread_unavailability(4, 6, 3, p_node, P_ZONE),
+        peer,
+        CALLS,
+        CALLS,
     )
-
-
-def by_solve(code: Code, afr: NDArray[np.float64]) -> list[float]:
-    """Solve one linear system per design, as textbooks do."""
-    answers = []
-    for rate in (afr / years).tolist():
-        states = code.resilience + 1
-        matrix = np.zeros((states, states))
-        for f in range(states):
-            fails, mended = (code.shards - f) * rate, f / REPAIR
-            matrix[f, f] = fails + mended
-            if f + 1 < states:
-                matrix[f, f + 1] = -fails
-            if f:
-                matrix[f, f - 1] = -mended
-        answers.append(float(np.linalg.solve(matrix, np.ones(states))[0]))
-    return answers
-
-
-def losses(code: Replicas | ReedSolomon, right: bool) -> Race:
-    """If `right` is false, check that numpy's ill-conditioned solution is off by more than 10%."""
-    many, few = np.geomspace(0.01, 0.1, POINTS), np.geomspace(0.01, 0.1, 20)
-
-    def agree(ours: NDArray[np.float64], its: list[float]) -> bool:
-        off = np.abs(np.array(its) / mttdl(code, few, REPAIR) - 1)
-        return bool(off.max() < 1e-2) if right else bool(off.max() > 0.1)
-
-    peer_name = "numpy.linalg.solve" if right else "numpy.linalg.solve (off by over 10%)"
-    ours: Callable[[], Any] = lambda: mttdl(code, many, REPAIR)  # noqa: E731
-    return Race(f"MTTDL of {code}", peer_name, ours, lambda: by_solve(code, few), agree, POINTS, 20)
 
 
 def sweep() -> Race:
-    """A million designs of replicas x zones x MTTR x beta; the peer computes ten of them."""
+    """Random designs, which differ in their replicas, zones, repair time and share of common failures."""
     rng = np.random.default_rng(0)
-    replicas, zones = rng.choice([3, 5, 7], DESIGNS), rng.choice([1, 2, 3], DESIGNS)
-    down = rng.uniform(60, 7200, DESIGNS) / (30 * days)
-    common = down * rng.choice([0.0, 0.001, 0.01, 0.05], DESIGNS)
+    replicas = rng.choice([3, 5, 7], DESIGNS)
+    zones = rng.choice([1, 2, 3], DESIGNS)
+    majorities = replicas // 2 + 1
+    p_node = rng.uniform(60, 7200, DESIGNS) / (30 * days)
+    p_common = p_node * rng.choice([0.0, 0.001, 0.01, 0.05], DESIGNS)
 
-    def its() -> NDArray[np.float64]:
-        answers = []
-        for i in range(10):
-            n = int(replicas[i])
-            shared: dict[Any, Any] = {f"zone {z}": 1e-4 for z in range(int(zones[i]))} | {"all": float(common[i])}
-            nodes: dict[Any, Any] = {f"node {j}": float(down[i] - common[i]) for j in range(n)}
-            gates: dict[Any, Any] = {
-                f"down {j}": ("or", [f"node {j}", f"zone {j % zones[i]}", "all"]) for j in range(n)
-            }
-            gates["top"] = ("vote", n // 2 + 1, [f"down {j}" for j in range(n)])
-            answers.append(FaultTree(gates, {**shared, **nodes}).top_event_probability())
-        return np.array(answers)
+    def peer() -> Floats:
+        layouts = (4 * replicas + zones).astype(np.uint8)
+        p_lost = np.empty(DESIGNS)
+        for layout in np.flatnonzero(np.bincount(layouts)).tolist():
+            rows = np.flatnonzero(layouts == layout)
+            p_lost[rows] = horner(outage_coefficients(*divmod(layout, 4)), p_node[rows])
+        return p_common + (1 - p_common) * p_lost
 
     return Race(
         "availability of a million designs",
-        "RePyability",
-        lambda: spread_unavailability(replicas // 2 + 1, replicas, zones, down - common, 1e-4, common),
-        its,
-        lambda ours, its: close(ours[:10], its),
+        "polynomial per layout in numpy",
+        lambda: spread_unavailability(majorities, replicas, zones, p_node, P_ZONE, p_common),
+        peer,
+        agree,
         DESIGNS,
-        10,
+        DESIGNS,
     )
+
+
+def outage_coefficients(n: int, zones: int) -> Floats:
+    """Add up, by their size, the probabilities that sets of failed nodes leave no majority."""
+    nodes_down = np.array(list(itertools.product([False, True], repeat=n)))
+    zones_down = np.array(list(itertools.product([False, True], repeat=zones)))
+    is_lost = (nodes_down[:, None] | zones_down[:, np.arange(n) % zones]).sum(axis=2) > n // 2
+    p_lost = is_lost @ np.where(zones_down, P_ZONE, 1 - P_ZONE).prod(axis=1)
+    return np.bincount(nodes_down.sum(axis=1), p_lost).astype(np.float64)
+
+
+def data_loss() -> Race:
+    code = ReedSolomon(10, 4)
+    afr = np.geomspace(0.01, 0.1, POINTS)
+    repair = 6 * hours
+
+    def peer() -> Floats:
+        lifetime = years / afr
+        time_to_next = lifetime / code.shards
+        total = time_to_next.copy()
+        for lost in range(1, code.resilience + 1):
+            time_to_next = (1 + lost / repair * time_to_next) * lifetime * (1 / (code.shards - lost))
+            total += time_to_next
+        return total
+
+    name = "mean time to data loss, 10,000 inputs"
+    return repeated(name, "recurrence in numpy", lambda: mttdl(code, afr, repair), peer, BATCHES, BATCHES)

@@ -1,62 +1,53 @@
-"""Circuit breakers on recorded calls: a race against pybreaker, and the time per call of the Resilience4j model."""
-
-import contextlib
-import time
+"""Circuit breakers on recorded calls, against a search that jumps from one change of state to the next."""
 
 import numpy as np
-import pybreaker
+import pandas as pd
 from race import Race, timing
 
 from scalemodel.resilience.breakers import Consecutive, Resilience4j
-from scalemodel.resilience.recorded_calls import replay
+from scalemodel.resilience.recorded_calls import STATE_NAMES, replay
 
-CALLS, PEERS_CALLS = 5_000_000, 50_000
-
-
-def recorded(calls: int) -> dict[str, np.ndarray]:
-    """A third of the calls fail. All fall within one second, so the peer's clock does not matter."""
-    random = np.random.default_rng(0)
-    return {"time": np.linspace(0, 1, calls), "duration": np.full(calls, 0.01), "ok": random.random(calls) > 1 / 3}
-
-
-LOG, PEERS_LOG = recorded(CALLS), recorded(PEERS_CALLS)
-BREAKER = Consecutive(failures=12, wait=3600.0)
-
-
-def ours() -> int:
-    return int(replay(LOG, BREAKER).permitted[:PEERS_CALLS].sum())
-
-
-def peers() -> int:
-    breaker = pybreaker.CircuitBreaker(BREAKER.failures, BREAKER.wait)
-    made = 0
-
-    def call(ok: bool) -> None:
-        nonlocal made
-        made += 1
-        if not ok:
-            raise OSError
-
-    for ok in PEERS_LOG["ok"].tolist():
-        with contextlib.suppress(OSError, pybreaker.CircuitBreakerError):
-            breaker.call(call, ok)
-    return made
-
-
-def nanoseconds_per_call() -> float:
-    """Return the best of five runs for the slower kind of window."""
-
-    def once(breaker: Resilience4j) -> float:
-        start = time.process_time()
-        replay(LOG, breaker)
-        return time.process_time() - start
-
-    windows = (Resilience4j(), Resilience4j(window="time", size=10))
-    return 1e9 / CALLS * max(min(once(breaker) for _ in range(5)) for breaker in windows)
+CALLS = 1_000_000
+BREAKER = Consecutive(failures=5, wait=10.0)
 
 
 def races() -> list[Race]:
+    calls = recorded_calls()
+    windows = (Resilience4j(), Resilience4j(window="time", size=10))
     return [
-        Race("circuit breaker on recorded calls", "pybreaker", ours, peers, int.__eq__, CALLS, PEERS_CALLS),
-        timing("Resilience4j circuit breaker, per call", lambda: replay(LOG, Resilience4j()), CALLS),
+        Race(
+            "circuit breaker on a million recorded calls",
+            "bytes.find and np.searchsorted",
+            lambda: replay(calls, BREAKER),
+            lambda: by_search(calls),
+            lambda ours, theirs: ours.equals(theirs) and not ours["permitted"].all(),
+            CALLS,
+            CALLS,
+        ),
+        timing("Resilience4j circuit breaker", lambda: [replay(calls, window) for window in windows], 2 * CALLS),
     ]
+
+
+def recorded_calls() -> pd.DataFrame:
+    """Return 128 calls per second. In one minute of ten, 80% of them fail, and otherwise 2%."""
+    times = np.arange(CALLS) / 128
+    p_failure = np.where(times % 600 > 540, 0.8, 0.02)
+    return pd.DataFrame({"time": times, "duration": 0.01, "ok": np.random.default_rng(0).random(CALLS) > p_failure})
+
+
+def by_search(calls: pd.DataFrame) -> pd.DataFrame:
+    times = calls["time"].to_numpy()
+    outcomes = calls["ok"].to_numpy().tobytes()
+    permitted = np.ones(CALLS, bool)
+    states = np.zeros(CALLS, np.int8)
+    call = 0
+    while (first_failure := outcomes.find(bytes(BREAKER.failures), call)) >= 0:
+        call = first_failure + BREAKER.failures - 1
+        while call < CALLS and not outcomes[call]:
+            trial = int(times.searchsorted(times[call] + BREAKER.wait))
+            permitted[call + 1 : trial] = False
+            states[call:trial] = STATE_NAMES.index("open")
+            call = trial
+    names = pd.Series(STATE_NAMES).array.take(states)
+    no_rates = np.full(CALLS, -1, np.float32)
+    return calls.assign(permitted=permitted, state=names, failure_rate=no_rates, slow_rate=no_rates)

@@ -1,5 +1,6 @@
 """The search for the best 5 of 20 replica sites, with every leader, against itertools and numpy."""
 
+import functools
 import itertools
 from typing import Any
 
@@ -24,38 +25,34 @@ def earth() -> Floats:
 
 
 TRIPS = earth()
-BETWEEN = TRIPS * (1 - np.eye(M))
 NETWORK = RoundTrips.from_matrix([f"p{i}" for i in range(M)], TRIPS)
 
 
-def one_by_one() -> Floats:
-    to_lead = TRIPS.mean(axis=0)
-    values = []
-    for members in itertools.combinations(range(M), N):
-        chosen = list(members)
-        rounds = np.sort(BETWEEN[np.ix_(chosen, chosen)], axis=1)[:, N // 2]
-        values.append((to_lead[chosen] + rounds).min())
-    return np.sort(values)
+def sets_and_rounds() -> tuple[NDArray[np.int64], Floats]:
+    """Return the members of all sets, ``[N, SETS]``, and the time in which each member reaches a majority."""
+    members = itertools.chain.from_iterable(itertools.combinations(range(M), N))
+    sets = np.frombuffer(bytes(members), np.uint8).reshape(SETS, N).T.astype(np.int64, order="C")
+    a, b, c, d = (TRIPS.take(M * sets + np.roll(sets, shift, axis=0)) for shift in range(1, N))
+    later_of_firsts = np.maximum(np.minimum(a, b), np.minimum(c, d))
+    return sets, np.minimum(later_of_firsts, np.minimum(np.maximum(a, b), np.maximum(c, d)))
 
 
-def all_at_once() -> Floats:
-    sets = np.array(list(itertools.combinations(range(M), N)))
-    rounds = np.sort(BETWEEN[sets[:, :, None], sets[:, None, :]], axis=2)[:, :, N // 2]
-    return np.sort((TRIPS.mean(axis=0)[sets] + rounds).min(axis=1))
+def by_mean() -> Floats:
+    sets, rounds = sets_and_rounds()
+    return np.sort((TRIPS.mean(axis=0)[sets] + rounds).min(axis=0))
 
 
-def percentile_at_once() -> Floats:
-    """The 90th percentile over requests, half of them reads from the nearest replica."""
-    sets = np.array(list(itertools.combinations(range(M), N)))
-    rounds = np.sort(BETWEEN[sets[:, :, None], sets[:, None, :]], axis=2)[:, :, N // 2]
-    commits = TRIPS[:, sets] + rounds  # clients, sets, leaders
-    reads = np.broadcast_to(TRIPS[:, sets].min(axis=2, keepdims=True), commits.shape)
-    times = np.sort(np.concatenate([commits, reads]), axis=0)
-    return np.sort(times[int(np.ceil(0.9 * 2 * M)) - 1].min(axis=1))
+def by_percentile() -> Floats:
+    """Half of the requests read from the nearest replica, so the p90 is the fifth slowest of 20 reads and 20 writes."""
+    sets, rounds = sets_and_rounds()
+    reads = np.sort(functools.reduce(np.minimum, (TRIPS[members] for members in sets)), axis=1).T[::-1]
+    trips = np.sort(TRIPS, axis=0)[::-1]
+    bounds = [np.maximum((trips[i][sets] + rounds).min(axis=0), reads[4 - i]) for i in range(5)]
+    return np.sort(np.min(bounds, axis=0))
 
 
 def agree(ours: Any, its: Any) -> bool:
-    return len(ours) == SETS and np.allclose(ours, its, rtol=1e-12)
+    return len(ours) == SETS and np.allclose(ours, its, rtol=1e-12, atol=0)
 
 
 def ours() -> Floats:
@@ -68,23 +65,6 @@ def our_percentile() -> Floats:
 
 def races() -> list[Race]:
     return [
-        Race(
-            "best 5 of 20 replica sites by mean latency",
-            "itertools and numpy in a loop",
-            ours,
-            one_by_one,
-            agree,
-            SETS,
-            SETS,
-        ),
-        Race("best 5 of 20 replica sites by mean latency", "numpy, vectorised", ours, all_at_once, agree, SETS, SETS),
-        Race(
-            "best 5 of 20 replica sites by p90 latency",
-            "numpy, vectorised",
-            our_percentile,
-            percentile_at_once,
-            agree,
-            SETS,
-            SETS,
-        ),
+        Race("best 5 of 20 sites by mean latency", "numpy", ours, by_mean, agree, SETS, SETS),
+        Race("best 5 of 20 sites by p90 latency", "numpy", our_percentile, by_percentile, agree, SETS, SETS),
     ]

@@ -1,37 +1,38 @@
-"""A percentile of a queue by formula against our own simulator, run until its standard error is 0.7%."""
+"""A percentile of a queue against Erlang's formula with SciPy's root finder."""
+
+import math
 
 from race import Race
+from scipy.optimize import brentq
 
 from scalemodel.capacity.exponential_queues import MMc
-from scalemodel.capacity.simulator import simulate
-from scalemodel.capacity.stations import Station
-from scalemodel.latency import Exponential
 
-RATE, SERVERS, REQUESTS = 7.2, 8, 10_000_000
-
-
-def simulated() -> tuple[float, float, float]:
-    run = simulate(RATE, Station(Exponential(1.0), SERVERS), REQUESTS / RATE, progress=False)
-    return run.percentile(0.99)
-
-
-def computed() -> list[float]:
-    return [MMc(RATE, 1.0, SERVERS).response.quantile(0.99) for _ in range(20)]
-
-
-def agree(ours: list[float], its: tuple[float, float, float]) -> bool:
-    return abs(its[1] / ours[0] - 1) < 0.03 and its[2] / its[0] < 1.035  # the 95% interval
+RATE = 7.2
+SERVERS = 8
+CALLS = 20
+PEER_CALLS = 400
 
 
 def races() -> list[Race]:
     return [
         Race(
-            "exact p99 of an M/M/8 queue at 90% utilisation",
-            "our simulator, to 0.7% error",
-            computed,
-            simulated,
-            agree,
-            20,
-            1,
+            "exact p99 of an M/M/8 queue",
+            "Erlang's formula with brentq",
+            lambda: [MMc(RATE, 1.0, SERVERS).response.quantile(0.99) for _ in range(CALLS)],
+            lambda: [erlang_p99() for _ in range(PEER_CALLS)],
+            lambda ours, theirs: math.isclose(ours[0], theirs[0], rel_tol=1e-10),
+            CALLS,
+            PEER_CALLS,
         )
     ]
+
+
+def erlang_p99() -> float:
+    """Return the p99 of the response time, in mean service times."""
+    p_blocked = 1.0
+    for servers in range(1, SERVERS + 1):
+        p_blocked = RATE * p_blocked / (servers + RATE * p_blocked)
+    p_wait = p_blocked / (1 - RATE / SERVERS * (1 - p_blocked))
+    spare_rate = SERVERS - RATE
+    weight = p_wait / (1 - spare_rate)
+    return float(brentq(lambda t: (1 - weight) * math.exp(-t) + weight * math.exp(-spare_rate * t) - 0.01, 0, 100))
