@@ -48,7 +48,7 @@ def replication_table(
         Seconds after the commit, for each of which there is a column with the share of stale reads.
     p : float
         The probability of a fresh read for the t-visibility, below 1. The t-visibility is interpolated from the
-        staleness at 64 times, with a relative error of about 1e-4.
+        staleness at 64 times, with a relative error of about 1e-4 to 1e-3.
 
     Returns
     -------
