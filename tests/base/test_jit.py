@@ -1,6 +1,7 @@
 """Kernels that several processes compile at once."""
 
 import re
+import runpy
 import sys
 from types import SimpleNamespace
 
@@ -37,6 +38,27 @@ def test_processes_that_compile_at_once_do_not_take_each_others_code(tmp_path, m
     assert len(late) == 1
     assert later(np.array([0.5, 1.5])) == 2
     assert later(np.array([1, 2, 3])) == 6
+
+
+@pytest.mark.parametrize("place", ["named folder", "beside the source", "user's cache"])
+def test_saved_code_is_found_wherever_numba_puts_it_and_only_until_the_source_changes(tmp_path, monkeypatch, place):
+    named_folder = str(tmp_path / "kernels") if place == "named folder" else ""
+    monkeypatch.setenv("NUMBA_CACHE_DIR", named_folder)
+    monkeypatch.setattr(numba.config, "CACHE_DIR", named_folder)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("XDG_CACHE_HOME", raising=False)
+    if place == "user's cache":
+        (tmp_path / "__pycache__").touch()  # so that no such folder can be written to
+    source = tmp_path / "saved_kernel.py"
+    source.write_text("def double(x):\n    return 2 * x\n", encoding="utf-8")
+    double = runpy.run_path(str(source))["double"]
+    assert not kernel(double)._is_saved
+    assert not jit._has_index_file(double)
+    assert kernel(double)(21) == 42
+    assert kernel(double)._is_saved
+    assert jit._has_index_file(double)
+    source.write_text("def double(x):\n    return 2.0 * x\n", encoding="utf-8")
+    assert not kernel(double)._is_saved
 
 
 def test_a_kernel_runs_when_its_code_cannot_be_cached():

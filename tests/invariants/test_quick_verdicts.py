@@ -12,6 +12,7 @@ from inline_snapshot import snapshot
 from paths import ROOT
 from wording import ends_with
 
+from scalemodel._base.jit import SAME_BITS
 from scalemodel.capacity.cluster_latency import UnderLoad
 from scalemodel.cluster import Keys, load, profile, responses
 from scalemodel.plan import Model, Plan, read_plan
@@ -189,6 +190,38 @@ def test_a_first_answer_compiles_nothing(tmp_path, command):
     environment = os.environ | {"NUMBA_CACHE_DIR": str(tmp_path)}
     subprocess.run([sys.executable, "-c", code, *command], env=environment, check=True, capture_output=True)
     assert not list(tmp_path.rglob("*.nbc"))
+
+
+FIRST_SIMULATIONS = """
+import os, sys
+import scalemodel._base.jit as jit
+
+jit.PATIENCE = 60  # on a busy machine
+from scalemodel import read_plan
+from scalemodel.resilience import Policy, Retries, recovery
+
+def simulate(retries):
+    return recovery.after_stall(100, 20, 0.003, Policy(timeout=1.0, retries=retries), stall=2).counts.tolist()
+
+str(read_plan(sys.argv[1]).evaluate())
+simulate(None)
+assert "numba" not in sys.modules, "without retries"
+saved_folder = os.environ["NUMBA_CACHE_DIR"]
+os.environ["NUMBA_CACHE_DIR"] = sys.argv[2]
+python_counts = simulate(Retries(3))
+assert "numba" not in sys.modules, "without saved code"
+os.environ["NUMBA_CACHE_DIR"] = saved_folder
+assert simulate(Retries(3)) == python_counts
+assert recovery.kernels.run.stats.cache_hits
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not SAME_BITS, reason="other processors always simulate in machine code")
+def test_numba_is_loaded_at_once_only_for_retries_whose_code_is_saved(tmp_path, monkeypatch):
+    monkeypatch.setattr(recovery.kernels.run, "few", None)
+    recovery.after_stall(100, 20, 0.003, Policy(timeout=1.0, retries=Retries(3)), stall=2)  # saves the code
+    subprocess.run([sys.executable, "-c", FIRST_SIMULATIONS, PLANS / "hedge_pauses.toml", tmp_path], check=True)
 
 
 @pytest.mark.parametrize("utilisation", [0.1, 0.7, 0.95, 1.2])

@@ -10,10 +10,13 @@ runs it as it is written (`compiled_late`). Both return the same bits, and give 
 as long as compiling it does.
 """
 
+import os
 import sys
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from functools import cache, cached_property, partial, reduce, update_wrapper
+from glob import glob
+from hashlib import sha1
 from pathlib import Path
 from platform import machine
 from threading import Lock, current_thread, local, main_thread
@@ -121,8 +124,14 @@ class Compiled:
     @cached_property
     def _is_saved(self) -> bool:
         """Whether an earlier process has left machine code, which is soon loaded."""
-        index = _private(self._compiled, "_cache._cache_file._index_path")
-        return isinstance(index, str) and Path(index).exists()
+        load_index = _private(self._compiled, "_cache._cache_file._load_index")
+        return load_index is not None and bool(load_index())  # empty if the source or numba has changed since
+
+    def prefer_saved_code(self) -> None:
+        """Skip the fallback if machine code is saved, for a caller whose calls take longer than importing numba."""
+        if "numba" not in sys.modules and _has_index_file(self.py_func):
+            with suppress(ModuleNotFoundError):
+                _numba()
 
     def as_written(self, *arguments: Any) -> Any:
         """Return what Python computes, with all kernels that this one calls."""
@@ -221,6 +230,24 @@ def _show_compilation() -> None:
                 self._stages.pop().close()
 
     event.register("numba:compile", Listener())
+
+
+def _has_index_file(function: Callable[..., Any]) -> bool:
+    """Look for a function in numba's cache folders, without importing numba. A wrong result only costs time."""
+    source = Path(function.__code__.co_filename)
+    digest = sha1(os.fsencode(source.parent), usedforsecurity=False).hexdigest()
+    subfolder = f"{source.parent.name}_{digest}"
+    if cache_folder := os.environ.get("NUMBA_CACHE_DIR"):
+        folders = [Path(cache_folder, subfolder)]
+    else:
+        folders = [source.with_name("__pycache__"), Path(_user_cache_folder(), subfolder)]
+    return any(glob(f"{source.stem}.{function.__qualname__}-*.nbi", root_dir=folder) for folder in folders)
+
+
+def _user_cache_folder() -> str:
+    """Return where numba saves machine code if the package's folder is read-only."""
+    folders = {"darwin": "~/Library/Caches/numba", "win32": "~/AppData/Local/numba/Cache"}
+    return os.path.expanduser(folders.get(sys.platform, f"{os.environ.get('XDG_CACHE_HOME', '~/.cache')}/numba"))
 
 
 def _private(owner: Any, path: str) -> Any:
