@@ -200,6 +200,10 @@ class LoadCurve(Shown, ArrayHolder):
     @property
     def grid(self) -> Floats:
         """Increasing times between which the tails are nearly linear."""
+        return self._grid.copy()
+
+    @cached_property
+    def _grid(self) -> Floats:
         narrow_times = self._narrow_times
         if self.contention and len(narrow_times):
             narrow_times = np.append(narrow_times, narrow_times[-1] * _NARROW_STRETCHES)
