@@ -61,6 +61,10 @@ elif sys.argv[1] == "slider":
     plan = scalemodel.read_plan(sys.argv[2])
     for rate in (50_000, 70_000, 80_000, 100_000):
         str(plan.with_values({"workload.rate": rate}).evaluate())
+elif sys.argv[1] == "search":
+    plan = scalemodel.read_plan(sys.argv[2])
+    choices = {"nodes": range(3, 301, 3), "replicas": [2, 3, 5], "cache": [0, 10**4, 10**5, 10**6, 10**7]}
+    scalemodel.plan.optimize(plan.space, plan.workload, plan.targets, **choices)
 elif sys.argv[1] == "cells":
     import pathlib
     from IPython.core.interactiveshell import InteractiveShell
@@ -118,6 +122,7 @@ class Cost(NamedTuple):
 REPORT = f"report --output {os.devnull}"
 NOTEBOOK = "cells"
 SIZED_COMPARISON = "compare --vary replicas=1,2,3,5 --sized"
+WITH_RETRIES = "evaluate --set clients.timeout=100ms --set clients.attempts=3"
 DAILY_COMMANDS = ["evaluate", "check", "forecast", SIZED_COMPARISON]
 README_PLAN = Yardstick("orders", "evaluate", uses_checkout=True)
 UNSIZED_WALLET = Yardstick("wallet", "compare", uses_checkout=False)
@@ -180,6 +185,10 @@ ROWS = {
     "warm-redis": Work("redis_cache", ["evaluate"], "0.8.0", 1.05),
     "warm-kafka": Work("kafka", ["evaluate"], "0.8.0", 1.05),
     "warm-system": Work("web_shop", ["evaluate"], "0.8.0", 1.05),
+    "warm-retries": Work("orders", [WITH_RETRIES], "0.9.0", 0.85),
+    "cold-retries": Work("orders", [WITH_RETRIES], "0.9.0", 1.15),
+    "search-machines": Work("every_machine", ["search"], "0.9.0", 0.8),
+    "evaluate-readme": Work("orders", ["evaluate"], "0.9.0", 1.05),
 }
 
 
