@@ -1,229 +1,152 @@
-"""Caches against libcachesim and cachetools, with the same trace and the same misses.
+"""Caches against libcachesim, plain Python and numpy, with the same input and the same misses.
 
-libcachesim reads a memory-mapped file with 24 bytes per request, and we read an array in memory. Its hash table has
-2^20 slots, which is faster than its default.
+libcachesim replays a file with 64-bit keys, so we also read that file and number its keys within our time. From a
+file, it is faster than the loops in Python. These race on numbered keys in memory, which libcachesim cannot take.
 """
 
 import atexit
 import shutil
 import tempfile
-import time
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
-from functools import cache
 from pathlib import Path
-from threading import get_ident
-from typing import Any
 
-import cachetools
-import libcachesim as peer  # type: ignore[import-untyped]
+import libcachesim  # type: ignore[import-untyped]
 import numpy as np
 import pandas as pd
+from cache_peers import clock_misses, fifo_misses, lru_curve, lru_misses, sieve_misses
+from hashing_peers import Array
 from race import Race
 
-from scalemodel import datasets
-from scalemodel.cache import Trace, irm_trace, miss_ratio_curve, simulate, sweep
+from scalemodel.cache import MissRatioCurve, Trace, irm_trace, miss_ratio_curve, simulate
 from scalemodel.streams import random_keys
 from scalemodel.workload import Zipf
 
-FOLDER = Path(tempfile.mkdtemp(prefix="scalemodel-races-"))
-atexit.register(shutil.rmtree, FOLDER, ignore_errors=True)
+POPULARITY = Zipf(10**6, 1.0)
+REQUESTS = 10**6
+FILE_REQUESTS = 300_000
+CACHE_SIZE = 10_000
+HASH_POWER = 18
+"""libcachesim is faster with a hash table that suits the cache than with its default."""
+
 RECORD = np.dtype([("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])
-PEERS = {
-    "lru": "LRU",
-    "fifo": "FIFO",
-    "clock": "Clock",
-    "sieve": "Sieve",
-    "s3fifo": "S3FIFO",
-    "lfu": "LFU",
-    "2q": "TwoQ",
-    "arc": "ARC",
-    "slru": "SLRU",
-    "lruk": "LRUK",
-    "belady": "Belady",
-    "lirs": "LIRS",
-    "gdsf": "GDSF",
-    "wtinylfu": "WTinyLFU",
+POLICIES = {
+    "lru": ("LRU", libcachesim.LRU),
+    "fifo": ("FIFO", libcachesim.FIFO),
+    "clock": ("CLOCK", libcachesim.Clock),
+    "sieve": ("SIEVE", libcachesim.Sieve),
+    "s3fifo": ("S3-FIFO", libcachesim.S3FIFO),
+    "lfu": ("LFU", libcachesim.LFU),
+    "2q": ("2Q", libcachesim.TwoQ),
+    "arc": ("ARC", libcachesim.ARC),
+    "slru": ("SLRU", libcachesim.SLRU),
+    "lruk": ("LRU-K", libcachesim.LRUK),
+    "belady": ("Belady", libcachesim.Belady),
+    "lirs": ("LIRS", libcachesim.LIRS),
+    "gdsf": ("GDSF", libcachesim.GDSF),
+    "wtinylfu": ("W-TinyLFU", libcachesim.WTinyLFU),
 }
-ROUGHLY = ("slru", "lirs", "gdsf", "wtinylfu")  # these differ slightly by design; see their descriptions
-
-
-@cache
-def zipf(requests: int) -> Trace:
-    """Zipf(1) over a million objects, named by random 64-bit keys."""
-    trace = irm_trace(Zipf(10**6, 1.0), requests)
-    return Trace._numbered(trace.ids, random_keys(trace.objects))
-
-
-@cache
-def twitter() -> Trace | None:
-    name = "twitter_cluster52"
-    return Trace.read(datasets.fetch(name)) if datasets.available(name) else None
-
-
-@cache
-def file_of(trace: Trace) -> str:
-    path = FOLDER / f"{trace.requests}-{trace.objects}.oracleGeneral.bin"
-    following = trace.next_use.astype(np.int64) + 1
-    records = np.zeros(trace.requests, RECORD)
-    records["id"], records["size"] = trace.names[trace.ids].astype(np.uint64), 1
-    records["next"] = np.where(following == 2**31, -1, following)
-    unfinished = path.with_suffix(f".{get_ident()}")
-    records.tofile(unfinished)
-    unfinished.replace(path)  # atomic, so that a second thread never reads a partial file
-    return str(path)
-
-
-def replayed(trace: Trace, policy: str, size: int) -> int:
-    reader = peer.TraceReader(file_of(trace), peer.TraceType.ORACLE_GENERAL_TRACE, peer.ReaderInitParam())
-    ratio, _ = getattr(peer, PEERS[policy])(size, hashpower=20).process_trace(reader)
-    return round(ratio * trace.requests)
+LOOPS = {"lru": lru_misses, "fifo": fifo_misses, "clock": clock_misses, "sieve": sieve_misses}
+MISS_RATIO_TOLERANCES = {"lirs": 1e-4, "gdsf": 1e-4, "wtinylfu": 0.01}
+"""These policies differ slightly from those of libcachesim by design; see their descriptions."""
 
 
 def races() -> list[Race]:
-    for requests in (10**6, 2 * 10**6, 10**7):
-        file_of(zipf(requests))  # written before any race is timed
-    found = [replay(zipf, 10**7, policy, 100_000, 15) for policy in list(PEERS)[:5]]
-    found += [replay(zipf, 2 * 10**6, policy, 50_000, 5) for policy in list(PEERS)[5:]]
-    if twitter() is not None:
-        found += [replay(lambda _: twitter(), 10**6, policy, 14_000, 15) for policy in list(PEERS)[:5]]
+    trace = irm_trace(POPULARITY, REQUESTS)
+    keys = trace.ids.tolist()
+    path = write_file(irm_trace(POPULARITY, FILE_REQUESTS))
     return [
-        *found,
-        with_remap(64),
-        with_remap(32),
-        numbering(),
-        curve(),
-        curve_of_a_log(),
-        sixteen_sizes(),
-        python_caches("lru"),
-        python_caches("fifo"),
+        *(numbered_replay(trace, keys, policy) for policy in LOOPS),
+        *(file_replay(path, policy) for policy in POLICIES),
+        numbering(trace),
+        curve(trace),
+        curve_of_log(irm_trace(POPULARITY, FILE_REQUESTS)),
     ]
 
 
-def replay(make: Callable[[int], Trace | None], requests: int, policy: str, size: int, target: float) -> Race:
-    trace = make(requests)
-    assert trace is not None
-    exact = policy not in ROUGHLY
-    name = "Zipf(1)" if trace.times is None else "Twitter"
+def write_file(trace: Trace) -> Path:
+    folder = tempfile.mkdtemp(prefix="scalemodel-races-")
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    next_uses = trace.next_use.astype(np.int64) + 1
+    records = np.zeros(trace.requests, RECORD)
+    records["id"] = random_keys(trace.objects)[trace.ids]
+    records["size"] = 1
+    records["next"] = np.where(next_uses == 2**31, -1, next_uses)
+    path = Path(folder, "zipf.oracleGeneral.bin")
+    records.tofile(path)
+    return path
+
+
+def numbered_replay(trace: Trace, keys: list[int], policy: str) -> Race:
     return Race(
-        f"{policy} cache of {size:,} objects, {name}, {requests / 1e6:g}M requests",
-        "libcachesim",
-        lambda: simulate(trace, policy, size).misses,
-        lambda: replayed(trace, policy, size),
-        lambda ours, its: ours == its if exact else abs(ours - its) < 0.01 * requests,
-        requests,
-        requests,
+        name=f"{POLICIES[policy][0]} cache, numbered keys",
+        peer_name="functools.lru_cache" if policy == "lru" else "a Python loop",
+        ours=lambda: simulate(trace, policy, CACHE_SIZE).misses,
+        peer=lambda: LOOPS[policy](keys, trace.objects, CACHE_SIZE),
+        agree=lambda ours, peers: ours == peers,
+        our_items=trace.requests,
+        peer_items=trace.requests,
     )
 
 
-def with_remap(bits: int) -> Race:
-    trace = zipf(10**7)
-    keys = (trace.names >> np.uint64(64 - bits)).astype(f"u{bits // 8}")[trace.ids]
+def file_replay(path: Path, policy: str) -> Race:
+    label, library_cache = POLICIES[policy]
+
+    def library() -> int:
+        trace_type = libcachesim.TraceType.ORACLE_GENERAL_TRACE
+        reader = libcachesim.TraceReader(str(path), trace_type, libcachesim.ReaderInitParam())
+        miss_ratio, _ = library_cache(CACHE_SIZE, hashpower=HASH_POWER).process_trace(reader)
+        return round(miss_ratio * FILE_REQUESTS)
+
     return Race(
-        f"lru cache including the numbering of {bits}-bit keys, Zipf(1), 10M requests",
-        "libcachesim",
-        lambda: simulate(Trace(keys), "lru", 100_000).misses,
-        lambda: replayed(trace, "lru", 100_000),
-        lambda ours, its: ours == its if bits == 64 else abs(ours - its) < 1e-3 * its,  # a few 32-bit keys collide
-        trace.requests,
-        trace.requests,
+        name=f"{label} cache, from a file",
+        peer_name="libcachesim",
+        ours=lambda: simulate(Trace.read(path, keys_only=True), policy, CACHE_SIZE).misses,
+        peer=library,
+        agree=lambda ours, peers: abs(ours - peers) <= MISS_RATIO_TOLERANCES.get(policy, 0) * FILE_REQUESTS,
+        our_items=FILE_REQUESTS,
+        peer_items=FILE_REQUESTS,
     )
 
 
-def numbering() -> Race:
-    keys = zipf(10**7).ids.astype(np.uint32)
+def numbering(trace: Trace) -> Race:
+    keys = random_keys(trace.objects)[trace.ids]
     return Race(
-        "numbering of uint32 keys, Zipf(1), 10M requests",
-        "pandas.factorize",
-        lambda: Trace(keys).ids,
-        lambda: pd.factorize(keys)[0],
-        np.array_equal,
-        len(keys),
-        len(keys),
+        name="numbering 64-bit keys",
+        peer_name="pandas.factorize",
+        ours=lambda: Trace(keys).ids,
+        peer=lambda: pd.factorize(keys, size_hint=2**16)[0],  # by default, its table has room for every request
+        agree=np.array_equal,
+        our_items=len(keys),
+        peer_items=len(keys),
     )
 
 
-def curve() -> Race:
-    """The peer's exact profiler has no Python binding, so it replays LRU at 16 sizes. We compute all sizes."""
-    trace = zipf(2 * 10**6)
-    sizes = np.unique(np.geomspace(1000, trace.objects / 2, 16).astype(int)).tolist()
+def curve(trace: Trace) -> Race:
     return Race(
-        "exact lru miss ratio curve, Zipf(1), 2M requests",
-        "libcachesim, 16 sizes",
-        lambda: miss_ratio_curve(trace),
-        lambda: [replayed(trace, "lru", size) for size in sizes],
-        lambda ours, its: (ours.at(sizes) * trace.requests).round().astype(int).tolist() == its,
-        trace.requests,
-        trace.requests,
+        name="LRU miss ratio curve",
+        peer_name="numpy",
+        ours=lambda: miss_ratio_curve(trace),
+        peer=lambda: lru_curve(trace.ids),
+        agree=same_curve,
+        our_items=trace.requests,
+        peer_items=trace.requests,
     )
 
 
-def curve_of_a_log() -> Race:
-    """We replay the reads and their fills, with a TTL that outlasts the log. The peer gets only the reads."""
-    reads = zipf(2 * 10**6)
+def curve_of_log(reads: Trace) -> Race:
+    """The log has fills, and a TTL that outlasts it. We track both, and the peer relies on their having no effect."""
     rows = np.repeat(np.arange(reads.requests), 1 + reads.first)
     is_fill = np.diff(rows, prepend=-1) == 0
     log = Trace(reads.ids[rows], times=rows / 1000, writes=is_fill, ttls=3600.0 * is_fill, count="reads")
-    sizes = np.unique(np.geomspace(1000, reads.objects / 2, 16).astype(int)).tolist()
     return Race(
-        "exact lru miss ratio curve of a cache's log with fills and TTLs, Zipf(1), 2M reads",
-        "libcachesim, 16 sizes",
-        lambda: miss_ratio_curve(log._with_columns()),  # a new trace, because the distances of each are kept
-        lambda: [replayed(reads, "lru", size) for size in sizes],
-        lambda ours, its: (ours.at(sizes) * reads.requests).round().astype(int).tolist() == its,
-        reads.requests,
-        reads.requests,
-        clock=time.process_time,
+        name="LRU miss ratio curve of a cache's log",
+        peer_name="numpy, without deletes or expiry",
+        ours=lambda: miss_ratio_curve(log._with_columns()),  # a new trace, because the distances of each are kept
+        peer=lambda: lru_curve(log.ids[~is_fill]),
+        agree=same_curve,
+        our_items=reads.requests,
+        peer_items=reads.requests,
     )
 
 
-def sixteen_sizes() -> Race:
-    trace = zipf(10**6)
-    sizes = np.unique(np.geomspace(1000, trace.objects / 2, 16).astype(int)).tolist()
-    policies = ["fifo", "lru", "s3fifo"]
-
-    def ours() -> list[int]:
-        with ThreadPoolExecutor(2) as threads:
-            return sweep(trace, policies, sizes, executor=threads, progress=False)["misses"].tolist()
-
-    def its() -> list[int]:
-        with ThreadPoolExecutor(2) as threads:
-            return list(threads.map(lambda job: replayed(trace, *job), [(p, size) for p in policies for size in sizes]))
-
-    return Race(
-        "fifo, lru and s3fifo caches at 16 sizes, Zipf(1), 1M requests, two threads",
-        "libcachesim",
-        ours,
-        its,
-        lambda ours, its: ours == its,
-        trace.requests,
-        trace.requests,
-    )
-
-
-def python_caches(policy: str) -> Race:
-    trace = zipf(10**7)
-    few = trace.ids[:300_000].tolist()
-    prefix = trace.take(slice(len(few)))
-    size = 10_000
-
-    def its() -> int:
-        held: Any = {"lru": cachetools.LRUCache, "fifo": cachetools.FIFOCache}[policy](size)
-        missed = 0
-        for key in few:
-            try:
-                held[key]
-            except KeyError:
-                missed += 1
-                held[key] = True
-        return missed
-
-    return Race(
-        f"{policy} cache of {size:,} objects, Zipf(1)",
-        "cachetools in a loop",
-        lambda: simulate(trace, policy, size).misses,
-        its,
-        lambda _, missed: simulate(prefix, policy, size).misses == missed,
-        trace.requests,
-        len(few),
-    )
+def same_curve(ours: MissRatioCurve, misses: Array) -> bool:
+    return np.array_equal(np.rint(ours.at(np.arange(len(misses)) + 1) * ours.requests), misses)

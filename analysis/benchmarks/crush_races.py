@@ -12,7 +12,7 @@ from race import Race
 
 from scalemodel.placement import Crush, Topology
 
-HOSTS, DISKS, COPIES, INPUTS = 10, 4, 3, 2**20
+HOSTS, DISKS, COPIES, INPUTS = 10, 4, 3, 2**19
 LISTED = 2**14
 """The number of mappings that are compared. crushtool takes longer to print a mapping than to compute it."""
 
@@ -42,7 +42,7 @@ def test() -> Race:
 
     inputs = np.arange(INPUTS, dtype=np.uint32)
     return Race(
-        f"CRUSH, {HOSTS} hosts of {DISKS} disks, {COPIES} replicas",
+        f"CRUSH, {HOSTS * DISKS} disks",
         "crushtool --test",
         lambda: crush.place(inputs, COPIES, 0),
         lambda: run(INPUTS, "--show-bad-mappings"),

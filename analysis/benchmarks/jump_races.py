@@ -1,68 +1,51 @@
-"""Jump hashes and Ketama against the usual Python libraries."""
+"""Jump hash against numpy and a C library. JumpBackHash has no short form in numpy, so it is only timed."""
+
+from dataclasses import replace
+from itertools import repeat
 
 import jump
 import numpy as np
-import uhashring
-from race import Race
+from hashing_peers import Array, in_blocks, starts_with
+from race import Race, timing
 
-from scalemodel.placement import JumpBackHash, JumpHash, Ketama
+from scalemodel.placement import JumpBackHash, JumpHash
 from scalemodel.streams import random_keys
 
 KEYS = random_keys(10**6)
-USERS = [f"user:{key % 10**9}" for key in KEYS.tolist()]
+NODES = 100
 
 
 def races() -> list[Race]:
-    return [*jumps(), jump_back(), ketama()]
-
-
-def jumps() -> list[Race]:
-    few = [int(key) for key in KEYS[:100_000]]
-
-    def against_c(n: int) -> Race:
-        placement = JumpHash(n)
-        return Race(
-            f"jump hash, {n:,} nodes, hashed keys",
-            "jump-consistent-hash (C) in a loop",
-            lambda: placement.lookup(KEYS, hashed=True),
-            lambda: [jump.hash(key, n) for key in few],
-            lambda ours, its: ours[: len(few)].tolist() == its,
-            len(KEYS),
-            len(few),
-        )
-
-    return [against_c(n) for n in (100, 10_000)]
-
-
-def jump_back() -> Race:
-    back, forth = JumpBackHash(1000), JumpHash(1000)
-
-    def as_even(ours: np.ndarray, its: np.ndarray) -> bool:
-        """The schemes give different nodes, so check that both spread the keys uniformly."""
-        deviations = [np.bincount(found, minlength=1000).std() for found in (ours, its)]
-        return all(0.8 < deviation / np.sqrt(len(KEYS) / 1000) < 1.2 for deviation in deviations)
-
-    return Race(
-        "JumpBackHash, 1,000 nodes, hashed keys",
-        "our jump hash",
-        lambda: back.lookup(KEYS, hashed=True),
-        lambda: forth.lookup(KEYS, hashed=True),
-        as_even,
-        len(KEYS),
-        len(KEYS),
+    placement = JumpHash(NODES)
+    backward_placement = JumpBackHash(NODES)
+    few_keys = KEYS[:200_000]
+    race = Race(
+        name="jump hash, hashed keys",
+        peer_name="numpy",
+        ours=lambda: placement.lookup(KEYS, hashed=True),
+        peer=lambda: in_blocks(jump_together, few_keys, 2**14),
+        agree=starts_with,
+        our_items=len(KEYS),
+        peer_items=len(few_keys),
     )
+    return [
+        race,
+        replace(
+            race, peer_name="jump-consistent-hash", peer=lambda: list(map(jump.hash, few_keys.tolist(), repeat(NODES)))
+        ),
+        timing("JumpBackHash, hashed keys", lambda: backward_placement.lookup(KEYS, hashed=True), len(KEYS)),
+    ]
 
 
-def ketama() -> Race:
-    ring = Ketama(96)  # with 100 nodes, we follow libmemcached and have four points fewer per node than uhashring
-    peer = uhashring.HashRing(list(ring.nodes), hash_fn="ketama")
-    few = USERS[:20_000]
-    return Race(
-        "Ketama look-up, 96 nodes, text keys",
-        "uhashring",
-        lambda: ring.lookup(USERS),
-        lambda: [peer.get_node(key) for key in few],
-        lambda ours, its: [ring.nodes[i] for i in ours[: len(few)]] == its,
-        len(USERS),
-        len(few),
-    )
+def jump_together(keys: Array) -> Array:
+    """Let all keys jump at once, and drop those that have passed the last node."""
+    nodes = np.zeros(len(keys))
+    buckets = np.zeros(len(keys))
+    positions = np.arange(len(keys))
+    while len(keys):
+        keys = keys * 2862933555777941757 + 1
+        buckets = np.floor((buckets + 1) * (2.0**31 / ((keys >> 33).view(np.int64) + 1.0)))
+        survivors = np.flatnonzero(buckets < NODES)
+        keys, buckets, positions = (values.take(survivors) for values in (keys, buckets, positions))
+        nodes[positions] = buckets
+    return nodes.astype(np.int32)

@@ -1,63 +1,73 @@
-"""Latency histograms against hdrhistogram, Prometheus scrapes against prometheus-client, and a large JTL file."""
+"""Latency histograms, Prometheus scrapes and JMeter's files against numpy, plain Python and the usual libraries."""
 
+import atexit
+import shutil
+import tempfile
 from collections import defaultdict
-from functools import partial
+from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from time import perf_counter
 
 import numpy as np
+import pyarrow as pa
+from hashing_peers import Array
 from hdrh.histogram import HdrHistogram
 from prometheus_client.parser import text_string_to_metric_families
-from race import Race, timing
+from pyarrow import csv
+from race import Race
 
 from scalemodel.latency import LogNormal
-from scalemodel.measured import read
+from scalemodel.measured import Measurement, read
 from scalemodel.measured.exposition import Buckets, parse_histograms
-from scalemodel.measured.rows import Rows, gather
 
-LATENCIES, PEERS = 2_000_000, 50_000
 SERIES = 500
 ENDS = ("0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1.0", "2.5", "5.0", "10.0", "+Inf")
+JTL_HEADER = (
+    "timeStamp,elapsed,label,responseCode,responseMessage,threadName,dataType,success,bytes,grpThreads,allThreads\n"
+)
 
 
 def races() -> list[Race]:
-    return [record(), scrape(), timing("writing and reading a JTL file", seconds_per_gigabyte)]
+    return [*histograms(), *scrapes(), jtl_file()]
 
 
-def record() -> Race:
-    latencies = np.rint(LogNormal(0.005, 1.0).sample(LATENCIES) * 1e9) / 1e9
-    whole = np.rint(latencies[:PEERS] * 1e9).astype(np.int64).tolist()
+def histograms() -> list[Race]:
+    """Count latencies in buckets of three significant digits. A `Measurement` does so only for millions of them."""
+    sample = LogNormal(0.005, 1.0).sample(20_000)
+    latencies = np.tile(sample, 150)
 
-    def ours(taken: int) -> dict[float, float]:
-        held = latencies[:taken]
-        table, _, _ = gather([Rows(held, held)], max_rows=taken // 2)
-        return dict(zip(table["low"].to_pylist(), table["count"].to_pylist(), strict=True))
+    def count_top_bits() -> tuple[Array, Array]:
+        buckets = latencies.view(np.int64) >> 42
+        first_bucket = buckets.min()
+        buckets -= first_bucket
+        counts = np.bincount(buckets)
+        used_buckets = np.flatnonzero(counts)
+        return (used_buckets + first_bucket << 42).view(np.float64), counts[used_buckets]
 
-    def peer() -> HdrHistogram:
+    def library() -> HdrHistogram:
         histogram = HdrHistogram(1, 3600 * 10**9, 3)
-        for latency in whole:
-            histogram.record_value(latency)
+        for nanoseconds in (sample * 1e9).astype(np.int64).tolist():
+            histogram.record_value(nanoseconds)
         return histogram
 
-    def agree(_: object, its: HdrHistogram) -> bool:
-        """Compare the p99 of the same latencies to three digits."""
-        held = sorted(ours(PEERS).items())
-        rank = np.searchsorted(np.cumsum([count for _, count in held]), 0.99 * PEERS)
-        return bool(np.isclose(held[rank][0], its.get_value_at_percentile(99) / 1e9, rtol=2e-3))
+    def same_percentiles(ours: Measurement, histogram: HdrHistogram) -> bool:
+        percents = np.array([1, 10, 50, 90, 99])
+        buckets = np.searchsorted(np.cumsum(ours.count), percents * len(latencies) // 100)
+        seconds = [histogram.get_value_at_percentile(percent) / 1e9 for percent in percents]
+        return np.allclose(ours.low[buckets], seconds, rtol=2e-3, atol=0)  # the width of one bucket on each side
 
-    return Race(
-        "latency histogram with three significant digits",
-        "hdrhistogram",
-        partial(ours, LATENCIES),
-        peer,
-        agree,
-        LATENCIES,
-        PEERS,
+    race = Race(
+        name="latency histogram",
+        peer_name="numpy",
+        ours=lambda: Measurement(latencies),
+        peer=count_top_bits,
+        agree=lambda ours, peers: np.array_equal((ours.low, ours.count), peers),
+        our_items=len(latencies),
+        peer_items=len(latencies),
     )
+    return [race, replace(race, peer_name="hdrhistogram", peer=library, agree=same_percentiles, peer_items=len(sample))]
 
 
-def scrape() -> Race:
+def scrapes() -> list[Race]:
     lines = [
         f'http_request_duration_seconds_bucket{{code="200",handler="/api/{i}",le="{end}",method="GET"}} {i + 3 * k}.0\n'
         for i in range(SERIES)
@@ -65,43 +75,74 @@ def scrape() -> Race:
     ]
     text = "# TYPE http_request_duration_seconds histogram\n" + "".join(lines)
 
-    def peer() -> dict[str, Buckets]:
-        found: dict[str, Buckets] = {}
+    def split_lines() -> dict[str, Buckets]:
+        series = defaultdict(list)
+        for line in text.split("\n"):
+            head, separator, tail = line.partition(',le="')
+            if separator:
+                end, _, tail = tail.partition('"')
+                last_labels, _, count = tail.rpartition("} ")
+                series[head + last_labels].append((float(end), float(count)))
+        families: dict[str, Buckets] = defaultdict(dict)
+        for key, buckets in series.items():
+            name, _, labels = key.partition("_bucket{")
+            families[name][labels] = buckets
+        return families
+
+    def library() -> dict[str, Buckets]:
+        families: dict[str, Buckets] = {}
         for family in text_string_to_metric_families(text):
             series = defaultdict(list)
             for sample in family.samples:
-                others = ",".join(f'{key}="{value}"' for key, value in sample.labels.items() if key != "le")
-                series[others].append((float(sample.labels["le"]), sample.value))
-            found[family.name] = series
-        return found
+                labels = ",".join(f'{key}="{value}"' for key, value in sample.labels.items() if key != "le")
+                series[labels].append((float(sample.labels["le"]), sample.value))
+            families[family.name] = series
+        return families
 
-    return Race(
-        f"parsing a Prometheus scrape, {len(lines):,} lines",
-        "prometheus-client",
-        partial(parse_histograms, text),
-        peer,
-        lambda ours, its: ours == its,
-        len(lines),
-        len(lines),
+    race = Race(
+        name="parsing a Prometheus scrape",
+        peer_name="a Python loop",
+        ours=lambda: parse_histograms(text),
+        peer=split_lines,
+        agree=lambda ours, peers: ours == peers,
+        our_items=len(lines),
+        peer_items=len(lines),
     )
+    return [race, replace(race, peer_name="prometheus-client", peer=library)]
 
 
-def seconds_per_gigabyte() -> float:
-    """Read 200 MB."""
-    names = (
-        "timeStamp,elapsed,label,responseCode,responseMessage,threadName,dataType,success,bytes,grpThreads,allThreads"
-    )
-    latencies = LogNormal(50, 1.0).sample(20_000).astype(int)
+def jtl_file() -> Race:
+    latencies = LogNormal(50, 1.0).sample(300_000).astype(int).tolist()
     rows = "".join(
         f"{1_700_000_000_000 + i},{latency},GET /items,200,OK,Thread Group 1-{i % 100},text,true,{i},100,100\n"
         for i, latency in enumerate(latencies)
     )
-    with TemporaryDirectory() as folder:
-        path = Path(folder, "run.jtl")
-        with path.open("w", encoding="utf-8") as file:
-            file.write(names + "\n")
-            for _ in range(200_000_000 // len(rows)):
-                file.write(rows)
-        start = perf_counter()
-        read(path)
-        return (perf_counter() - start) * 1e9 / path.stat().st_size
+    folder = tempfile.mkdtemp(prefix="scalemodel-races-")
+    atexit.register(shutil.rmtree, folder, ignore_errors=True)
+    path = Path(folder, "run.jtl")
+    path.write_text(JTL_HEADER + rows, encoding="utf-8")
+
+    def peer() -> pa.Table:
+        columns = ["timeStamp", "elapsed", "label", "success", "allThreads"]
+        options = csv.ConvertOptions(include_columns=columns, auto_dict_encode=True)
+        return csv.read_csv(path, csv.ReadOptions(use_threads=False), convert_options=options).combine_chunks()
+
+    def same_requests(ours: Measurement, table: pa.Table) -> bool:
+        columns = {
+            "timeStamp": np.rint(1000 * ours.time),
+            "elapsed": np.rint(1000 * ours.low),
+            "label": np.array(ours.labels)[ours.label],
+            "success": ours.ok,
+            "allThreads": ours.concurrency,
+        }
+        return all(np.array_equal(values, table[name].to_numpy()) for name, values in columns.items())
+
+    return Race(
+        name="reading a JMeter file",
+        peer_name="pyarrow.csv",
+        ours=lambda: read(path),
+        peer=peer,
+        agree=same_requests,
+        our_items=len(latencies),
+        peer_items=len(latencies),
+    )

@@ -1,168 +1,200 @@
-"""Hashing and placement against the usual Python libraries."""
+"""Hashing, rings and rendezvous hashing against numpy and the usual Python libraries. All find the same nodes."""
 
 import hashlib
-import math
-import time
+from dataclasses import replace
 from functools import partial
 
+import mmh3
 import numpy as np
 import pyarrow as pa
 import uhashring
 import xxhash
+from clandestined import RendezvousHash
+from hashing_peers import BLOCK_LENGTH, Array, in_blocks, ring_search, starts_with, xxh64_of_bytes, xxh64_of_integers
 from race import Race
 
 from scalemodel.hashing import hash_keys
-from scalemodel.placement import HashRing, Rendezvous
+from scalemodel.placement import HashRing, Ketama, Placement, Rendezvous
 from scalemodel.streams import random_keys
 
-KEYS = random_keys(10**6)
-FEW = KEYS[:20_000]
+KEYS = random_keys(2 * 10**6)
+TEXTS = [f"user:{key}" for key in (KEYS[: 10**6] % 10**10).tolist()]
+SOME_TEXTS = TEXTS[:200_000]
+FEW_TEXTS = TEXTS[:20_000]
+NODES = 100
+VNODES = 160
 
 
 def races() -> list[Race]:
-    return [hashing(), *rings(), *text_rings(), rendezvous(), ring_build()]
+    return [hashing(), *rings(), ring_build(), *ketama(), rendezvous(), *text_rendezvous()]
+
+
+def same_names(placement: Placement, ours: Array, names: list[str]) -> bool:
+    return starts_with(np.array(placement.nodes)[ours], names)
 
 
 def hashing() -> Race:
-    few = [int(key).to_bytes(8, "little") for key in KEYS[:200_000]]
     return Race(
-        "XXH64 of 64-bit keys",
-        "xxhash in a loop",
-        lambda: hash_keys(KEYS),
-        lambda: [xxhash.xxh64_intdigest(key) for key in few],
-        lambda ours, peer: ours[: len(few)].tolist() == peer,
-        len(KEYS),
-        len(few),
+        name="XXH64, integer keys",
+        peer_name="numpy",
+        ours=lambda: hash_keys(KEYS),
+        peer=lambda: in_blocks(xxh64_of_integers, KEYS),
+        agree=np.array_equal,
+        our_items=len(KEYS),
+        peer_items=len(KEYS),
     )
 
 
 def rings() -> list[Race]:
-    ring = HashRing(100, vnodes=160)
+    ring = HashRing(NODES, vnodes=VNODES)
+    search = ring_search(ring.points, ring.owners)
+    column = pa.array(TEXTS)
+    # uhashring names its points "n0-0", and Envoy and we "n0_0". XXH64 is faster than its default, MD5.
+    library = uhashring.HashRing(
+        list(ring.nodes), vnodes=VNODES, hash_fn=lambda key: xxhash.xxh64_intdigest(key.replace("-", "_").encode())
+    )
+    integer_race = Race(
+        name="ring look-up, integer keys",
+        peer_name="numpy",
+        ours=lambda: ring.lookup(KEYS),
+        peer=lambda: in_blocks(lambda keys: search(xxh64_of_integers(keys)), KEYS),
+        agree=np.array_equal,
+        our_items=len(KEYS),
+        peer_items=len(KEYS),
+    )
+    text_race = Race(
+        name="ring look-up, text keys",
+        peer_name="xxhash and numpy",
+        ours=lambda: ring.lookup(TEXTS),
+        peer=lambda: search(xxh64_of_bytes(map(str.encode, TEXTS))),
+        agree=np.array_equal,
+        our_items=len(TEXTS),
+        peer_items=len(TEXTS),
+    )
 
-    def same_hash(key: bytes | str) -> int:
-        # uhashring names its points "n0-0", the ring of Envoy (and ours) "n0_0"
-        return xxhash.xxh64_intdigest(key if isinstance(key, bytes) else key.replace("-", "_").encode())
+    def search_column(keys: pa.Array) -> Array:
+        return search(xxh64_of_bytes(keys.cast(pa.binary()).to_numpy(zero_copy_only=False)))
 
-    peer = uhashring.HashRing(list(ring.nodes), vnodes=160, hash_fn=same_hash)
-    as_shipped = uhashring.HashRing(list(ring.nodes), vnodes=160)
-    encoded = [int(key).to_bytes(8, "little") for key in FEW]
-    numbers = [int(key) for key in FEW]
-    # uhashring's MD5 ring differs from ours, so its results are checked against its own points
-    peer_points = np.array([point >> 64 for point in as_shipped.runtime._keys], np.uint64)
-    peer_owners = [as_shipped.runtime._ring[point] for point in as_shipped.runtime._keys]
-    md5 = np.array([int(hashlib.md5(str(n).encode()).hexdigest()[:16], 16) for n in numbers], np.uint64)
-    found = np.searchsorted(peer_points, md5) % len(peer_points)
-    expected = [peer_owners[i] for i in found]
-
-    def names(nodes: np.ndarray) -> list[str]:
-        return [ring.nodes[i] for i in nodes[: len(FEW)]]
-
-    points, owners = ring.points, ring.owners
     return [
-        Race(
-            "ring look-up, 100 nodes, 160 vnodes",
-            "uhashring with XXH64",
-            lambda: ring.lookup(KEYS),
-            lambda: [peer.get_node(key) for key in encoded],
-            lambda ours, its: names(ours) == its,
-            len(KEYS),
-            len(FEW),
+        integer_race,
+        text_race,
+        replace(
+            text_race,
+            peer_name="uhashring",
+            peer=lambda: list(map(library.get_node, FEW_TEXTS)),
+            agree=partial(same_names, ring),
+            peer_items=len(FEW_TEXTS),
         ),
-        Race(
-            "ring look-up, 100 nodes, 160 vnodes",
-            "uhashring with its default MD5",
-            lambda: ring.lookup(KEYS),
-            lambda: [as_shipped.get_node(key) for key in numbers],
-            lambda ours, its: its == expected,
-            len(KEYS),
-            len(FEW),
-        ),
-        Race(
-            "ring look-up, 100 nodes, 160 vnodes, hashed keys",
-            "np.searchsorted",
-            lambda: ring.lookup(KEYS, hashed=True),
-            lambda: owners[np.searchsorted(points, KEYS) % len(points)],
-            lambda ours, its: bool((ours == its).all()),
-            len(KEYS),
-            len(KEYS),
+        replace(
+            text_race,
+            name="ring look-up, text keys in Arrow",
+            ours=lambda: ring.lookup(column),
+            peer=lambda: in_blocks(search_column, column),
         ),
     ]
 
 
 def ring_build() -> Race:
-    names = [f"n{i}" for i in range(1000)]
+    names = [f"n{node}" for node in range(1000)]
 
-    def build() -> HashRing:
-        ring = HashRing(names, vnodes=160)
-        ring.lookup(FEW[:1], hashed=True)
-        return ring
+    def ours() -> tuple[Array, Array]:
+        ring = HashRing(names, vnodes=VNODES)
+        return ring.points, ring.owners
 
-    def encode(key: str) -> int:
-        return xxhash.xxh64_intdigest(key.replace("-", "_").encode())
+    def peer() -> tuple[Array, Array]:
+        suffixes = [b"_%d" % vnode for vnode in range(VNODES)]
+        points = xxh64_of_bytes([name + suffix for name in map(str.encode, names) for suffix in suffixes])
+        order = np.argsort(points)
+        return points[order], order // VNODES
 
     return Race(
-        "building a ring, 1,000 nodes, 160 vnodes",
-        "uhashring with XXH64",
-        build,
-        lambda: uhashring.HashRing(names, vnodes=160, hash_fn=encode),
-        lambda ours, its: ours.points.tolist() == its.runtime._keys,
-        1,
-        1,
+        name="building a ring of 1,000 nodes",
+        peer_name="xxhash and numpy",
+        ours=ours,
+        peer=peer,
+        agree=lambda ours, peers: all(map(np.array_equal, ours, peers)),
+        our_items=1,
+        peer_items=1,
     )
 
 
-def text_rings() -> list[Race]:
-    """Race uhashring as it is shipped. Our nodes are checked against a second uhashring that has our hash."""
-    ring = HashRing(100, vnodes=160)
-    keys = [f"user:{key % 10**10}" for key in KEYS.tolist()]
-    few_keys = keys[: len(FEW)]
-    peer = uhashring.HashRing(list(ring.nodes), vnodes=160)
-    same_ring = uhashring.HashRing(
-        list(ring.nodes), vnodes=160, hash_fn=lambda key: xxhash.xxh64_intdigest(key.replace("-", "_").encode())
+def ketama() -> list[Race]:
+    ring = Ketama(96)  # with 100 nodes, we follow libmemcached and have four points fewer per node than uhashring
+    search = ring_search(ring.points.astype(np.uint32), ring.owners)
+    library = uhashring.HashRing(list(ring.nodes), hash_fn="ketama")
+
+    def peer() -> Array:
+        digests = b"".join([hashlib.md5(key.encode()).digest() for key in FEW_TEXTS])
+        return search(np.frombuffer(digests, "<u4")[::4])
+
+    race = Race(
+        name="Ketama look-up, text keys",
+        peer_name="hashlib and numpy",
+        ours=lambda: ring.lookup(SOME_TEXTS),
+        peer=peer,
+        agree=starts_with,
+        our_items=len(SOME_TEXTS),
+        peer_items=len(FEW_TEXTS),
     )
-    return [
-        Race(
-            name=f"ring look-up, a million text keys in {container}",
-            peer_name="uhashring with its default MD5",
-            ours=partial(ring.lookup, column),
-            peer=lambda: [peer.get_node(key) for key in few_keys],
-            agree=lambda ours, _: [ring.nodes[i] for i in ours[: len(FEW)]] == list(map(same_ring.get_node, few_keys)),
-            our_items=len(keys),
-            peer_items=len(few_keys),
-            clock=time.process_time,
-        )
-        for container, column, target in (("an Arrow column", pa.array(keys), 100), ("a list", keys, 40))
-    ]
+    library_race = replace(
+        race,
+        peer_name="uhashring",
+        peer=lambda: list(map(library.get_node, FEW_TEXTS)),
+        agree=partial(same_names, ring),
+    )
+    return [race, library_race]
 
 
 def rendezvous() -> Race:
-    placement = Rendezvous(100)
-    few = [int(key) for key in KEYS[:2000]]
-    salts = [int(h) for h in placement._node_hashes]
-    mask = 2**64 - 1
+    placement = Rendezvous(NODES)
+    keys = KEYS[:200_000]
+    salts = xxh64_of_bytes(map(str.encode, placement.nodes))
+    salts ^= salts >> 33
 
-    def fmix64(x: int) -> int:
-        x = (x ^ (x >> 33)) * 0xFF51AFD7ED558CCD & mask
-        x = (x ^ (x >> 33)) * 0xC4CEB9FE1A85EC53 & mask
-        return x ^ (x >> 33)
-
-    def pure_python() -> list[int]:
-        found = []
-        for key in few:
-            best, winner = -math.inf, 0
-            for node, salt in enumerate(salts):
-                score = fmix64(key ^ salt)
-                if score > best:
-                    best, winner = score, node
-            found.append(winner)
-        return found
+    def winners(hashes: Array) -> Array:
+        """Find the largest fmix64(key ^ salt). Its first step is linear, so keys and salts take it separately."""
+        scores = (hashes ^ hashes >> 33)[:, None] ^ salts
+        scores *= 0xFF51AFD7ED558CCD
+        scores ^= scores >> 33
+        scores *= 0xC4CEB9FE1A85EC53
+        scores ^= scores >> 33
+        return np.asarray(scores.argmax(axis=1))
 
     return Race(
-        "rendezvous hashing, 100 nodes, hashed keys",
-        "plain Python",
-        lambda: placement.lookup(KEYS, hashed=True),
-        pure_python,
-        lambda ours, its: ours[: len(few)].tolist() == its,
-        len(KEYS),
-        len(few),
+        name="rendezvous hashing, hashed keys",
+        peer_name="numpy",
+        ours=lambda: placement.lookup(keys, hashed=True),
+        peer=lambda: in_blocks(winners, keys, BLOCK_LENGTH // NODES),
+        agree=np.array_equal,
+        our_items=len(keys),
+        peer_items=len(keys),
     )
+
+
+def text_rendezvous() -> list[Race]:
+    placement = Rendezvous(NODES, variant="murmur3")
+    library = RendezvousHash(nodes=list(placement.nodes))
+    prefixes = [f"{node}-".encode() for node in placement.nodes]
+    keys = TEXTS[:1000]
+
+    def peer() -> Array:
+        pairs = [prefix + key for key in map(str.encode, keys) for prefix in prefixes]
+        scores = np.fromiter(map(mmh3.hash, pairs), np.int32).view(np.uint32)
+        return np.asarray(scores.reshape(-1, NODES).argmax(axis=1))
+
+    race = Race(
+        name="rendezvous hashing, text keys, murmur3",
+        peer_name="mmh3 and numpy",
+        ours=lambda: placement.lookup(FEW_TEXTS),
+        peer=peer,
+        agree=starts_with,
+        our_items=len(FEW_TEXTS),
+        peer_items=len(keys),
+    )
+    library_race = replace(
+        race,
+        peer_name="clandestined",
+        peer=lambda: list(map(library.find_node, keys)),
+        agree=partial(same_names, placement),
+    )
+    return [race, library_race]

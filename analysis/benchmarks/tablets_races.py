@@ -1,14 +1,19 @@
-"""Tablets against plain Python and numpy, because no library models them."""
+"""Tablets against numpy and SciPy, because no library models them."""
+
+import math
 
 import numpy as np
+from hashing_peers import Array, in_blocks, ring_search
 from race import Race
+from scipy import fft, special
 
 from scalemodel.placement import Limits, TabletPlacement, Tablets, expected_fullest
+from scalemodel.streams import random_keys
 from scalemodel.workload import Workload, Zipf
 
 STORE = Tablets.of(Workload(1_000_000, 1.0, Zipf(1_000_000, 0.9)))
-LIMITS = Limits(reads=100)
-CUT = STORE.split(LIMITS)
+MAX_READS = 100
+LIMITS = Limits(reads=MAX_READS)
 
 
 def races() -> list[Race]:
@@ -16,61 +21,67 @@ def races() -> list[Race]:
 
 
 def splitting() -> Race:
-    sums = STORE._cumulative_demand(LIMITS)[0]
-
-    def recursive() -> list[int]:
-        found, waiting = [], [(0, len(STORE.keys))]
-        while waiting:
-            lo, hi = waiting.pop()
-            if sums[hi] - sums[lo] <= 1 or hi - lo <= 1:
-                found.append(lo)
-                continue
-            half = (sums[lo] + sums[hi]) / 2
-            at = lo + 1 + int(np.searchsorted(sums[lo + 1 : hi], half))
-            at = min(at, hi - 1)
-            if at > lo + 1 and half - sums[at - 1] <= sums[at] - half:
-                at -= 1
-            waiting += [(at, hi), (lo, at)]
-        return found
+    def halve_by_level() -> Array:
+        sums = np.zeros(len(STORE.keys) + 1)
+        np.cumsum(STORE.reads, out=sums[1:])
+        starts = np.array([0, len(STORE.keys)])
+        while len(hot_tablets := np.flatnonzero((np.diff(sums[starts]) > MAX_READS) & (np.diff(starts) > 1))):
+            low = starts[hot_tablets]
+            high = starts[hot_tablets + 1]
+            half = (sums[low] + sums[high]) / 2
+            cuts = np.searchsorted(sums, half)
+            cuts -= half - sums[cuts - 1] <= sums[cuts] - half
+            starts = np.insert(starts, hot_tablets + 1, np.clip(cuts, low + 1, high - 1))
+        return STORE.keys[starts[1:-1]]
 
     return Race(
-        "splitting 1M keys into tablets by load",
-        "Python with np.searchsorted, given the cumulative loads",
-        lambda: STORE.split(LIMITS),
-        recursive,
-        lambda ours, its: ours.starts[:-1].tolist() == its,
-        len(CUT),
-        len(CUT),
+        name="splitting a million keys into tablets",
+        peer_name="numpy",
+        ours=lambda: STORE.split(LIMITS).first[1:],
+        peer=halve_by_level,
+        agree=np.array_equal,
+        our_items=1,
+        peer_items=1,
     )
 
 
 def look_ups() -> Race:
-    placed = TabletPlacement(100, CUT)
-    keys = STORE.keys[:: len(STORE.keys) // 10**6]
-    firsts, table = CUT.first, placed.table[:, 0]
-    placed.lookup(keys, hashed=True)
+    tablets = STORE.split(LIMITS)
+    placement = TabletPlacement(100, tablets)
+    keys = random_keys(2 * 10**6)
+    last_hashes = np.roll(tablets.first, -1) - np.uint64(1)
+    search = ring_search(last_hashes, placement.table[:, 0])
     return Race(
-        f"look-up in {len(CUT):,} tablets, hashed keys",
-        "np.searchsorted",
-        lambda: placed.lookup(keys, hashed=True),
-        lambda: table[np.searchsorted(firsts, keys, side="right") - 1],
-        lambda ours, its: bool((ours == its).all()),
-        len(keys),
-        len(keys),
+        name="tablet look-up, hashed keys",
+        peer_name="numpy",
+        ours=lambda: placement.lookup(keys, hashed=True),
+        peer=lambda: in_blocks(search, keys),
+        agree=np.array_equal,
+        our_items=len(keys),
+        peer_items=len(keys),
     )
 
 
 def fullest() -> Race:
-    def drawn() -> float:
-        each = np.random.default_rng(1).multinomial(10_000, np.full(100, 0.01), 1000).max(axis=1)
-        return float(each.mean())
-
+    key_counts = range(8_000, 13_000, 1000)
     return Race(
-        "expected maximum of 10,000 balls in 100 bins",
-        "numpy, 1,000 samples (0.2% error)",
-        lambda: expected_fullest(10_000, 100),
-        drawn,
-        lambda ours, its: abs(ours - its) < 1.5,
-        1,
-        1,
+        name="expected keys in the fullest of 100 shards",
+        peer_name="SciPy's FFT",
+        ours=lambda: [expected_fullest(keys, 100) for keys in key_counts],
+        peer=lambda: [fullest_by_fft(keys, 100) for keys in key_counts],
+        agree=lambda ours, peers: np.allclose(ours, peers, rtol=1e-9, atol=0),
+        our_items=len(key_counts),
+        peer_items=len(key_counts),
     )
+
+
+def fullest_by_fft(keys: int, shards: int) -> float:
+    """Convolve Poisson counts that are cut off at each possible maximum, and condition on their sum."""
+    mean = keys / shards
+    counts = np.arange(math.ceil(mean + 9 * math.sqrt(mean)))
+    maxima = counts[math.ceil(mean) :]
+    poisson = np.exp(counts * math.log(mean) - mean - special.gammaln(counts + 1))
+    length = fft.next_fast_len(math.ceil(10 * math.sqrt(keys)), real=True)  # sums that wrap around are negligible
+    spectra = fft.rfft(poisson * (counts <= maxima[:, None]), length)[:, :20]  # and so are higher frequencies
+    densities = fft.irfft(spectra**shards, length)[:, keys % length]
+    return float(maxima[0] + np.sum(1 - densities / densities[-1]))

@@ -66,20 +66,6 @@ def test_recorded_runs_never_lower_a_floor(tmp_path):
     assert verdicts == [False, True, True, False, False, False]
 
 
-@pytest.mark.slow
-def test_two_threads_read_the_peers_trace():
-    pytest.importorskip("libcachesim")
-    code = """
-from concurrent.futures import ThreadPoolExecutor
-import cache_races
-trace = cache_races.zipf(10**6)
-with ThreadPoolExecutor(2) as threads:
-    print(*threads.map(lambda policy: cache_races.replayed(trace, policy, 1000), ["fifo"] * 2))
-"""
-    ended = run(code)
-    assert len(set(ended.stdout.split())) == 1, ended.returncode
-
-
 def test_a_table_replaces_only_its_own_block(tmp_path):
     page = tmp_path / "page.md"
     page.write_text(
