@@ -398,7 +398,15 @@ def test_a_comparison_gives_the_band_where_the_estimate_is_capped(read):
 
 @pytest.mark.slow
 def test_the_cache_size_and_a_system_name_the_cap_too(read):
-    assert "38% is a precaution" in " ".join(read(LARGE_CACHE).cache_size().full_text().split())
+    text = " ".join(read(LARGE_CACHE).cache_size().full_text().split())
+    assert says(text, snapshot("only up to {} times the observed memory"), 4)
     comparison = read(OBSERVED_SYSTEM).compare(**{"items.nodes": [16, 64]})
     assert comparison.to_frame()["items hit_ratio"].tolist() == pytest.approx([by_rule(0.87, 4)] * 2)
     assert any(note.startswith('"nodes 64": items: The hit ratio of 93%') for note in comparison.notes)
+
+
+@pytest.mark.parametrize(("planned_gb", "largest_gb"), [(13, [104]), (52, [104]), (100, [100, 104]), (300, [104, 300])])
+def test_the_tried_sizes_end_at_four_times_the_observed_cache_or_at_the_planned_one(read, planned_gb, largest_gb):
+    sizing = read(CLUSTER).with_values({"cache.bytes": planned_gb * 1e9}).cache_size()._analysis
+    tried_gb = [objects * sizing.object_memory / 1e9 for objects in sizing.tried_sizes]
+    assert tried_gb[-len(largest_gb) :] == pytest.approx(largest_gb)

@@ -100,11 +100,14 @@ def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit
 @pytest.mark.slow
 def test_the_chart_of_an_observed_cache_shows_the_sizes_of_its_rule_and_its_table():
     answer = example("products").cache_size()
-    assert "488 GB" in str(answer.table)
+    assert answer.table["cache size"].iloc[-1] == "104 GB"
+    assert says(answer.full_text(), snapshot("A larger cache may be cheaper still"))
     ax = answer.plot()
     sizes = ax.lines[0].get_xdata()
-    assert (sizes[0], sizes[-1]) == pytest.approx((26 / 4, 488))
-    assert {"likely hit ratios", "today (26 GB)"} <= set(ax.get_legend_handles_labels()[1])
+    assert (sizes[0], sizes[-1]) == pytest.approx((26 / 4, 26 * 4))
+    assert {"likely hit ratios", "today (26 GB)", "cheapest in this range (104 GB)"} <= set(
+        ax.get_legend_handles_labels()[1]
+    )
 
 
 # ---------------------------------------------------------------- each question answers itself

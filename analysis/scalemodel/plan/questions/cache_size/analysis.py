@@ -90,6 +90,12 @@ class CacheAnalysis(CacheSearch):
         return self._is_cheaper_than_no_cache and self.cheaper_fix is None
 
     @property
+    def best_ends_range(self) -> bool:
+        """Whether the best cache pays and is the largest whose hits can be estimated, so it may not be a minimum."""
+        end = self.end_of_range
+        return end is not None and self.pays and math.isclose(self.best.objects, end, rel_tol=0.01)  # rounded size
+
+    @property
     def _cheapest_fix(self) -> Fix[ClusterModel] | None:
         """The change to the best cache if it is worth its cost, or else to no cache.
 

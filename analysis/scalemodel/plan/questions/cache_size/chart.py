@@ -57,6 +57,8 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
         today = sizing.current_objects * units_per_object
         doublings = range(round(math.log2(sizes[0] / today)), round(math.log2(sizes[-1] / today)) + 1)
         ax.set_xticks([float(f"{today * 2**doubling:.3g}") for doubling in doublings])
+    elif sizes and sizes[-1] < 100 * sizes[0]:  # powers of ten alone may leave a single tick
+        ax.locator_params(axis="x", subs=(1, 2, 5))
     ax.set_title(f"Total cost of the cache and the {sizing.backend_units}")
     if costs or sizing.without_cache is not None:
         ax.legend(loc="lower left")
@@ -84,5 +86,6 @@ def _mark_sizes(sizing: CacheAnalysis, units_per_object: float, ax: "Axes") -> N
         label = f"today ({sizing.size_label(sizing.current_objects)})"
         ax.axvline(sizing.current_objects * units_per_object, color="0.3", linewidth=1.2, linestyle=":", label=label)
     if sizing.pays:
-        label = f"cheapest ({sizing.size_label(sizing.best.objects)})"
+        name = "cheapest in this range" if sizing.best_ends_range else "cheapest"
+        label = f"{name} ({sizing.size_label(sizing.best.objects)})"
         ax.plot([sizing.best.objects * units_per_object], [sizing.best.cost], "o", color=PALETTE[1], label=label)

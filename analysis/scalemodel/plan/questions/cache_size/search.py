@@ -10,6 +10,7 @@ from ...._base.server_memory import server_bytes
 from ...._planner.fix import Fix, Search
 from ...._planner.moves import CACHE, Change, KeyChange
 from ...._planner.rule import MIN_SHARE_SAVED
+from ....cache.observed_hits import MAX_TESTED_FACTOR
 from ....display import format_bytes
 from ....workload import Workload
 from ...cluster_model.checks.situations import ClusterSituation
@@ -135,7 +136,7 @@ class CacheSearch(SubjectAnalysis):
     def size_label(self, objects: float) -> str:
         """Write the size of a cache in the units of the plan: "26 GB"."""
         cache = self.plan.design.cache
-        label = format_bytes(objects * self.object_memory, decimal=is_in_decimal_units(cache))
+        label = format_bytes(round(objects * self.object_memory, 0), decimal=is_in_decimal_units(cache))
         return f"{label} in each client" if cache and is_in_clients(replace(cache, size=round(objects))) else label
 
     @property
@@ -277,7 +278,12 @@ class CacheSearch(SubjectAnalysis):
 
     @cached_property
     def _estimates(self) -> list[CacheOption]:
-        """The estimates for all sizes to try, smallest first. They include the sizes of `optimize`."""
+        """The estimate for each of the `tried_sizes`."""
+        return [self.estimate_of(size) for size in self.tried_sizes]
+
+    @property
+    def tried_sizes(self) -> list[int]:
+        """The sizes in objects, smallest first. They include the sizes of `optimize`, up to `end_of_range`."""
         workload = self.workload
         assert workload.popularity is not None
         sizes = set(spread_cache_sizes(workload.popularity.n))
@@ -290,7 +296,25 @@ class CacheSearch(SubjectAnalysis):
                         multiple,
                         *(size for size in sizes if not MAX_RATIO_OF_DISTINCT_SIZES * multiple < size < multiple),
                     }
-        return [self.estimate_of(size) for size in sorted(set(map(self.allowed_size, sizes)))]
+        if (end := self.end_of_range) is not None:
+            today = math.ceil(self.current_objects)
+            sizes = {end, *(size for size in sizes if size < MAX_RATIO_OF_DISTINCT_SIZES * end or size == today)}
+        return sorted(set(map(self.allowed_size, sizes)))
+
+    @cached_property
+    def end_of_range(self) -> int | None:
+        """The most objects to which an observed hit ratio is extrapolated. None if a cache may hold all objects.
+
+        The observed cache counts as a share of the objects, so the range grows with the data until the horizon.
+        """
+        if (observed := observed_hits(self.plan.design)) is None:
+            return None
+        keys_now = self.workload.popularity
+        keys_at_horizon = self.decision.at_horizon.workload.popularity
+        assert keys_now is not None
+        assert keys_at_horizon is not None
+        objects = round(MAX_TESTED_FACTOR * observed.use.size * max(keys_now.n, keys_at_horizon.n))
+        return self.allowed_size(objects) if objects < keys_now.n else None
 
     def estimate_of(self, objects: float) -> CacheOption:
         """Return the estimate for a size of the plan's kind of cache."""

@@ -3,6 +3,7 @@
 import math
 
 from ...._planner.fix import Fix
+from ....cache.observed_hits import MAX_TESTED_FACTOR
 from ....display import format_share
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.cache_hits import is_in_clients, observed_hits
@@ -251,6 +252,9 @@ def assumptions(sizing: CacheAnalysis) -> list[Note]:
         if (use := sizing.use_of(option)) is not None and (text := observed.cap_warning(use)):
             kind: NoteKind = "doubt" if option is sizing.best else "other"
             return [Note(f"A cache of {sizing.size_label(option.objects)}: {text}", kind, "hit_ratio")]
+    if sizing.best_ends_range:
+        reason = f"hits are estimated only up to {MAX_TESTED_FACTOR:g} times the observed memory"
+        return [Note(f"A larger cache may be cheaper still: {reason}.", "doubt", "hit_ratio")]
     return []
 
 
