@@ -78,7 +78,8 @@ class DiskUse(Shown):
             "after_the_death": self.after[failed_index] / self.disk,
         }
         frame = pd.DataFrame(columns).drop(index=failed_index)
-        return frame.sort_values("after_the_death", ascending=False, kind="stable", ignore_index=True)
+        usage = frame["after_the_death"].to_numpy(np.float32)  # the last bits must not order equal disks
+        return frame.iloc[np.argsort(-usage, kind="stable")].reset_index(drop=True)
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Plot the disk usage of each node, and the increase after the worst failure."""

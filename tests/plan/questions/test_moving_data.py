@@ -240,3 +240,15 @@ def test_with_one_replica_the_data_of_a_failed_node_is_lost(system):
 def test_a_single_node_on_replicated_storage_is_rebuilt():
     tables = {"workload": {"rate": 1_000}, "cluster": {"nodes": 3, "capacity": 9_000}, "placement": {"replicas": 1}}
     assert Plan.of(system="memorydb", **tables).moving_data().failure_seconds > 0
+
+
+def test_the_chart_has_a_bar_for_each_duration_of_the_table():
+    answer = read_plan(PLANS / "redis.toml").moving_data()
+    assert [bar.get_width() for bar in answer.plot().patches] == answer.to_frame()["done_after_minutes"].tolist()
+
+
+def test_the_disks_are_drawn_with_their_target_and_only_the_fullest_are_listed():
+    disks = a_store(targets={"disk": 0.7}).moving_data().parts["disks"]
+    (limit,) = disks.plot().lines
+    assert limit.get_ydata() == pytest.approx([70, 70])
+    assert [node in repr(disks).split() for node in disks.to_frame()["node"]] == [True] * 5 + [False] * 6

@@ -216,3 +216,13 @@ def test_writing_the_default_copying_speed_changes_no_loss(data, seconds):
     stated = plan.replace(rebalance_bandwidth="25 MB/s").data_loss()
     assert default.repair == stated.repair == pytest.approx(seconds)
     assert default.now.per_year == stated.now.per_year
+
+
+@pytest.mark.parametrize("outages", [0, 2])
+def test_the_causes_in_the_chart_add_up_to_the_losses_of_a_century(outages):
+    plan = Plan.of(system="postgresql", workload={"rate": 100}, cluster={"nodes": 2, "capacity": 9000})
+    answer = plan.data_loss(mistakes=0.05, outages=outages)
+    mistakes, *_, last_cause = answer.plot().containers
+    assert mistakes[0].get_width() == pytest.approx(5)
+    ends = [bar.get_x() + bar.get_width() for bar in last_cause]
+    assert ends == pytest.approx((100 * answer.to_frame()["anything"]).tolist())

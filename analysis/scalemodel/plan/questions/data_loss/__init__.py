@@ -15,7 +15,7 @@ from ..result import DoesNotApply, question
 from ..tables import TitledTable
 from .analysis import FASTER_REPAIR, LossAnalysis
 from .analysis import Countermeasure as Countermeasure  # pickles name this module
-from .chart import draw_times_to_loss
+from .chart import draw_losses
 from .wording import WORDING, measure_label
 
 
@@ -92,8 +92,8 @@ class DataLoss(Result):
         )
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Draw the mean time between losses, with each measure and by cause."""
-        return draw_times_to_loss(self._shown_frame.set_index("with"), ax)
+        """Draw the expected losses, with each measure and by cause."""
+        return draw_losses(self._shown_frame.set_index("with"), ax)
 
 
 def _frequency_text(per_year: float) -> str:

@@ -1,26 +1,35 @@
-"""The chart of the mean time to data loss."""
+"""The chart of the expected data losses by cause."""
 
-import math
+import numpy as np
 
 from ...._base.lazy import Axes, pd
-from ....display import axes, format_count
-from ..charts import coloured_table, label
+from ....availability.loss_causes import DISKS, MISTAKES, SIMULTANEOUS_FAILURES
+from ....display import PALETTE, axes, format_frequency
+from ..charts import label
 from ..tables import COLUMN_LABELS
 
-MAX_HEADING_WIDTH = 13
+MAX_NAME_WIDTH = 20
+
+ROOM_FOR_LABELS = 1.5
+"""The end of the axis, as a multiple of the longest bar."""
 
 
-def draw_times_to_loss(losses_per_year: "pd.DataFrame", ax: "Axes | None") -> "Axes":
-    """Draw a table with a row for each measure and a column for each cause, from red at 1 year to blue at a million."""
-    from matplotlib.colors import LinearSegmentedColormap
-
-    ax = axes(ax, height=1.4 + 0.45 * len(losses_per_year))
-    years_to_loss = 1 / losses_per_year.clip(lower=1e-12)
-    texts = years_to_loss.map(lambda value: "> 1G" if value >= 1e9 else format_count(float(f"{value:.2g}")))
-    colours = LinearSegmentedColormap.from_list("", ["#e8a07a", "#ffffff", "#8fc1de"])
-    powers_of_ten = years_to_loss.map(math.log10)
-    coloured_table(ax, powers_of_ten, texts, cmap=colours, vmin=0, vmax=6, linewidth=2, edgecolor="white")
-    headings = COLUMN_LABELS | {"anything": "any cause"}
-    ax.set_xticklabels([label(headings.get(str(name), str(name)), MAX_HEADING_WIDTH) for name in losses_per_year])
-    ax.set(xlabel="", ylabel="", title="Mean time to data loss (years)")
+def draw_losses(losses_per_year: "pd.DataFrame", ax: "Axes | None") -> "Axes":
+    """Draw a bar for each measure, with a part for each cause."""
+    ax = axes(ax, height=1.6 + 0.45 * len(losses_per_year))
+    names = [label(name, MAX_NAME_WIDTH) for name in losses_per_year.index]
+    ends = np.zeros(len(names))
+    for cause, colour in zip((MISTAKES, SIMULTANEOUS_FAILURES, DISKS), PALETTE, strict=False):
+        if cause in losses_per_year:
+            lengths = 100 * losses_per_year[cause].to_numpy()
+            ax.barh(
+                names, lengths, left=ends, color=colour, label=label(COLUMN_LABELS.get(cause, cause), MAX_NAME_WIDTH)
+            )
+            ends = ends + lengths
+    for row, total in enumerate(losses_per_year["anything"]):
+        ax.annotate(format_frequency(total), (ends[row], row), (4, 0), textcoords="offset points", va="center")
+    ax.set(xlabel="expected losses per 100 years", ylabel="", title="Data loss by cause")
+    ax.set(xlim=(0, ROOM_FOR_LABELS * ends.max() or 1.0), ylim=(len(names) - 0.5, -1.5))  # a row for the legend
+    ax.grid(visible=False, axis="y")
+    ax.legend(loc="upper left", ncols=3, columnspacing=1, handlelength=1)
     return ax

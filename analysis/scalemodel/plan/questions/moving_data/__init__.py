@@ -20,6 +20,8 @@ from .analysis import Copying as Copying  # pickles name this module
 from .chart import draw_copying_times, draw_disk_use
 from .wording import WORDING
 
+MAX_DISKS_SHOWN = 5
+
 
 @dataclass(frozen=True, eq=False, repr=False)
 class MovingData(Result):
@@ -88,7 +90,7 @@ class MovingData(Result):
         return {"disks": NotApplicable() if self.disks is None else Disks(self, self.disks)}
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Draw how long each node copies after each change."""
+        """Draw how long the copying takes after each change."""
         return draw_copying_times(self._analysis, ax)
 
 
@@ -109,6 +111,10 @@ class Disks(ExtraTable):
         """The title, which names the failed node."""
         return f"The fullest nodes after the failure of {self.use.worst_failure}"
 
+    @property
+    def _formatted(self) -> "pd.DataFrame":
+        return super()._formatted.head(MAX_DISKS_SHOWN)
+
     def to_frame(self) -> "pd.DataFrame":
         """Return a row for each node that is left, the fullest first."""
         frame = self.use.to_frame()
@@ -120,7 +126,8 @@ class Disks(ExtraTable):
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the disk usage of each node before and after the failure."""
-        return draw_disk_use(self.use, ax, is_share_of_disk=self.answer.disk_now is not None)
+        limit = self.answer._analysis.disk_limit
+        return draw_disk_use(self.use, ax, limit=limit, is_share_of_disk=self.answer.disk_now is not None)
 
 
 @question("moving-data")
