@@ -76,12 +76,18 @@ def title(path):
     return nbformat.read(path, 4).cells[0].source.splitlines()[0]
 
 
-def test_the_cache_lesson_and_its_sentence_name_the_same_cheapest_size():
+def test_the_cache_lesson_and_the_answer_have_the_same_minimum_inside_the_range():
     cells = code(ROOT / "notebooks" / "08_cache_sizing.ipynb")
-    (position,) = (index for index, cell in enumerate(cells) if "def plot_cost" in cell.source)
-    costs, sentence = (cell.outputs[-1].data["text/plain"] for cell in cells[position : position + 2])
-    rows = [line.replace(",", "").split() for line in costs.splitlines()[1:]]
-    assert f"{min(rows, key=lambda row: float(row[2]))[0]} GB" in sentence
+    costs, answer = (
+        cell.outputs[-1].data["text/plain"]
+        for cell in cells
+        if "def plot_cost" in cell.source or cell.source == "answer"
+    )
+    rows = [line.split() for line in costs.splitlines()[1:]]
+    cheapest = min(rows, key=lambda row: float(row[2].replace(",", "")))
+    assert cheapest in rows[1:-1]
+    size, nodes, cost, _ = cheapest
+    assert f'"{size} GB", cluster.nodes = {nodes}. Cost: ${cost}' in " ".join(answer.split())
 
 
 def test_the_main_subjects_are_in_titles():
