@@ -99,3 +99,10 @@ def test_nodes_that_are_full_with_a_warm_cache_need_it_warmed_before_use():
     assert starts_with(
         answer.decision, snapshot("Warm the cache before it takes traffic: a cold cache overloads the nodes")
     )
+
+
+def test_the_decision_rounds_the_tolerable_loss_as_the_table_does():
+    # Two nodes have room for 5,500 of the 14,500 hits, which is 37.9%.
+    answer = a_store(2).replace(rate=29_000).cold_cache()
+    assert "under 38%" in answer.decision
+    assert repr(answer.table).split()[-1] == "38"

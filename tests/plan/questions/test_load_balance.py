@@ -126,3 +126,12 @@ def test_a_ring_with_many_tokens_is_compared_with_fewer():
     """Sixteen times ScyllaDB's 256 tokens exceed the limit of 1,536."""
     answer = Plan.of(system="scylladb", workload={"rate": 900}, cluster={"nodes": 4, "capacity": 5000}).load_balance()
     assert list(answer.tokens.ways) == ["256 random tokens", "16 random tokens"]
+
+
+@pytest.mark.parametrize("read_fraction", [0, 0.9])
+def test_the_remedy_for_hot_keys_includes_a_cache_only_if_there_are_reads(read_fraction):
+    workload = {"rate": 1000, "objects": 1000, "alpha": 1.4, "read_fraction": read_fraction}
+    plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 6, "capacity": 10_000})
+    decision = plan.load_balance().decision
+    assert says(decision, snapshot("split the hottest keys"))
+    assert ("cache" in decision) == (read_fraction > 0)

@@ -12,6 +12,9 @@ from ..advice import AnswerWording
 from ..answer_estimates import Gist
 from .analysis import WarmUpAnalysis
 
+MIN_BATCH_SHARE = 0.01
+"""A cache cannot be restarted in smaller batches than this share."""
+
 
 def headline(analysis: WarmUpAnalysis) -> str:
     """Say whether the whole cache can be restarted at once, or else how much of it."""
@@ -51,8 +54,8 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
         wait = format_time(warm_up.longest_wait)
         return f"The nodes recover from {loss}, but are overloaded {duration}, and reads wait up to {wait}"
     effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
-    if safe_percent := math.floor(100 * warm_up.most_lost):
-        return f"Restart the cache in batches of well under {format_share(safe_percent / 100)}: {effect}"
+    if warm_up.most_lost >= MIN_BATCH_SHARE:
+        return f"Restart the cache in batches of well under {format_share(warm_up.most_lost)}: {effect}"
     return f"Warm the cache before it takes traffic: {effect}"
 
 

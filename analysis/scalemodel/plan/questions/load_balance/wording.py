@@ -15,7 +15,7 @@ MIN_EXCESS_SHOWN = 0.005
 
 
 def headline(balance: BalanceAnalysis) -> str:
-    """State the recommended change, or the cause of the imbalance."""
+    """State the recommended change, or the cause of the imbalance and its remedy."""
     if balance.is_only_assumed_even:
         return (
             "The balance is unknown, because the node list does not say how much data each node owns: "
@@ -29,12 +29,21 @@ def headline(balance: BalanceAnalysis) -> str:
     if balance.is_even:
         return f"The load is even: {excess}"
     if balance.is_due_to_hot_keys:
-        return f"The imbalance comes from hot keys, not from data placement: {excess}"
+        return f"The imbalance comes from hot keys, not from data placement: {excess}. {_hot_key_remedy(balance)}"
     if balance.is_due_to_chance:
         return f"The imbalance comes from chance, because there are few keys per {balance.unit}: {excess}"
     if balance.hot_keys_add_imbalance:
-        return f"The imbalance comes from both hot keys and data placement: {excess}"
+        has_random_tokens = balance.plan.design.placing.options.get("allocation") == "random"
+        second_step = "use allocated tokens" if has_random_tokens else "even out the placement"
+        remedies = f"{_hot_key_remedy(balance)}, and then {second_step}"
+        return f"The imbalance comes from both hot keys and data placement: {excess}. {remedies}"
     return f"The load is uneven: {excess}"
+
+
+def _hot_key_remedy(balance: BalanceAnalysis) -> str:
+    placing = balance.plan.design.placing
+    has_cacheable_reads = balance.plan.workload.read_fraction > 0 and not (placing.fresh or placing.sequential)
+    return f"To reduce it, {'cache or split' if has_cacheable_reads else 'split'} the hottest keys"
 
 
 def _excess_clause(balance: BalanceAnalysis) -> str:
