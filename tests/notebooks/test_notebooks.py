@@ -14,6 +14,7 @@ from paths import ROOT
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 MACHINE = re.compile(r"at 0x[0-9a-f]{6,}|/home/|/tmp/|/root/")
+PLAN_FIRST = {"00", "17"}
 each_notebook = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.name)
 
 
@@ -90,6 +91,24 @@ def test_the_cache_lesson_and_the_answer_have_the_same_minimum_inside_the_range(
     assert f'"{size} GB", cluster.nodes = {nodes}. Cost: ${cost}' in " ".join(answer.split())
 
 
+def shown_text(name, source):
+    """Return the last output of the first cell that contains some code."""
+    cell = next(cell for cell in code(ROOT / "notebooks" / f"{name}.ipynb") if source in cell.source)
+    return cell.outputs[-1].data["text/plain"]
+
+
+def test_the_load_test_lesson_derives_the_size_of_its_answer():
+    name = "15_what_does_this_load_test_say"
+    size = re.search(r"needs (\d+ nodes)", shown_text(name, "answer.decision"))[1]
+    assert f"**{size}**" in shown_text(name, "near_miss")
+
+
+def test_the_headroom_lesson_derives_the_limit_of_its_answer():
+    name = "13_how_full_can_we_run_it"
+    *_, by_hand, by_model = shown_text(name, "table(limits)").split()
+    assert by_hand == by_model == re.search(r"1 zone down +\S+ +(\S+)", shown_text(name, "answer.table"))[1]
+
+
 def test_the_main_subjects_are_in_titles():
     titles = " ".join(map(title, NOTEBOOKS)).lower()
     subjects = ("consistent hashing", "tail latency", "quorum latency", "availability")
@@ -110,10 +129,12 @@ def test_opens_with_a_computed_decision_of_at_most_50_words(path):
 
 
 @pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
-def test_the_full_answer_follows_the_lesson(path):
+def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
     cells = nbformat.read(path, 4).cells
     (position,) = (index for index, cell in enumerate(cells) if "## Your plan" in cell.source)
-    assert not [cell for cell in cells[position:] if "## The trade-off" in cell.source]
+    text = "\n".join(cell.source for cell in cells)
+    before, _, after = text.partition("## Your plan")
+    assert not re.search("## (How it works|The trade-off)", before if path.name[:2] in PLAN_FIRST else after)
     assert re.fullmatch(
         r"answer|Answer\(evaluation.verdict\)|#.*\nAnswer\(.*options.reasons.*", cells[position + 1].source
     )

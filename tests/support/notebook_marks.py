@@ -18,6 +18,7 @@ def your_cluster(plan, answer):
 
 def headroom(plan, answer):
     yield Mark(18_300, 40, is_on_curve=True)  # an example, and labelled as one
+    yield Mark(3, 0.7 / 1.37, is_on_curve=True)
 
 
 MARKS = {"00": your_cluster, "13": headroom}
