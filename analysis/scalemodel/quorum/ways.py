@@ -121,10 +121,9 @@ class QuorumWays(Shown):
 
         yield way("a majority, requests spread evenly", "any store with quorums", majority_size, even=True)
         yield way("a majority, fast nodes read more often", "Cassandra with the dynamic snitch", majority_size)
-        level_sizes = {1, 2, 3, majority_size, n}  # ONE, TWO, THREE, QUORUM and ALL
         for r in range(majority_size, 0, -1):
-            if {r, n - r + 1} <= level_sizes and min(n - r, r - 1) >= self.resilience:
-                yield way(f"reads wait for {r}, writes for {n - r + 1}", "Cassandra with per-request levels", r)
+            if min(n - r, r - 1) >= self.resilience and (offered_by := self._stores_with({r, n - r + 1})):
+                yield way(f"reads wait for {r}, writes for {n - r + 1}", offered_by, r)
         if n <= MAX_SEARCHED_REPLICAS:
             search_result = search(self.nodes, self.read_fraction, resilience=self.resilience, progress=False)
             reads_text = (
@@ -138,6 +137,12 @@ class QuorumWays(Shown):
                 search_result.system,
                 search_result.strategy,
             )
+
+    def _stores_with(self, quorum_sizes: set[int]) -> str:
+        """Name the stores that offer quorums of these sizes. Empty if there are none."""
+        n = len(self.nodes)
+        level_sizes = {1, 2, 3, n // 2 + 1, n}  # ONE, TWO, THREE, QUORUM and ALL
+        return "Cassandra with per-request levels" if quorum_sizes <= level_sizes else ""
 
     def _way(self, name: str, offered_by: str, system: QuorumSystem, strategy: Strategy) -> Way:
         capacity = self.sets * strategy.capacity(self.read_fraction)
@@ -181,3 +186,10 @@ class QuorumWays(Shown):
         ax.xaxis.set_major_formatter(lambda value, _: format_count(value))
         ax.set(xlabel="requests/s (grey: needs a custom client)", title="Maximum throughput by quorum")
         return ax
+
+
+class AnySizeWays(QuorumWays):
+    """The configurations of a store that takes R and W as numbers, and not as named levels."""
+
+    def _stores_with(self, quorum_sizes: set[int]) -> str:
+        return "a store with numeric quorums"

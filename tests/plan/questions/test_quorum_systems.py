@@ -86,3 +86,20 @@ def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses():
 def test_no_quorum_must_tolerate_more_failures_than_a_majority_does(replicas, failures):
     cluster = {"nodes": 60, "zones": 2, "capacity": 10_000}
     assert plan(replicas, cluster=cluster, targets={"tolerate": "zone"}).quorum_systems().ways.resilience == failures
+
+
+def test_five_replicas_get_a_write_quorum_of_four_only_where_the_store_has_one():
+    """0.7 * 2 + 0.3 * 5 operations in place of 0.7 * 3 + 0.3 * 5. Cassandra has no level FOUR."""
+    answer = plan(5).quorum_systems()
+    assert answer.change == {"consistency": {"reads": 2, "writes": 4}}
+    assert answer.best.capacity / answer.majority == pytest.approx(3.6 / 2.9)
+    cluster = {"nodes": 5, "zones": 5, "capacity": 200_000}
+    assert plan(5, system="cassandra", cluster=cluster).quorum_systems().change == {}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("today", ["QUORUM", {"reads": 2, "writes": 4}])
+def test_a_write_quorum_of_four_is_not_advised_if_it_misses_the_availability(today):
+    """Two of five nodes are down for 10 * 0.005**2 of the time, which is 0.025%."""
+    answer = plan(5, consistency=today, targets={"availability": "99.99%"}).quorum_systems()
+    assert answer.best.system.resilience == 2

@@ -12,7 +12,8 @@ from ..._planner.moves import CONSISTENCY, KeyChange
 from ...display import Shown, format_count, format_share
 from ...errors import InputError
 from ...quorum import QuorumWays
-from ...quorum.ways import CUSTOM_CLIENT_ONLY, Way
+from ...quorum.ways import CUSTOM_CLIENT_ONLY, AnySizeWays, Way
+from ...stores.any_store import CUSTOM
 from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
@@ -35,8 +36,6 @@ COLUMN_NAMES = {
     "writes survive": "by writes",
 }
 """Maps the column names of `QuorumWays` to those that the answer shows."""
-
-FRAGILE_TRADEOFF = "requests tolerate fewer node failures than with a majority"
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -75,8 +74,9 @@ class QuorumAnalysis(SubjectAnalysis):
         majority_capacity = 1 / (reads * majority / self.replicas + writes)
         resilience = min(replicas_at_risk(self.plan), (self.replicas - 1) // 2)
         peak = self.plan.workload.load.peak()
+        ways_class = AnySizeWays if self.plan.design.placing.system == CUSTOM.name else QuorumWays
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
-        return QuorumWays(
+        return ways_class(
             capacities,
             read_fraction=reads / (reads + writes),
             rate=peak,
@@ -106,11 +106,12 @@ class QuorumAnalysis(SubjectAnalysis):
             read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
             changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
             if waits_of(changed_design) == waits_of(design):  # the plan already uses these quorums
-                return way, None
-            is_more_fragile = min(resilience) < min(majority.system.read_resilience, majority.system.write_resilience)
-            tradeoff = FRAGILE_TRADEOFF if is_more_fragile else OTHER_WAITS_TRADEOFF
+                if self.decision.holds or way.system.resilience >= majority.system.resilience:
+                    return way, None
+                continue  # they tolerate fewer failures, which may be why the plan misses a target
             label = f'the quorums "{way.name}"'
-            if fix := self.checked_fix(KeyChange(CONSISTENCY, label, self.keys_of(changed_design), tradeoff)):
+            change = KeyChange(CONSISTENCY, label, self.keys_of(changed_design), OTHER_WAITS_TRADEOFF)
+            if fix := self.checked_fix(change):
                 return way, fix
         return majority, None
 
@@ -138,7 +139,7 @@ def _headline(quorums: QuorumAnalysis) -> str:
         return f'Use the quorums "{best.name}"{resize_clause(quorums)}: throughput is {gain} above that of a majority'
     if not quorums.decision.holds:
         return "Majority quorums are the best choice among those with the same guarantees"
-    return "Keep majority quorums: they have the highest throughput of all quorums that meet the targets"
+    return "Keep majority quorums: they have the highest throughput of the store's quorums that meet the targets"
 
 
 def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
