@@ -116,3 +116,7 @@ def test_the_p99_is_that_of_the_largest_event_in_any_order():
     for names in (events, reversed(events)):
         plan = shop(targets={"utilisation": 0.8}, events={name: events[name] for name in names})
         assert "sale" in plan.tail_latency().decision
+
+
+def test_the_chart_of_the_headroom_is_named_after_its_bars():
+    assert shop().headroom().plot().get_title() == snapshot("Load at which a component saturates")
