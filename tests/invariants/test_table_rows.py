@@ -108,7 +108,9 @@ def test_every_question_is_listed_and_every_listed_table_has_a_case():
 
 def test_a_hedge_that_needs_a_retry_budget_says_so_and_a_failing_one_is_marked():
     plan = Plan.of(**RING).replace(utilisation="75%")
-    rows = plan.tail_latency().parts["one more replica"].to_frame().set_index("one more replica")
+    table = plan.tail_latency().parts["one more replica"]
+    assert "adds retry budget" in table._repr_html_()
+    rows = table.to_frame().set_index("one more replica")
     assert rows["adds_retry_budget"].to_list() == [False] + [True] * (len(rows) - 1)
     assert rows.loc["never", "missed target"] == "none"
     assert "zone down" in rows.loc["at once", "missed target"]

@@ -132,6 +132,7 @@ def test_a_plan_without_a_target_learns_which_factor_a_typical_one_takes():
 
 def test_the_headline_on_consistency_has_the_latencies_of_two_levels():
     answer = store().consistency()
+    assert starts_with(answer.decision, snapshot("Keep the consistency level"))
     fastest = min(answer.choices, key=lambda choice: choice.wait)
     for choice in (answer.today, fastest):
         label = "today" if choice is answer.today else f'with "{choice.name}"'

@@ -85,6 +85,7 @@ def test_the_mean_latency_is_weighted_by_clients_and_by_reads_and_writes(clients
     answer = plan().with_values({"workload.read_fraction": 0.8, "workload.regions": clients}).leader_placement()
     assert (answer.region, answer.region_now) == ("eu", "us")
     assert (1e3 * answer.mean_p50, 1e3 * answer.mean_p50_now) == pytest.approx((to_eu + 13.6, to_us + 13.6), abs=0.2)
+    assert says(answer.decision, snapshot("from {} ms to {} ms"), round(to_us + 13.6), round(to_eu + 13.6))
     assert answer.to_frame().iloc[0].tolist()[1:4] == pytest.approx([to_eu, to_eu + 68, to_eu + 13.6], abs=0.2)
 
 

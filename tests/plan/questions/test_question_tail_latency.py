@@ -89,9 +89,9 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
     answer = plan.tail_latency()
     hedged = _zone_down(plan.with_values({"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
     assert hedged > answer.worst_read_p99
-    assert answer.decision.endswith(
-        f"find no spare replica with one zone down, and the p99 with them is {1e3 * hedged:.0f} ms"
-    )
+    assert answer.decision.startswith("Send a speculative read")
+    assert ends_with(answer.decision, snapshot("finds no spare replica with one zone down"))
+    assert f"with one zone down is then {1e3 * hedged:.0f} ms" in " ".join(str(answer).split())
     assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision
 
 

@@ -18,9 +18,8 @@ MAX_WORDS_OF_NAMED_LEVEL = 4
 
 
 def headline(analysis: LevelAnalysis) -> str:
-    """State the latencies of the levels, and the level to use. A change comes first."""
-    sentences = [_latencies_text(analysis), _choice_text(analysis)]
-    return ". ".join(filter(None, sentences if analysis.proposed_fix is None else reversed(sentences)))
+    """State the level to use, and then the latencies of the levels."""
+    return ". ".join(filter(None, [_choice_text(analysis), _latencies_text(analysis)]))
 
 
 def _latencies_text(analysis: LevelAnalysis) -> str:

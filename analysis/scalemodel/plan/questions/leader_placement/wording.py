@@ -14,13 +14,25 @@ def headline(leader: LeaderAnalysis) -> str:
     current_region = leader.current.region
     leader_term = leader.plan.design.placing.head
     if leader.proposed_fix is not None:
-        return f"Move the {leader_term} to {leader.best.region} (now {current_region}){resize_clause(leader)}"
+        move = f"Move the {leader_term} to {leader.best.region} (now {current_region})"
+        return f"{move}{resize_clause(leader) or _gain_clause(leader)}"
     fastest = leader.ranked[0]
     if leader.misses_only_other_targets and math.isfinite(leader.mean_p50(fastest)):
         return f"Requests are fastest with the {leader_term} in {fastest.region}"
     if not leader.decision.holds:
         return f"Moving the {leader_term} out of {current_region} would not meet the targets"
     return f"Keep the {leader_term} in {current_region}"
+
+
+def _gain_clause(leader: LeaderAnalysis) -> str:
+    """State how much faster the move makes requests. Empty for a move that serves to meet a target."""
+    before = leader.mean_p50(leader.current)
+    after = leader.mean_p50(leader.best)
+    if not (leader.decision.holds and after < before < math.inf):
+        return ""
+    return (
+        f" to lower the median latency, averaged over all clients, from {format_time(before)} to {format_time(after)}"
+    )
 
 
 def findings(leader: LeaderAnalysis) -> tuple[str, ...]:

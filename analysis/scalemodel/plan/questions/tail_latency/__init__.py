@@ -96,8 +96,10 @@ class TailLatency(Result):
         table = TitledTable("No spare replica can serve a speculative read")
         if speculative_reads is not None:
             correlation = f"{format_share(self.correlation)} correlation between replicas"
-            rows = map(self._hedge_row, speculative_reads.extra_load)
-            table = TitledTable(f"Speculative reads at peak, assuming {correlation}", pd.DataFrame(rows))
+            frame = pd.DataFrame(map(self._hedge_row, speculative_reads.extra_load))
+            adds_budget = frame["adds_retry_budget"]
+            hidden_columns = {} if adds_budget.any() else {"adds_retry_budget": adds_budget}
+            table = TitledTable(f"Speculative reads at peak, assuming {correlation}", frame, _figures=hidden_columns)
         return {"one more replica": table}
 
     def _hedge_row(self, quantile: float) -> dict[str, Any]:

@@ -22,7 +22,7 @@ MIN_GAIN = 0.05
 
 
 def headline(tail: TailAnalysis) -> str:
-    """State the p99 at peak and in the worst situation, against its target."""
+    """Advise a hedge, or else state the p99 at peak and in the worst situation, against its target."""
     if math.isinf(tail.p99(tail.peak)):
         return f"The busiest node is overloaded at peak, so {tail.side} latency grows without bound"
     text = joined("The", "estimated" if tail.uses_default_latency else "", _p99_clause(tail, tail.peak, "at peak"))
@@ -36,7 +36,9 @@ def headline(tail: TailAnalysis) -> str:
     if tail.target is not None:
         verb = "meets" if worst_p99 <= tail.target else "misses"
         text += f", which {verb} the target of {format_time(tail.target)}"
-    return f"{text}. {_hedge_advice(tail)}" if tail.recommends_hedge else text
+    if not tail.recommends_hedge:
+        return text
+    return _hedge_advice(tail) if tail.side == "read" else f"{_hedge_advice(tail)}. {text}"
 
 
 def _p99_clause(tail: TailAnalysis, state: State, when: str) -> str:
@@ -52,15 +54,23 @@ def _delay_text(tail: TailAnalysis) -> str:
 def _hedge_advice(tail: TailAnalysis) -> str:
     """Advise the hedge, and name a situation in which it gains nothing."""
     timing = "with every read" if tail.hedges_every_read else f"after {_delay_text(tail)}"
-    gain = f"to lower the read p99 at peak to {format_time(tail.hedged_read_p99)}"
+    figure = "estimated read p99" if tail.side == "read" and tail.uses_default_latency else "read p99"
+    gain = f"to lower the {figure} at peak from {format_time(tail.read_p99)} to {format_time(tail.hedged_read_p99)}"
     advice = f"Let the client send a speculative read {timing} {gain}"
     if is_forwarded(tail.plan.design):
         advice = f"Send a speculative read {timing} {gain}"
     if (without_spare := tail.situation_without_spare) is None:
         return advice
+    situation, _ = without_spare
+    return f"{advice}. It finds no spare replica {situation.when}"
+
+
+def _without_spare_text(tail: TailAnalysis) -> str:
+    """State the p99 with the advised hedge in a situation without a spare replica. Empty if there is none."""
+    if not tail.recommends_hedge or (without_spare := tail.situation_without_spare) is None:
+        return ""
     situation, state = without_spare
-    p99 = format_time(p99_of(state, "read"))
-    return f"{advice}. Speculative reads find no spare replica {situation.when}, and the p99 with them is {p99}"
+    return f"The read p99 {situation.when} is then {format_time(p99_of(state, 'read'))}."
 
 
 def findings(tail: TailAnalysis) -> tuple[str, ...]:
@@ -164,6 +174,7 @@ def _new_hedge_text(tail: TailAnalysis) -> str:
         Detail(effect),
         _settings_text(tail.plan.design, tail.hedge_delay),
         "Limit the extra reads with a retry budget." if tail.needs_retry_budget else "",
+        _without_spare_text(tail),
         "" if tail.proposed_fix else Detail(_keys_text(tail)),  # a proposed fix already lists these settings
         _larger_budget_text(tail),
         "" if states_percentiles else caveat,
