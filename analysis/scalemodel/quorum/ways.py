@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from functools import cached_property, reduce
 from operator import mul
 from string import ascii_lowercase
+from textwrap import fill
 
 from .._base import check as _check
 from .._base.lazy import Axes, pd
@@ -20,6 +21,9 @@ MAX_SEARCHED_REPLICAS = 5
 
 CUSTOM_CLIENT_ONLY = "only a custom client"
 """Marks options that need a client that can use any quorum system and send writes to the quorum only."""
+
+MAX_LABEL_WIDTH = 38
+"""The line width in characters of a bar's label."""
 
 MIN_CAPACITY_RATIO = 1.01
 """An option is shown only if its capacity is more than 1% above that of the previous option."""
@@ -170,7 +174,7 @@ class QuorumWays(Shown):
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Plot the capacity of each option, with a line at the current load."""
         ax = axes(ax, height=1.6 + 0.7 * len(self.all))
-        bar_names = [f"{way.name}\n({way.who})" for way in self.all]
+        bar_names = [f"{fill(way.name, MAX_LABEL_WIDTH)}\n({way.who})" for way in self.all]
         colours = [PALETTE[6 if way.who == CUSTOM_CLIENT_ONLY else 0] for way in self.all]
         bars = ax.barh(bar_names, [way.capacity for way in self.all], color=colours, height=0.6)
         labels = [f"{100 * self.rate / way.capacity:.0f}% utilised" for way in self.all]
