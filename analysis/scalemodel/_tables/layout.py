@@ -315,7 +315,9 @@ def decimal_separators(layout: TableLayout) -> dict[str, str]:
     ({',': '1,5'}, {})
     """
     examples_by_sign: dict[str, str] = {}
-    fields = (_UNIT_AFTER_NUMBER.sub("", field) for row in layout.sample for field in row)
+    fields = (
+        _UNIT_AFTER_NUMBER.sub("", field) for row in layout.sample for field in row if "." in field or "," in field
+    )
     for field in filter(_NUMBER_WITH_SEPARATOR.fullmatch, fields):
         number = re.sub("[eE].*", "", field)
         last_sign = max(number.rfind("."), number.rfind(","))

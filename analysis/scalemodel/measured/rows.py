@@ -213,9 +213,11 @@ def in_buckets(latencies: Floats, weight: float) -> tuple[Floats, Floats, Floats
     """
     latencies = np.atleast_1d(_check.floats(latencies, "latencies"))
     _refuse_negative(latencies)
-    bucket_indices = np.abs(latencies).view(np.int64) >> DROPPED_BITS
+    bucket_indices = np.abs(latencies).view(np.int64)
+    bucket_indices >>= DROPPED_BITS
     first_bucket = bucket_indices.min()
-    counts = np.bincount(bucket_indices - first_bucket)
+    bucket_indices -= first_bucket
+    counts = np.bincount(bucket_indices)
     occupied_buckets = np.flatnonzero(counts)
     low, high = ((occupied_buckets + first_bucket + offset << DROPPED_BITS).view(np.float64) for offset in (0, 1))
     count = counts[occupied_buckets] * np.float64(_check.number(weight, "weight"))
