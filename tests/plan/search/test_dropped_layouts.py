@@ -70,3 +70,39 @@ def test_risky_layouts_leave_the_screen_after_the_cheapest_design(monkeypatch):
     monkeypatch.setattr(screen._Layout, "take", recorded_take)
     optimize(*arguments(20_000, LEVELS))
     assert levels.count("ONE") == 1
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize(
+    ("rate", "machines", "is_smallest"),
+    [
+        pytest.param(20_000, ["m6g.large"], False, id="risk saves nodes"),
+        pytest.param(100, ["m6g.large", "i4i.xlarge"], True, id="risk saves no nodes"),
+    ],
+)
+def test_fewest_nodes_is_claimed_only_if_no_risky_design_is_smaller(rate, machines, is_smallest):
+    space, *load = arguments(rate, LEVELS | {"machine": machines})
+    optimum = optimize(space, *load, objective="nodes")
+    risky_optimum = optimize(replace(space, consistency=["ONE"]), *load, objective="nodes")
+    assert (optimum.design.nodes == risky_optimum.design.nodes) == is_smallest
+    assert optimum.title.startswith("Fewest nodes" if is_smallest else "Best")
+    assert ("A smaller design can lose" in str(optimum)) != is_smallest
+
+
+def test_a_smaller_risky_design_counts_although_it_costs_more():
+    search = ClusterSearch.of(*arguments(20_000, LEVELS), {}, safe_options)
+    designs = {(design.machine, str(design.consistency)): design for design in search.designs()}
+    safe, risky = (
+        search.propose(search.smallest(designs[choice])) for choice in [("m6g.large", "QUORUM"), ("i4i.xlarge", "ONE")]
+    )
+    assert risky.nodes < safe.nodes
+    assert not search.summary(safe, None).pays_for_safety
+    assert search.summary(safe, None, objective="nodes").pays_for_safety
+
+
+def test_a_design_over_the_budget_does_not_hide_a_smaller_risky_one(monkeypatch):
+    monkeypatch.setattr(screen._Layout, "_bounds_at", lambda _, nodes: 0.0 * nodes)
+    choices = {"consistency": ["QUORUM", "ONE"], "machine": ["i4i.xlarge", "m6g.large"]}
+    space, workload, targets = arguments(20_000, choices)
+    optimum = optimize(space, workload, replace(targets, cost=2_000), objective="nodes")
+    assert optimum.title.startswith("Best of 4 designs: 6 nodes")

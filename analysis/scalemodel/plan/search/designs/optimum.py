@@ -110,7 +110,8 @@ class Optimum(PricedSearchResult, Shown):
         cost = cost_with_scope(self.best.model.cost, self.best)
         design = ", ".join(filter(None, [design_text(self.design), cost]))
         if self.found:
-            criterion = "Fewest nodes" if self.objective == "nodes" else self._superlative
+            is_smallest = self.objective == "nodes" and not self._search_summary.pays_for_safety
+            criterion = "Fewest nodes" if is_smallest else self._superlative
             scope = f"of {self.designs:,} designs" if self.designs > 1 else "design"
             return f"{criterion} {scope}: {design}"
         no_design_text = (
@@ -310,7 +311,7 @@ def optimize(
         evaluation = evaluate(model.design, model.workload, model.stated_targets, title=BEST_TITLE)
     else:
         evaluation = search.evaluation(proposal.sized_for.design, BEST_TITLE)
-    summary = search.summary(proposal, advice)
+    summary = search.summary(proposal, advice, objective=objective)
     if search.plan is not None:
         plan_notes = () if proposal is None else search.plan.with_values(proposal.change).notes
         risks = NoteTexts.of(of_kind(notes_behind(plan_notes), "risk"))

@@ -42,7 +42,7 @@ SHORT_LIVED_TEXT = "No design lasts until the horizon. "
 
 MORE_NOTES = "`scalemodel evaluate` on the changed plan shows more notes."
 
-RISKY_SAVING_NOTE = "A cheaper design can lose acknowledged writes that the plan keeps, so it is not chosen."
+RISKY_SAVING_NOTE = "A {} design can lose acknowledged writes that the plan keeps, so it is not chosen."
 
 OPTIONS_HEADING = "Options (> marks the recommended one):"
 
@@ -122,6 +122,8 @@ class SearchSummary:
         Those of the plan as it was given.
     doubts : tuple of Note
         Further doubts, which apply to the designs of the search.
+    objective : {"cost", "nodes"}
+        What the search minimises.
     """
 
     proposal: Fix[Any] | None = None
@@ -132,12 +134,15 @@ class SearchSummary:
     rivals: tuple[Fix[Any], ...] = ()
     caveats: Caveats[Any] | None = None
     doubts: tuple[Note, ...] = ()
+    objective: str = "cost"
 
     @property
     def pays_for_safety(self) -> bool:
-        """Whether a cheaper design was passed over because it can lose acknowledged writes."""
+        """Whether a design with a lower objective was passed over because it can lose acknowledged writes."""
         best = proposal_rank(self.proposal)
         risky_rivals = (rival for rival in self.rivals if rival._write_safety_lost > best.write_safety_lost)
+        if self.objective == "nodes" and self.proposal is not None:
+            return any(rival.sized_for.node_count < self.proposal.sized_for.node_count for rival in risky_rivals)
         return any(proposal_rank(rival).objective < best.objective for rival in risky_rivals)
 
     @cached_property
@@ -284,7 +289,8 @@ class SearchResult:
         """The change and its trade-offs."""
         change = f"{self._change_heading}: {keys_text(self.change)}." if self.change else ""
         tradeoffs = f"Trade-off: {'; '.join(self.tradeoffs)}." if self.tradeoffs else ""
-        risky_saving = RISKY_SAVING_NOTE if self._search_summary.pays_for_safety else ""
+        comparative = "smaller" if self._search_summary.objective == "nodes" else "cheaper"
+        risky_saving = RISKY_SAVING_NOTE.format(comparative) if self._search_summary.pays_for_safety else ""
         return list(filter(None, [change, tradeoffs, risky_saving]))
 
     @property

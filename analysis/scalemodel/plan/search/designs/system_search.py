@@ -227,6 +227,7 @@ class SystemSearch:
             load=load,
             rivals=tuple(self.proposals),
             caveats=caveats_of(self.plan),
+            objective=objective,
         )
 
     def best(self, objective: str = "cost") -> Fix[Any] | None:

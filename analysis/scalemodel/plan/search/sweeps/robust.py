@@ -339,7 +339,7 @@ def optimize_robust(
         may_cost=plan.targets.cost if plan.targets.cost is not None and objective == "cost" else math.inf,
         current=evaluate(plan),
         current_kept=float((missed_targets(todays_scenarios) == "").mean()),
-        _search_summary=search.summary(proposal, advice, [design], medians=False),
+        _search_summary=search.summary(proposal, advice, [design], medians=False, objective=objective),
         _search=robust_search,
         _often_over_budget=bool(often_over_budget),
     )
