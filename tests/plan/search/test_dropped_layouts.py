@@ -106,3 +106,11 @@ def test_a_design_over_the_budget_does_not_hide_a_smaller_risky_one(monkeypatch)
     space, workload, targets = arguments(20_000, choices)
     optimum = optimize(space, workload, replace(targets, cost=2_000), objective="nodes")
     assert optimum.title.startswith("Best of 4 designs: 6 nodes")
+
+
+def test_a_loss_that_another_zone_prevents_is_not_certain():
+    search = ClusterSearch.of(*arguments(100, {"replicas": [4], "consistency": ["TWO"]}), {}, safe_options)
+    layout = search.designs()[0]
+    design = search.smallest(layout)
+    assert search.propose(design)._write_safety_lost
+    assert search._certain_write_loss(layout) == search.propose_safely(design)._write_safety_lost == 0
