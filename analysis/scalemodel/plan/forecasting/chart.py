@@ -1,12 +1,15 @@
 """The chart of a forecast: the history, the band, and the limit as a staircase."""
 
 import math
+from bisect import bisect_left
 from typing import Any
 
 import numpy as np
 
 from ..._base.arrays import Floats
 from ..._base.lazy import Axes
+from ..._planner.interface import needs_quota
+from ..._planner.moves import QUOTA
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend
@@ -87,17 +90,18 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
         rate * paths.peak[:, :months],
         1.0 if load_trend is None else rate / load_trend.history.recent,
     )
-    limits = rate * _limits(outlook, PEAK)
+    quota = _default_quota(outlook)
+    limits = rate * _limits(outlook, PEAK, quota)
     _draw_staircase(ax, limits, color=LIMIT_COLOUR, label="capacity")
     _label_sizes(outlook, ax, limits)
-    _draw_todays_limit(outlook, ax)
+    _draw_todays_limit(outlook, ax, quota)
     if outlook.steps and outlook.schedule.is_provisional(outlook.steps[-1].month):
         ax.axvline(outlook.schedule.firm_months or 0, ymax=0.8, color="0.4", linestyle=":", label="end of firm orders")
     for kind, group in enumerate(paths.events, FIRST_EVENT):
         loads = rate * np.median(group.load[:, :months], axis=0)
         is_first_group = kind == FIRST_EVENT
         event_months = np.flatnonzero(loads)
-        event_limits = rate * _limits(outlook, kind)
+        event_limits = rate * _limits(outlook, kind, quota)
         if len(event_months):
             ax.plot(
                 event_months + 0.5,
@@ -132,9 +136,23 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
     ax.yaxis.set_major_formatter(lambda value, _: format_count(value))
 
 
-def _draw_todays_limit(outlook: Outlook, ax: "Axes") -> None:
+def _default_quota(outlook: Outlook) -> float:
+    """Return the highest load within the default quotas, in times today's mean, if a step raises them.
+
+    The limits of a size include only stated quotas, so without this one, raising it would seem to lower the capacity.
+    """
+    if not any(QUOTA in step.size.fix.moves for step in outlook.steps):
+        return math.inf
+    model = outlook.model
+    factors: list[float] = np.geomspace(0.01, 100, 4096).tolist()
+    index = bisect_left(factors, True, key=lambda factor: needs_quota(model.at(factor, 1.0, {})))
+    depends_on_load = 0 < index < len(factors)
+    return model.demand.peak * factors[index - 1] if depends_on_load else math.inf
+
+
+def _draw_todays_limit(outlook: Outlook, ax: "Axes", quota: float) -> None:
     """Draw the limit of today's size if the staircase starts above it, because the first step is needed at once."""
-    limits = outlook.schedule.today.limits[PEAK, : _months_shown(outlook)]
+    limits = np.minimum(outlook.schedule.today.limits[PEAK, : _months_shown(outlook)], quota)
     if outlook.steps and outlook.steps[0].month == 0 and limits.max() < UNLIMITED / 2:
         size = f" ({counted(outlook.schedule.today.nodes, 'node')})" if outlook.has_nodes else ""
         _draw_staircase(ax, outlook.model.rate * limits, "--", color=LIMIT_COLOUR, label=f"capacity today{size}")
@@ -155,15 +173,17 @@ def _label_sizes(outlook: Outlook, ax: "Axes", limits: Floats) -> None:
     last_labelled_limit = -math.inf
     trend = outlook.timeline.load
     first_alignment = "right" if trend is not None and trend.past_peaks[-6:].max() < limits[0] else "left"
+    months = []
     for month in (0, *(step.month for step in key_steps(outlook))):
         if month < len(sizes) and limits[month] > last_labelled_limit + MIN_LABEL_DISTANCE * highest_limit:
             last_labelled_limit = limits[month]
-            nodes = sizes[month].nodes
-            text, alignment = (f"{nodes:,}", "right") if month else (f"{nodes:,} nodes", first_alignment)
-            text = plot_text(remedy_labels.get(month, text))
-            ax.annotate(
-                text, (month, limits[month]), (-1, 3), textcoords="offset points", ha=alignment, color=LIMIT_COLOUR
-            )
+            months.append(month)
+    month_with_unit = max(set(months) - set(remedy_labels), default=None)  # the highest label has the most room
+    for month in months:
+        nodes = sizes[month].nodes
+        text = plot_text(remedy_labels.get(month, counted(nodes, "node") if month == month_with_unit else f"{nodes:,}"))
+        alignment = "right" if month else first_alignment
+        ax.annotate(text, (month, limits[month]), (-1, 3), textcoords="offset points", ha=alignment, color=LIMIT_COLOUR)
 
 
 def _draw_data(outlook: Outlook, ax: "Axes") -> None:
@@ -206,12 +226,12 @@ def _draw_series(outlook: Outlook, ax: "Axes", trend: Trend | None, future: Floa
         ax.fill_between(middles, low, high, color=DEMAND_COLOUR, alpha=0.2, linewidth=0, label="90% interval")
 
 
-def _limits(outlook: Outlook, kind: int) -> Floats:
+def _limits(outlook: Outlook, kind: int, default_quota: float = math.inf) -> Floats:
     """Return a limit in each month; NaN where there is none. The last size stays where no change is enough."""
     sizes = _staircase(outlook)
-    limits = np.array(
-        [sizes[min(month, len(sizes) - 1)].limits[kind, month] for month in range(_months_shown(outlook))]
-    )
+    sizes = [sizes[min(month, len(sizes) - 1)] for month in range(_months_shown(outlook))]
+    quotas = [default_quota if size is outlook.schedule.today else math.inf for size in sizes]
+    limits = np.minimum([size.limits[kind, month] for month, size in enumerate(sizes)], quotas)
     return np.where(limits < UNLIMITED / 2, limits, np.nan)
 
 

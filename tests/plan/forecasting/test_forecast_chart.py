@@ -1,0 +1,27 @@
+"""The staircase of a forecast's chart, and its labels."""
+
+import pytest
+
+from scalemodel.plan import Plan
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("rate", "label"), [(8_000, "capacity"), (12_000, "capacity today")])
+def test_the_capacity_rises_from_the_default_quota_to_the_raised_one(rate, label):
+    workload = {"rate": rate, "peak": 3, "read_fraction": 0.6, "objects": 3e7, "object_bytes": 3000, "alpha": 0.7}
+    forecast = Plan.of(system="dynamodb", workload=workload | {"growth": "60%"}).forecast()
+    lines = {line.get_label(): line.get_ydata() for line in forecast.plot().lines}
+    raised_quota = forecast.steps["change"].iloc[-1]["placement.max_write_units"]
+    units_per_request = 0.4 * 3
+    assert lines[label][0] == pytest.approx(40_000 / units_per_request, rel=0.005)
+    assert lines["capacity"][-1] == pytest.approx(raised_quota / units_per_request, rel=0.005)
+
+
+def test_only_the_highest_label_has_a_unit():
+    plan = Plan.of(
+        workload={"rate": 2000, "peak": 1, "growth": "100%"},
+        cluster={"nodes": 4, "zones": 1, "capacity": 1000},
+        placement={"replicas": 1, "scheme": "jump"},
+        targets={"utilisation": "75%"},
+    )
+    assert [text.get_text() for text in plan.forecast().plot().texts] == ["4", "5", "6 nodes"]
