@@ -31,3 +31,11 @@ def test_a_forecast_repeats_the_warning_about_an_implausible_observation():
     plan = postgresql(rate=90)
     (warning,) = (warning for warning in plan.evaluate().to_dict()["warnings"] if "observed.cpu" in warning)
     assert warning in plan.forecast().notes
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("rate", "when"), [(20_000, "exceeded in 3 months"), (50_000, "already exceeded")])
+def test_a_later_sale_does_not_exceed_a_quota_today(rate, when):
+    workload = {"rate": rate, "peak": 1, "read_fraction": 0, "objects": 3e7, "object_bytes": 500, "alpha": 0}
+    plan = Plan.of(system="dynamodb", workload=workload, events={"Sale": {"times": 3, "in": "3 months"}})
+    assert f"a default quota is {when}" in plan.forecast().decision
