@@ -405,8 +405,26 @@ def test_the_cache_size_and_a_system_name_the_cap_too(read):
     assert any(note.startswith('"nodes 64": items: The hit ratio of 93%') for note in comparison.notes)
 
 
-@pytest.mark.parametrize(("planned_gb", "largest_gb"), [(13, [104]), (52, [104]), (100, [100, 104]), (300, [104, 300])])
+@pytest.mark.parametrize(
+    ("planned_gb", "largest_gb"),
+    [(13, [104]), (52, [104]), (100, [100, 104]), (200, [100, 104, 200]), (300, [104, 300])],
+)
 def test_the_tried_sizes_end_at_four_times_the_observed_cache_or_at_the_planned_one(read, planned_gb, largest_gb):
     sizing = read(CLUSTER).with_values({"cache.bytes": planned_gb * 1e9}).cache_size()._analysis
     tried_gb = [objects * sizing.object_memory / 1e9 for objects in sizing.tried_sizes]
     assert tried_gb[-len(largest_gb) :] == pytest.approx(largest_gb)
+
+
+def test_the_tried_sizes_grow_with_the_data(read):
+    sizing = read(CLUSTER).with_values({"workload.growth": "50%", "explore.horizon": "1 year"}).cache_size()._analysis
+    assert sizing.tried_sizes[-1] * sizing.object_memory == pytest.approx(1.5 * 4 * 26e9, rel=0.01)
+
+
+@pytest.mark.slow
+def test_the_costs_are_drawn_for_a_plan_that_removes_its_observed_cache(read):
+    answer = read(CLUSTER).with_values({"cache": None}).cache_size()
+    assert answer.plot().lines[0].get_xdata()[-1] == pytest.approx(answer.to_frame()["cache_gib"].max())
+
+
+def test_no_larger_cache_is_suggested_once_all_objects_fit(read):
+    assert read(CLUSTER.replace("400_000_000", "40_000_000")).cache_size()._analysis.end_of_range is None

@@ -133,5 +133,23 @@ def test_the_remedy_for_hot_keys_includes_a_cache_only_if_there_are_reads(read_f
     workload = {"rate": 1000, "objects": 1000, "alpha": 1.4, "read_fraction": read_fraction}
     plan = Plan.of(system="redis", workload=workload, cluster={"nodes": 6, "capacity": 10_000})
     decision = plan.load_balance().decision
-    assert says(decision, snapshot("split the hottest keys"))
-    assert ("cache" in decision) == (read_fraction > 0)
+    assert says(decision.lower(), snapshot("split the most written"))  # a split multiplies the reads
+    assert ("Cache" in decision) == (read_fraction > 0)
+
+
+def test_a_store_without_a_token_allocator_is_not_told_to_use_one():
+    workload = {"rate": 1000, "objects": 10**8, "alpha": 1.05, "read_fraction": 0.95}
+    placement = {"num_tokens": 16, "allocation": "random"}
+    cluster = {"nodes": 24, "zones": 3, "capacity": 10_000}
+    decision = (
+        Plan.of(system="scylladb", workload=workload, cluster=cluster, placement=placement).load_balance().decision
+    )
+    assert says(decision, snapshot("both hot keys and data placement"))
+    assert "allocated" not in decision
+
+
+def test_reads_that_must_be_fresh_are_not_sent_to_a_cache():
+    workload = {"rate": 1000, "objects": 1000, "alpha": 1.4, "read_fraction": 0.5}
+    cluster = {"nodes": 6, "capacity": 10_000}
+    plan = Plan.of(system="redis", workload=workload, cluster=cluster, placement={"fresh": True})
+    assert says(plan.load_balance().decision, snapshot("Split the most written keys"))

@@ -249,6 +249,9 @@ def test_the_chart_has_a_bar_for_each_duration_of_the_table():
 
 def test_the_disks_are_drawn_with_their_target_and_only_the_fullest_are_listed():
     disks = a_store(targets={"disk": 0.7}).moving_data().parts["disks"]
-    (limit,) = disks.plot().lines
+    ax = disks.plot()
+    for bars, column in zip(ax.containers, ["after_percent", "now_percent"], strict=True):
+        assert bars.datavalues.tolist() == disks.to_frame()[column].tolist()
+    (limit,) = ax.lines
     assert limit.get_ydata() == pytest.approx([70, 70])
     assert [node in repr(disks).split() for node in disks.to_frame()["node"]] == [True] * 5 + [False] * 6

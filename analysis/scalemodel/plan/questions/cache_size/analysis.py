@@ -91,9 +91,9 @@ class CacheAnalysis(CacheSearch):
 
     @property
     def best_ends_range(self) -> bool:
-        """Whether the best cache pays and is the largest whose hits can be estimated, so it may not be a minimum."""
+        """Whether the best cache pays and is about as large as `end_of_range`, so it may not be a minimum."""
         end = self.end_of_range
-        return end is not None and self.pays and math.isclose(self.best.objects, end, rel_tol=0.01)  # rounded size
+        return end is not None and self.pays and self.best.objects > MAX_RATIO_OF_DISTINCT_SIZES * end
 
     @property
     def _cheapest_fix(self) -> Fix[ClusterModel] | None:

@@ -53,7 +53,7 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     ax.yaxis.set_major_formatter(lambda cost, _: format_count(cost))
     ax.xaxis.set_major_formatter("{x:g}")
     ax.minorticks_off()
-    if has_band:
+    if has_band and sizing.current_objects:
         today = sizing.current_objects * units_per_object
         doublings = range(round(math.log2(sizes[0] / today)), round(math.log2(sizes[-1] / today)) + 1)
         ax.set_xticks([float(f"{today * 2**doubling:.3g}") for doubling in doublings])

@@ -298,7 +298,7 @@ class CacheSearch(SubjectAnalysis):
                     }
         if (end := self.end_of_range) is not None:
             today = math.ceil(self.current_objects)
-            sizes = {end, *(size for size in sizes if size < MAX_RATIO_OF_DISTINCT_SIZES * end or size == today)}
+            sizes = {end, *(size for size in sizes if size < end or size == today)}
         return sorted(set(map(self.allowed_size, sizes)))
 
     @cached_property

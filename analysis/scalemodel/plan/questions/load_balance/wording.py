@@ -33,9 +33,7 @@ def headline(balance: BalanceAnalysis) -> str:
     if balance.is_due_to_chance:
         return f"The imbalance comes from chance, because there are few keys per {balance.unit}: {excess}"
     if balance.hot_keys_add_imbalance:
-        has_random_tokens = balance.plan.design.placing.options.get("allocation") == "random"
-        second_step = "use allocated tokens" if has_random_tokens else "even out the placement"
-        remedies = f"{_hot_key_remedy(balance)}, and then {second_step}"
+        remedies = f"{_hot_key_remedy(balance)}. Then even out the placement"
         return f"The imbalance comes from both hot keys and data placement: {excess}. {remedies}"
     return f"The load is uneven: {excess}"
 
@@ -43,7 +41,9 @@ def headline(balance: BalanceAnalysis) -> str:
 def _hot_key_remedy(balance: BalanceAnalysis) -> str:
     placing = balance.plan.design.placing
     has_cacheable_reads = balance.plan.workload.read_fraction > 0 and not (placing.fresh or placing.sequential)
-    return f"To reduce it, {'cache or split' if has_cacheable_reads else 'split'} the hottest keys"
+    if has_cacheable_reads:
+        return "Cache the most read keys, and split the most written ones"
+    return "Split the most written keys"
 
 
 def _excess_clause(balance: BalanceAnalysis) -> str:
