@@ -65,14 +65,13 @@ def unequal_nodes(n: int) -> list[Race]:
         return k_of_n_unavailability(k, p_down)
 
     def recurrence() -> float:
-        p_count_up = [1.0] + [0.0] * (k - 1)
+        weights = [1.0] + [0.0] * (k - 1)  # of each number of nodes that are up, relative to none
         counts = range(k - 1, 0, -1)
         for p in p_down:
-            q = 1 - p
+            odds = 1 / p - 1
             for count in counts:
-                p_count_up[count] = p_count_up[count] * p + p_count_up[count - 1] * q
-            p_count_up[0] *= p
-        return sum(p_count_up)
+                weights[count] += weights[count - 1] * odds
+        return sum(weights) * math.prod(p_down)
 
     name = f"availability, majority of {n} unequal nodes"
     return [

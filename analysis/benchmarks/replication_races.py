@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 import numpy as np
 from race import Race
 from scipy.interpolate import CubicSpline
-from scipy.optimize import brentq
+from scipy.optimize import brentq, newton
 from scipy.signal import fftconvolve, oaconvolve
-from scipy.special import betainc, betaincinv, ndtr
+from scipy.special import betainc, betaincinv, ndtr, ndtri
 
 from scalemodel._base.arrays import Floats
 from scalemodel.latency import Exponential, LogNormal, Mixture, Pareto, kth_of
@@ -95,22 +95,25 @@ def majority_latency(name: str, medians: Floats, sigmas: Floats) -> Race:
     k = n // 2 + 1
     replicas = [LogNormal(median, sigma) for median, sigma in zip(medians.tolist(), sigmas.tolist(), strict=True)]
 
-    def peer() -> list[float]:
+    def peer() -> Floats:
         """Count the responses through their generating function, at the roots of unity."""
         roots_minus_one = np.expm1(2j * np.pi * np.fft.rfftfreq(n + 1))
         weights = np.fft.rfft(np.arange(n + 1) >= k) / (n + 1)
         weights[1:-1] *= 2  # for the conjugate roots
         logs = np.log(medians)
+        scores = ndtri(PERCENTILES)
 
-        def gap(log_time: float, p: float) -> float:
-            p_responded = ndtr((log_time - logs) / sigmas)
-            return float(((1 + p_responded[:, None] * roots_minus_one).prod(axis=0) @ weights).real - p)
+        def gaps(log_times: Floats) -> Floats:
+            """Compare normal scores, which are nearly linear in the logarithm of the time."""
+            p_responded = ndtr((log_times[:, None] - logs) / sigmas)
+            return ndtri(((1 + p_responded[:, :, None] * roots_minus_one).prod(axis=1) @ weights).real) - scores
 
-        return [math.exp(brentq(gap, logs[0], logs[-1] + 1, args=(p,))) for p in PERCENTILES]
+        guesses = logs.mean() + scores * sigmas.mean() * math.sqrt(math.pi / 2 / n)  # as for the median of a sample
+        return np.exp(newton(gaps, guesses))
 
     return Race(
         name,
-        "Poisson binomial with brentq",
+        "Poisson binomial in SciPy",
         lambda: [kth_of(k, replicas).quantile(PERCENTILES) for _ in range(CALLS)],
         lambda: [peer() for _ in range(CALLS)],
         lambda ours, theirs: bool(np.allclose(ours, theirs, rtol=1e-10, atol=0)),
