@@ -174,13 +174,13 @@ class _StalenessCurves:
         """Return the staleness of every row at one time."""
         stale_answer = stale_answer_by(self.legs, self.commit_grid.times + t, self.response_grid, TABLE_GAUSS_NODES)
         staleness = np.zeros(self.row_count)
-        stale_by_power = np.ones_like(stale_answer.by)
+        all_stale_weights = stale_answer.at
         previous_r = 1
         for r, rows, commit_weights, size_indices, p_others_later in self.groups_by_r:
             for _ in range(r - previous_r):
-                stale_by_power *= stale_answer.by
+                all_stale_weights *= stale_answer.by
             previous_r = r
-            p_stale_answers = (stale_answer.at * stale_by_power) @ p_others_later  # [time, n]
+            p_stale_answers = all_stale_weights @ p_others_later  # [time, n]
             staleness[rows] = np.einsum("ij,ji->i", commit_weights, p_stale_answers[:, size_indices])
         return np.minimum(staleness, 1.0)
 
