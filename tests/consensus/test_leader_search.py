@@ -88,3 +88,17 @@ def test_local_search_finds_the_best_of_many(monkeypatch):
     again = place_replicas(AWS, 4, leaderless=True, read_share=0.5)
     assert again.to_frame().equals(found.to_frame())
     assert isinstance(found.plot(), mpl.axes.Axes)
+
+
+def test_a_client_between_two_replicas_uses_the_same_one_as_in_the_protocol():
+    trips = np.array([[1, 30, 40, 20], [30, 1, 10, 20], [40, 10, 1, 25], [20, 20, 25, 1]]) * ms
+    network = RoundTrips.from_matrix(list("abcd"), trips)
+    found = place_replicas(network, 3, ["d"], leaderless=True)
+    latencies = [EPaxos(Deployment(network, members, ["d"])).commit_latency().mean() for members in found.sets]
+    assert ("a", "b", "c") in found.sets
+    assert found.seconds == pytest.approx(latencies)
+
+
+def test_two_replicas_in_one_location_are_a_local_round_trip_apart():
+    network = RoundTrips.from_matrix(["a", "b"], np.array([[1, 30], [30, 2]]) * ms)
+    np.testing.assert_allclose(Deployment(network, ["a", "a", "b"]).apart / ms, [[0, 1, 30], [1, 0, 30], [30, 30, 0]])
