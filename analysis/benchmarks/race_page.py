@@ -9,7 +9,26 @@ from results import REFERENCE, Result, against_fastest_peers, format_ratio
 
 from scalemodel.display import format_time
 
-CHART_RACES: dict[str, list[str]] = {}
+CHART_RACES = {
+    "Hashing": [
+        "ring look-up, text keys",
+        "ring look-up, integer keys",
+        "jump hash, hashed keys",
+        "building a partition table",
+    ],
+    "Quorums": [
+        "latency of the 5th of 9 replicas",
+        "availability, majority of 5 unequal nodes",
+        "quorum load, majority of 9",
+        "time until 99.9% of reads are fresh",
+    ],
+    "Caches": [
+        "LRU cache, from a file",
+        "S3-FIFO cache, from a file",
+        "LRU miss ratio curve",
+        "LRU miss ratio curve of a cache's log",
+    ],
+}
 """The races of the chart, by subject."""
 
 WIN_COLOUR = "#0173b2"

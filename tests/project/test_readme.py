@@ -55,14 +55,11 @@ def test_a_command_answers_for_its_plan(command, tmp_path, monkeypatch):
     assert run.exit_code == (1 if name == "check" else 0)
 
 
-@pytest.mark.parametrize(
-    ("race", "peer"), [("ring look-up", "uhashring"), ("simulated M/M/8 queue at 90% utilisation", "SimPy")]
-)
-def test_its_speed_figures_hold_in_the_table_of_races(race, peer):
-    (claim,) = re.findall(rf"over (\d+) times as fast as\s+{peer}", TEXT)
+def test_its_speed_figure_holds_against_the_fastest_peer():
+    (peer,) = re.findall(r"replays an LRU cache over twice as fast as\s+(\w+)", TEXT)
     rows = csv.DictReader((ROOT / "analysis" / "benchmarks" / "races.csv").read_text(encoding="utf-8").splitlines())
-    ratios = [float(row["ratio"]) for row in rows if row["race"].startswith(race) and row["peer"].startswith(peer)]
-    assert min(ratios) > int(claim)
+    ratios = {row["peer"]: float(row["ratio"]) for row in rows if row["race"].startswith("LRU cache")}
+    assert ratios[peer] == min(ratios.values()) > 2
 
 
 @pytest.mark.parametrize(
