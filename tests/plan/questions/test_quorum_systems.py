@@ -103,3 +103,23 @@ def test_a_write_quorum_of_four_is_not_advised_if_it_misses_the_availability(tod
     """Two of five nodes are down for 10 * 0.005**2 of the time, which is 0.025%."""
     answer = plan(5, consistency=today, targets={"availability": "99.99%"}).quorum_systems()
     assert answer.best.system.resilience == 2
+
+
+@pytest.mark.parametrize(("system", "gain"), [("voldemort", 3.6 / 2.9), ("riak", 1)])
+def test_reads_from_two_of_five_gain_only_if_the_others_are_not_asked(system, gain):
+    ways = plan(5, system=system).quorum_systems().ways
+    assert ways.best.capacity / ways.all[0].capacity == pytest.approx(gain)
+
+
+def test_older_nodes_are_judged_with_the_recommended_quorums():
+    """Majorities of five take 3.6 operations, and a tenth of the 600,000 per second is lost."""
+    answer = plan(5, targets={"availability": "99.99%"}).quorum_systems()
+    assert answer.older_zone_per_s == pytest.approx(540_000 / 3.6, rel=0.01)
+    assert "fall by 10%" in answer.reasons[-1]
+
+
+def test_a_plan_that_only_lacks_nodes_keeps_its_small_read_quorum():
+    """The nodes are 48% utilised, and would be 60% with majorities."""
+    answer = plan(5, consistency={"reads": 2, "writes": 4}, targets={"utilisation": "45%"}).quorum_systems()
+    assert answer.quorum == "reads wait for 2, writes for 4"
+    assert list(answer.change) == ["cluster.nodes"]

@@ -27,6 +27,7 @@ from .base_result import Result
 from .consistency.levels import replicas_at_risk
 from .figure import Figure, from_analysis
 from .result import DoesNotApply, question
+from .subject_search import nodes_alone
 from .tables import PlottedTable, TitledTable, with_target_column
 
 COLUMN_NAMES = {
@@ -36,6 +37,9 @@ COLUMN_NAMES = {
     "writes survive": "by writes",
 }
 """Maps the column names of `QuorumWays` to those that the answer shows."""
+
+ANY_SIZE_SYSTEMS = (CUSTOM.name, "Voldemort")
+"""The systems whose reads ask any chosen number of replicas. Riak takes a number too, but always asks all."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -74,7 +78,7 @@ class QuorumAnalysis(SubjectAnalysis):
         majority_capacity = 1 / (reads * majority / self.replicas + writes)
         resilience = min(replicas_at_risk(self.plan), (self.replicas - 1) // 2)
         peak = self.plan.workload.load.peak()
-        ways_class = AnySizeWays if self.plan.design.placing.system == CUSTOM.name else QuorumWays
+        ways_class = AnySizeWays if self.plan.design.placing.system in ANY_SIZE_SYSTEMS else QuorumWays
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
         return ways_class(
             capacities,
@@ -106,7 +110,8 @@ class QuorumAnalysis(SubjectAnalysis):
             read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
             changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
             if waits_of(changed_design) == waits_of(design):  # the plan already uses these quorums
-                if self.decision.holds or way.system.resilience >= majority.system.resilience:
+                is_as_resilient = way.system.resilience >= majority.system.resilience
+                if self.decision.holds or is_as_resilient or nodes_alone(self.decision):
                     return way, None
                 continue  # they tolerate fewer failures, which may be why the plan misses a target
             label = f'the quorums "{way.name}"'
@@ -119,6 +124,15 @@ class QuorumAnalysis(SubjectAnalysis):
     def best(self) -> Way:
         """The recommended quorum system."""
         return self._choice_and_fix[0]
+
+    @property
+    def older_zone_rate(self) -> float:
+        """The maximum requests per second with older nodes in one zone, and no smaller reads than recommended."""
+        return max(
+            way.capacity
+            for way in self.ways_with_older_zone.all
+            if way.who != CUSTOM_CLIENT_ONLY and way.system.read_resilience <= self.best.system.read_resilience
+        )
 
     @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
@@ -154,7 +168,7 @@ def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
         findings.append(
             f"A custom client that writes only to a quorum of the replicas would raise throughput by {gain}."
         )
-    if (throughput_ratio := quorums.ways_with_older_zone.best.capacity / best.capacity) < 0.99:
+    if (throughput_ratio := quorums.older_zone_rate / best.capacity) < 0.99:
         findings.append(
             f"If the nodes in one zone ran at only {format_share(quorums.older)} of their speed, throughput would "
             f"fall by {format_share(1 - throughput_ratio)}."
@@ -206,7 +220,7 @@ class QuorumChoice(Result):
             "majority_per_s": self.ways.all[0].capacity,
             "best_per_s": self.best.capacity,
             "own_client_per_s": self.ways.all[-1].capacity,
-            "older_zone_per_s": self.uneven.best.capacity,
+            "older_zone_per_s": self._analysis.older_zone_rate,
         }
 
     def to_frame(self) -> "pd.DataFrame":
