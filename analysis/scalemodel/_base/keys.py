@@ -67,9 +67,10 @@ def are_uuids(keys: Any) -> bool:
     """Return whether all keys of a list, or of a column of numpy or pandas, are UUID objects."""
     uuid = sys.modules.get("uuid")  # without the module, there are none
     holds_objects = isinstance(keys, list | tuple) or str(getattr(keys, "dtype", "")) in ("object", "category")
-    if uuid is None or not holds_objects or not is_column(keys):
+    if uuid is None or not holds_objects or not is_column(keys) or not len(keys):
         return False
-    return len(keys) > 0 and all(isinstance(key, uuid.UUID) for key in keys)
+    (first_key,) = getattr(keys, "iloc", keys)[:1]  # iterating over a categorical column would convert all of it
+    return isinstance(first_key, uuid.UUID) and all(isinstance(key, uuid.UUID) for key in keys)
 
 
 def are_named_keys(column: Any) -> bool:
