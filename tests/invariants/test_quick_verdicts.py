@@ -198,10 +198,10 @@ import scalemodel._base.jit as jit
 
 jit.PATIENCE = 60  # on a busy machine
 from scalemodel import read_plan
-from scalemodel.resilience import Policy, Retries, recovery
+from scalemodel.resilience import Policy, Retries, recovery, simulate_outage
 
 def simulate(retries):
-    return recovery.after_stall(100, 20, 0.003, Policy(timeout=1.0, retries=retries), stall=2).counts.tolist()
+    return simulate_outage(100, 20, 0.003, Policy(timeout=1.0, retries=retries), stall=2).counts.tolist()
 
 str(read_plan(sys.argv[1]).evaluate())
 simulate(None)
@@ -220,7 +220,7 @@ assert recovery.kernels.run.stats.cache_hits
 @pytest.mark.skipif(not SAME_BITS, reason="other processors always simulate in machine code")
 def test_numba_is_loaded_at_once_only_for_retries_whose_code_is_saved(tmp_path, monkeypatch):
     monkeypatch.setattr(recovery.kernels.run, "few", None)
-    recovery.after_stall(100, 20, 0.003, Policy(timeout=1.0, retries=Retries(3)), stall=2)  # saves the code
+    simulate_outage(100, 20, 0.003, Policy(timeout=1.0, retries=Retries(3)), stall=2)  # saves the code
     subprocess.run([sys.executable, "-c", FIRST_SIMULATIONS, PLANS / "hedge_pauses.toml", tmp_path], check=True)
 
 
