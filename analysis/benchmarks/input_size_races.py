@@ -12,13 +12,13 @@ from scalemodel.placement import HashRing, balance, movement
 from scalemodel.replication import Replication
 
 KEYS = 2_000_000
+OBJECTS = 100_000
 
 
 def races() -> list[Race]:
     return [
         timing("simulated t-visibility from 100,000 samples", visibility),
-        timing("Trace of 2M categorical keys, 500 objects", lambda: Trace(column(500, "category")), KEYS),
-        timing("Trace of 2M categorical keys, 500,000 objects", lambda: Trace(column(500_000, "category")), KEYS),
+        categorical_keys(),
         timing("miss_ratio_curve of a column of 2M keys", lambda: miss_ratio_curve(column()), KEYS),
         timing("balance of a column of 2M keys", lambda: balance(HashRing(12), column()), KEYS),
         timing("che of a column of 2M keys", lambda: che(column(), size=1000), KEYS),
@@ -36,9 +36,22 @@ def visibility() -> float:
 
 
 @cache
-def column(objects: int = 100_000, dtype: str = "str") -> pd.Series:
-    names = ("user:" + pd.Series(range(objects)).astype(str)).astype(dtype)
-    return names.take(generator.zipf(1.1, KEYS) % objects).reset_index(drop=True)
+def column() -> pd.Series:
+    names = "user:" + pd.Series(range(OBJECTS)).astype(str)
+    return names.take(np.random.default_rng(0).zipf(1.1, KEYS) % OBJECTS).reset_index(drop=True)
+
+
+def categorical_keys() -> Race:
+    keys = column().astype("category")
+    return Race(
+        name="numbering categorical keys",
+        peer_name="pandas.factorize",
+        ours=lambda: Trace(keys).ids,
+        peer=lambda: pd.factorize(keys)[0],
+        agree=np.array_equal,
+        our_items=KEYS,
+        peer_items=KEYS,
+    )
 
 
 def ring_movement() -> float:

@@ -40,8 +40,8 @@ def races() -> list[Race]:
 def jump_together(keys: Array) -> Array:
     """Let all keys jump at once, and drop those that have passed the last node."""
     nodes = np.zeros(len(keys))
-    buckets = np.zeros(len(keys))
-    positions = np.arange(len(keys))
+    buckets: Array = np.zeros(len(keys))
+    positions: Array = np.arange(len(keys))
     while len(keys):
         keys = keys * 2862933555777941757 + 1
         buckets = np.floor((buckets + 1) * (2.0**31 / ((keys >> 33).view(np.int64) + 1.0)))

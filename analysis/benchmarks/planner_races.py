@@ -8,7 +8,7 @@ from race import Race, timing
 
 from scalemodel.plan import Hedge, Plan, Space, optimize, optimize_robust
 
-SCENARIOS = 512
+SCENARIOS = 128
 
 ORDERS: dict[str, Any] = {
     "system": "cassandra",

@@ -45,7 +45,8 @@ def nodes_of(n: int, node_class: Any) -> list[Any]:
 
 def work_of(n: int) -> tuple[Floats, Floats]:
     """Return the load of each node if it serves all reads, and if it serves all writes."""
-    return READ_FRACTION / (1.0 + np.arange(n) % 4), (1 - READ_FRACTION) / (1.0 + np.arange(n) % 3)
+    nodes = np.arange(n, dtype=np.float64)
+    return READ_FRACTION / (1 + nodes % 4), (1 - READ_FRACTION) / (1 + nodes % 3)
 
 
 def load_races(

@@ -1,11 +1,13 @@
 """A race times our code and a peer's on the same work. Work without a peer is timed against fixed reference work."""
 
 import multiprocessing
+import os
 import resource
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from statistics import median
+from statistics import mean
+from threading import Event, Thread
 from typing import Any
 
 import numpy as np
@@ -16,12 +18,11 @@ from scalemodel._base import jit as _jit
 _jit.PATIENCE = 0.0  # measure the compiled kernels, not their numpy substitutes for small inputs
 
 TIMEOUT_SECONDS = 240
-MAX_RUNS = 15
-SECONDS_PER_SIDE = 0.5
-"""A side is not run again once its timed runs have taken this long."""
+MIN_ROUNDS = 3
+SECONDS_PER_RACE = 1.0
+"""No further round starts after this much CPU time."""
 
-SLOW_PEER_SECONDS = 1.0
-"""A peer that takes this long needs no warm-up, so its first run is the measurement."""
+REFERENCE_PAUSE_SECONDS = 0.03
 
 
 def cpu_seconds() -> float:
@@ -48,37 +49,62 @@ class Race:
     clock: Callable[[], float] = cpu_seconds
 
     def run(self) -> Result:
-        """Check the results in a warm-up run, then compare the median times."""
-        our_result = self.ours()
-        first_seconds, peer_result = self._timed(self.peer)
-        if not self.agree(our_result, peer_result):
-            raise AssertionError(f"{self.name}: the results differ from those of {self.peer_name}")
-        our_times: list[float] = []
-        peer_times = [first_seconds] if first_seconds > SLOW_PEER_SECONDS else []
-        for _ in range(MAX_RUNS):  # in turns, so that a change in the machine's speed affects both sides
-            for work, times in ((self.peer, peer_times), (self.ours, our_times)):
-                if sum(times) < SECONDS_PER_SIDE:
-                    times.append(self._timed(work)[0])
-        ours_ns = 1e9 * median(our_times) / self.our_items
-        peer_ns = 1e9 * median(peer_times) / self.peer_items
-        return Result(self.name, self.peer_name, ours_ns, peer_ns)
+        """Check the results in a warm-up run, and return the round with the median ratio.
 
-    def _timed(self, work: Callable[[], Any]) -> tuple[float, Any]:
-        """Return the seconds that some work takes, and its result."""
+        A round times both sides back to back, because a shared machine can halve its speed within seconds.
+        """
+        if not self.agree(self.ours(), self.peer()):
+            raise AssertionError(f"{self.name}: the results differ from those of {self.peer_name}")
+        rounds: list[Result] = []
+        end = self.clock() + SECONDS_PER_RACE
+        while len(rounds) < MIN_ROUNDS or self.clock() < end:
+            ours_ns = _nanoseconds(self.ours, self.clock) / self.our_items
+            peer_ns = _nanoseconds(self.peer, self.clock) / self.peer_items
+            rounds.append(Result(self.name, self.peer_name, ours_ns, peer_ns))
+        return sorted(rounds, key=lambda result: result.ratio)[len(rounds) // 2]
+
+
+class Timing(Race):
+    """A race whose peer is the reference work. Our side can take many seconds, so the peer interrupts it regularly."""
+
+    def run(self) -> Result:
+        """Compare the mean times, after a warm-up run."""
+        self.ours()
+        is_done = Event()
+        peer_times: list[float] = []
+
+        def sample_speed() -> None:
+            while not is_done.wait(REFERENCE_PAUSE_SECONDS):
+                peer_times.append(_nanoseconds(self.peer, time.thread_time))
+
+        sampler = Thread(target=sample_speed, daemon=True)
         start = self.clock()
-        result = work()
-        return self.clock() - start, result
+        sampler.start()
+        runs = 0
+        while self.clock() < start + SECONDS_PER_RACE:
+            self.ours()
+            runs += 1
+        is_done.set()
+        sampler.join()
+        ours_ns = (1e9 * (self.clock() - start) - sum(peer_times)) / runs
+        return Result(self.name, self.peer_name, ours_ns / self.our_items, mean(peer_times) / self.peer_items)
 
 
 def timing(name: str, work: Callable[[], Any], items: int = 1) -> Race:
     """Time work that has no peer. Unlike its seconds, its ratio to the reference work holds on a slower machine."""
-    return Race(name, REFERENCE, work, _reference_work, lambda *_: True, items, items)
+    return Timing(name, REFERENCE, work, _reference_work, lambda *_: True, items, items)
+
+
+def _nanoseconds(work: Callable[[], Any], clock: Callable[[], float]) -> float:
+    start = clock()
+    work()
+    return 1e9 * (clock() - start)
 
 
 def _reference_work() -> None:
     """Mix Python and numpy, as the library does. A change here invalidates the floors of all timings."""
     values = np.random.default_rng(0).random(1000)
-    for _ in range(100):
+    for _ in range(10):
         sorted({value: index for index, value in enumerate(np.cumsum(np.exp(values)).tolist())})
 
 
@@ -86,7 +112,7 @@ def run_alone(race: Race, timeout: float = TIMEOUT_SECONDS) -> Result:
     """Run a race in its own process, so that a crash or a timeout fails only one row."""
     context = multiprocessing.get_context("fork")  # the child inherits the prepared inputs
     receiver, sender = context.Pipe(duplex=False)
-    process = context.Process(target=lambda: sender.send(race.run()))
+    process = context.Process(target=lambda: sender.send(_run_on_one_core(race)))
     process.start()
     sender.close()
     if not receiver.poll(timeout):
@@ -98,3 +124,9 @@ def run_alone(race: Race, timeout: float = TIMEOUT_SECONDS) -> Result:
     except EOFError:
         process.join()
         return Result(race.name, race.peer_name, failed=f"exit status {process.exitcode}")
+
+
+def _run_on_one_core(race: Race) -> Result:
+    if hasattr(os, "sched_setaffinity"):  # cores can differ in speed
+        os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+    return race.run()

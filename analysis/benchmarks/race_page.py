@@ -70,6 +70,7 @@ def chart(results: Sequence[Result]) -> Figure:
         for row, result in enumerate(fastest[name] for name in names if name in fastest):
             is_lost = result.ratio < 1
             colour = LOSS_COLOUR if is_lost else WIN_COLOUR
+            axes.axhline(row + 0.22, color="0.9", linewidth=0.8)
             axes.plot([1, result.ratio], [row, row], color=colour, linewidth=3, marker="o", markevery=[1])
             offset, alignment = (-7, "right") if is_lost else (7, "left")
             position = {"xy": (result.ratio, row), "xytext": (offset, 0), "textcoords": "offset points"}
@@ -78,7 +79,7 @@ def chart(results: Sequence[Result]) -> Figure:
             axes.text(0, row - 0.48, result.race, **style)
             axes.text(0, row - 0.22, f"against {result.peer}", color="0.4", fontsize="small", **style)
         axes.axvline(1, color="0.6", linewidth=1, zorder=0)
-        axes.set(xscale="log", yticks=[], ylim=(len(names) - 0.7, -0.75), xmargin=0.15)
+        axes.set(xscale="log", yticks=[], ylim=(len(names) - 0.78, -0.75), xmargin=0.15)
         axes.set_title(subject, loc="left", fontweight="bold")
         axes.spines[["left", "top", "right"]].set_visible(False)
     panels[-1].xaxis.set_major_formatter("{x:g}")
