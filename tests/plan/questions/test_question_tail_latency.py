@@ -90,6 +90,8 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
     hedged = _zone_down(plan.with_values({"clients.hedge": answer.ask_one_more_after})).reads.quantile(0.99)
     assert hedged > answer.worst_read_p99
     assert answer.decision.startswith("Send a speculative read")
+    assert f"at peak from {1e3 * answer.read_p99:.0f} ms" in answer.decision
+    assert "adds retry budget" not in answer.parts["one more replica"]._repr_html_()
     assert ends_with(answer.decision, snapshot("finds no spare replica with one zone down"))
     assert f"with one zone down is then {1e3 * hedged:.0f} ms" in " ".join(str(answer).split())
     assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision

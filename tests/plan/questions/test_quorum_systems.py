@@ -123,3 +123,8 @@ def test_a_plan_that_only_lacks_nodes_keeps_its_small_read_quorum():
     answer = plan(5, consistency={"reads": 2, "writes": 4}, targets={"utilisation": "45%"}).quorum_systems()
     assert answer.quorum == "reads wait for 2, writes for 4"
     assert list(answer.change) == ["cluster.nodes"]
+
+
+def test_a_plan_that_has_the_advised_quorums_keeps_them():
+    answer = plan(5, consistency={"reads": 2, "writes": 4}).quorum_systems()
+    assert (answer.quorum, answer.change) == ("reads wait for 2, writes for 4", {})
