@@ -193,6 +193,13 @@ def test_uuids_are_told_apart_like_their_texts(form):
     assert figures(form(UUIDS)) == figures(UUIDS.map(str))
 
 
+@pytest.mark.slow
+def test_a_dask_column_is_refused_as_input():
+    column = pytest.importorskip("dask.dataframe").from_pandas(pd.Series(list("aba"), dtype="category"), 1)
+    with pytest.raises(InputTypeError):
+        Trace(column)
+
+
 def test_uuids_keep_their_sizes_and_stay_off_a_ring():
     sizes = pd.Series({key: 1 + key.int for key in sorted(set(UUIDS))})
     for keys in (UUIDS, UUIDS.value_counts()):

@@ -69,8 +69,8 @@ def are_uuids(keys: Any) -> bool:
     holds_objects = isinstance(keys, list | tuple) or str(getattr(keys, "dtype", "")) in ("object", "category")
     if uuid is None or not holds_objects or not is_column(keys) or not len(keys):
         return False
-    (first_key,) = getattr(keys, "iloc", keys)[:1]  # iterating over a categorical column would convert all of it
-    return isinstance(first_key, uuid.UUID) and all(isinstance(key, uuid.UUID) for key in keys)
+    first_keys = getattr(keys, "iloc", keys)[:1]  # iterating over a categorical column would convert all of it
+    return all(isinstance(key, uuid.UUID) for part in (first_keys, keys) for key in part)
 
 
 def are_named_keys(column: Any) -> bool:
