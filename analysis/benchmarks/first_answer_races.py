@@ -1,4 +1,4 @@
-"""Start-up times, with an empty numba cache and with all kernels compiled."""
+"""Start-up times. The plan needs no compiled kernel, and an empty numba cache would show it if that changed."""
 
 import os
 import subprocess
@@ -16,7 +16,6 @@ def races() -> list[Race]:
     return [
         timing("import scalemodel.plan", lambda: run("import scalemodel.plan")),
         timing("scalemodel --help", lambda: run(COMMAND, "--help")),
-        timing("scalemodel evaluate, kernels compiled", lambda: run(COMMAND, "evaluate", DESIGN)),
         timing("scalemodel evaluate, empty numba cache", with_empty_cache),
     ]
 

@@ -109,7 +109,7 @@ lost, won = names[:2]
 results = [Result(lost, "library", 2, 60, 9), Result(lost, "numpy", 2, 1, 0.3), Result(won, "numpy", 1, 3, 4)]
 results += [Result("verdict", REFERENCE, 9, 1, 0.1), Result("crash", "numpy", failed="exit status 1")]
 publish(results, pathlib.Path({str(page)!r}))
-print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines[:2]))
+print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get_marker() == "o"))
 """
     ended = run(code)
     assert ended.stdout.split() == ["0.5", "3.0"], ended.stderr
@@ -140,10 +140,43 @@ print(race.run().ratio)
 
 
 @pytest.mark.slow
+def test_the_median_round_counts_without_the_warm_up():
+    code = """
+from race import Race
+spent = []
+peer_times = iter([100, 9, 2, 5])
+sides = lambda: spent.append(1), lambda: spent.append(next(peer_times))
+print(Race("a", "b", *sides, lambda *_: True, 1, 1, lambda: sum(spent)).run().ratio)
+"""
+    assert float(run(code).stdout) == 5
+
+
+@pytest.mark.slow
+def test_a_timing_leaves_out_the_reference_work_beside_it():
+    code = """
+import threading, time
+import race
+ours, peers = [], []
+has_sample = threading.Event()
+time.thread_time = lambda: sum(peers)
+def work():
+    if ours:  # after the warm-up
+        has_sample.wait()
+    ours.append(0.25)
+def reference():
+    peers.append(0.125)
+    has_sample.set()
+result = race.Timing("a", "b", work, reference, None, 10, 10, lambda: sum(ours + peers)).run()
+print(result.ours_ns, result.ratio)
+"""
+    assert list(map(float, run(code).stdout.split())) == [25e6, 0.5]
+
+
+@pytest.mark.slow
 def test_every_script_imports_and_every_generated_plan_is_valid(tmp_path):
     code = f"""
 from pathlib import Path
-import compare_checkout, forecast, growth, inputs, large_inputs, long_session, readme_commands, scaling
+import compare_checkout, forecast, growth, inputs, large_inputs, limits, long_session, readme_commands, scaling
 import planner_races, system_races
 from scalemodel.plan import read_plan
 path = Path({str(tmp_path)!r}, "plan.toml")
