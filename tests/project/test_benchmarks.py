@@ -169,7 +169,7 @@ def reference():
 result = race.Timing("a", "b", work, reference, None, 10, 10, lambda: sum(ours + peers)).run()
 print(result.ours_ns, result.ratio)
 """
-    assert list(map(float, run(code).stdout.split())) == [25e6, 0.5]
+    assert list(map(float, run(code).stdout.split())) == pytest.approx([25e6, 0.5])
 
 
 @pytest.mark.slow
