@@ -14,7 +14,7 @@ import numpy as np
 import pandas as pd
 from cache_peers import clock_misses, fifo_misses, lru_curve, lru_misses, sieve_misses
 from hashing_peers import Array
-from race import Race
+from race import Race, timing
 
 from scalemodel.cache import MissRatioCurve, Trace, irm_trace, miss_ratio_curve, simulate
 from scalemodel.streams import random_keys
@@ -55,6 +55,7 @@ def races() -> list[Race]:
     path = write_file(irm_trace(POPULARITY, FILE_REQUESTS))
     return [
         *(numbered_replay(trace, keys, policy) for policy in LOOPS),
+        *(kernel_timing(trace, policy) for policy in POLICIES if policy not in LOOPS),
         *(file_replay(path, policy) for policy in POLICIES),
         numbering(trace),
         curve(trace),
@@ -85,6 +86,12 @@ def numbered_replay(trace: Trace, keys: list[int], policy: str) -> Race:
         our_items=trace.requests,
         peer_items=trace.requests,
     )
+
+
+def kernel_timing(trace: Trace, policy: str) -> Race:
+    """Reading takes most of the race from a file, so that race alone would hide a slower kernel."""
+    name = f"{POLICIES[policy][0]} cache, numbered keys"
+    return timing(name, lambda: simulate(trace, policy, CACHE_SIZE), trace.requests)
 
 
 def file_replay(path: Path, policy: str) -> Race:
