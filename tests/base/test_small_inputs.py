@@ -5,6 +5,7 @@ import importlib
 import math
 import pkgutil
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import numpy as np
 import pandas as pd
@@ -170,7 +171,7 @@ def test_python_returns_the_same_bits(monkeypatch):
 def test_python_simulates_clients_like_the_kernel(policy, monkeypatch):
     counts = []
     for run in (clients.run.few, clients.run._compiled):
-        monkeypatch.setattr(recovery, "kernels", SimpleNamespace(**vars(clients) | {"run": run}))
+        monkeypatch.setattr(recovery, "kernels", SimpleNamespace(**vars(clients) | {"run": Mock(side_effect=run)}))
         counts.append(simulate_outage(100, 40, LogNormal(0.02, 1.0), policy, within=60).counts)
     assert counts[0][:, clients.FAILED].any()
     np.testing.assert_array_equal(*counts)
