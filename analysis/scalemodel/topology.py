@@ -11,7 +11,7 @@ A cluster in one line:
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field
 from datetime import timedelta
 from itertools import compress, pairwise
@@ -34,6 +34,7 @@ from ._base.check import (
     labelled,
     nearest,
     quoted,
+    unique_names,
     warn,
     whole,
 )
@@ -116,7 +117,7 @@ class RoundTrips:
             raise InputError(
                 f"the matrix must have a row and a column for each of {len(places)} places (got shape {matrix.shape})"
             )
-        _check_unique(places, "place")
+        unique_names(places, "place")
         return cls({(a, b): float(matrix[i, j]) for i, a in enumerate(places) for j, b in enumerate(places)})
 
     @classmethod
@@ -230,7 +231,7 @@ class Topology(Shown):
             raise InputError("a topology needs at least one node")
         if invalid_names := [name for name in names if not isinstance(name, str) or not name]:
             raise InputTypeError(f"node names must be non-empty strings (got {quoted(invalid_names[0])})")
-        _check_unique(names, "node")
+        unique_names(names, "node")
         if weights is None and _has_sizes_or_members(nodes):
             warn(
                 "only the keys of the mapping are used, as nodes of equal weight: pass list(nodes), with any weights "
@@ -537,7 +538,7 @@ def _place_names(count_or_names: int | Sequence[str], parameter: str, prefix: st
         raise InputTypeError(f"{parameter} must be a count or a list of names (got {quoted(count_or_names)})")
     if not len(count_or_names):
         raise InputError(f"{parameter} is empty: pass a count of at least 1, or a list of names")
-    _check_unique(count_or_names, parameter.removesuffix("s"))
+    unique_names(count_or_names, parameter.removesuffix("s"))
     return [f"{prefix}{name}" if parameter == "zones" else name for name in count_or_names]
 
 
@@ -628,14 +629,6 @@ def _column(frame: pd.DataFrame, column: str) -> list[Any]:
     if frame[column].isna().any():
         raise InputError(f"the table lacks values in column {column!r}: fill them in, or drop the rows")
     return frame[column].tolist()
-
-
-def _check_unique(names: Sequence[str], noun: str) -> None:
-    if invalid_names := [name for name in names if not isinstance(name, Hashable)]:
-        raise InputTypeError(f"each {noun} must be a name (got {quoted(invalid_names[0])})")
-    if len(set(names)) < len(names):
-        duplicate = next(name for i, name in enumerate(names) if name in names[:i])
-        raise InputError(f"{noun} {duplicate!r} appears more than once: names must be unique")
 
 
 def _check_nesting(outer: str, outer_labels: Sequence[str], inner: str, inner_labels: Sequence[str]) -> None:

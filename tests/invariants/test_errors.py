@@ -32,6 +32,18 @@ def test_a_mutated_file_is_read_or_refused_in_one_line(tmp_path):
     assert {seed: complaint for seed, complaint in complaints.items() if complaint} == {}
 
 
+def test_a_repeated_region_is_named():
+    cluster = {"nodes": 9, "capacity": 1000, "regions": ["us-east-1", "us-east-2", "us-east-1"]}
+    with pytest.raises(InputError, match="region 'us-east-1' appears more than once"):
+        Plan.of(system="cockroachdb", workload={"rate": 100}, cluster=cluster)
+
+
+def test_an_option_of_another_scheme_asks_for_its_system(run):
+    result = run("evaluate", OVERLOADED + "[placement]\nnum_tokens = 8\n")
+    assert result.exit_code == 2
+    assert "set a system or scheme that has it" in " ".join(result.stderr.split())
+
+
 @pytest.mark.parametrize("command", ["evaluate", "check"])
 @pytest.mark.parametrize("kind", [ValueError, TypeError, KeyError])
 @pytest.mark.parametrize(("owner", "method"), [(Design, "__post_init__"), (Amount, "_number")])

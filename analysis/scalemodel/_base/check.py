@@ -7,7 +7,7 @@ import operator
 import re
 import sys
 import warnings
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 from decimal import Decimal
 from numbers import Real
 from pathlib import Path
@@ -196,6 +196,15 @@ def one_of(value: Any, name: str, options: Collection[Any]) -> None:
         raise InputError(
             must_be(name, f"{', '.join(earlier_options)} or {last_option}" if earlier_options else last_option, value)
         )
+
+
+def unique_names(names: Sequence[str], noun: str) -> None:
+    """Refuse a name that is repeated."""
+    if invalid_names := [name for name in names if not isinstance(name, Hashable)]:
+        raise InputTypeError(f"each {noun} must be a name (got {quoted(invalid_names[0])})")
+    if len(set(names)) < len(names):
+        duplicate = next(name for i, name in enumerate(names) if name in names[:i])
+        raise InputError(f"{noun} {duplicate!r} appears more than once: names must be unique")
 
 
 def array_of(values: ArrayLike, name: str) -> NDArray:

@@ -320,6 +320,7 @@ class Design(EvenCluster):
                 "placement.replicas"
             )
         if len(self.regions) > 1 and not placing.everywhere and not self.in_groups and self.listed is None:
+            _check.unique_names(self.regions, "region")
             for zones, (region, copies) in zip(self.sizes, self.held.items(), strict=True):
                 if copies > sum(zones):
                     raise InputError(

@@ -21,7 +21,7 @@ from ...values.managed_machines import with_engine
 from ..tables.amounts import amount_of, parse_unavailability
 from ..tables.cluster import PlacementTable
 from ..tables.cluster_tables import PlanTables
-from ..tables.errors import misleading_key_message, place_of, unknown_key_message
+from ..tables.errors import misleading_key_message, place_of, unknown_option_message
 from ..tables.timeline import as_date, is_date
 from ..tables.values import Amount, BytePrice, StrictTable, WholeNumber, key_of
 
@@ -156,7 +156,7 @@ def check_scheme(placement: Mapping[str, Any], regions: int, tables: type[BaseMo
     if "number_of_replicas" in options:
         raise InputError(misleading_key_message("placement.number_of_replicas", tables))
     if unknown := [key for key in options if key not in allowed_options]:
-        raise InputError(f"placement.{unknown_key_message(unknown[0], [*field_keys, *allowed_options], tables)}")
+        raise InputError(unknown_option_message(unknown[0], field_keys, allowed_options, tables))
     factor = options.get("replication_factor")
     replicas = placement.get("replicas", DEFAULT_REPLICAS * regions)
     if isinstance(factor, int) and isinstance(replicas, int) and factor not in (replicas, replicas / regions):

@@ -37,7 +37,7 @@ from .cluster import (
     RisksTable,
 )
 from .connections import connections_of
-from .errors import unknown_key_message
+from .errors import unknown_option_message
 from .events import EventTable, tolerated_during
 from .latency import LatencyTable
 from .observed import ObservedTable
@@ -450,8 +450,6 @@ def _scheme_options(placement: PlacementTable) -> dict[str, Any]:
         known_options = () if placement.scheme == "redis_slots" else scheme_options(placement.scheme)
         allowed_options = [option for option in known_options if option != "weights"]
         if unknown := [key for key in options if key not in allowed_options]:
-            raise InputError(
-                f"placement.{unknown_key_message(unknown[0], [*type(placement).model_fields, *allowed_options])}"
-            )
+            raise InputError(unknown_option_message(unknown[0], list(type(placement).model_fields), allowed_options))
         build(placement.scheme, VALIDATED_NODES, **options)  # refuses values that an option cannot have
     return options

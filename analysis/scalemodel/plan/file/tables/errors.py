@@ -138,7 +138,9 @@ def _has_user_named_entries(tables: type[BaseModel], table: str) -> bool:
     return get_origin(tables.model_fields[table].annotation) is dict
 
 
-def unknown_key_message(key: str, allowed: list[str], tables: type[BaseModel] | None = None, within: str = "") -> str:
+def unknown_key_message(
+    key: str, allowed: list[str], tables: type[BaseModel] | None = None, within: str = "", advice: str = ""
+) -> str:
     """Say that a key is not one of those that are allowed, and where else it belongs.
 
     Parameters
@@ -146,6 +148,8 @@ def unknown_key_message(key: str, allowed: list[str], tables: type[BaseModel] | 
     key, allowed, tables
     within : str
         The component table that contains the key. Other component tables are then not suggested.
+    advice : str
+        What to do if no key is similar. By default, all allowed keys are listed.
     """
     key_text = _check.quoted(key)[1:-1]
     aliases = {name: alias for alias, name in (*TABLE_ALIASES.items(), *KEY_ALIASES["promises"].items())}
@@ -154,11 +158,20 @@ def unknown_key_message(key: str, allowed: list[str], tables: type[BaseModel] | 
     typo = canonical_key in allowed or nearest(key, allowed, MIN_TYPO_SIMILARITY)  # rather than a key of another table
     if tables is not None and not typo and (location_advice := place_of(key, tables, within)):
         return f"{key_text} {location_advice}"
+    advice = advice or f"choose from {', '.join(dict.fromkeys(allowed))}"
     hint = (
         nearest(COMPONENT_SYNONYMS.get(key, canonical_key) if within else canonical_key, allowed, MIN_HINT_SIMILARITY)
-        or f"; choose from {', '.join(dict.fromkeys(allowed))}"
+        or f"; {advice}"
     )
     return f"{key_text} is not a known key{hint}"
+
+
+def unknown_option_message(
+    key: str, fields: list[str], options: list[str], tables: type[BaseModel] | None = None
+) -> str:
+    """Say that a key of [placement] is unknown. Its fields are too many to list, so name the scheme's options."""
+    advice = f"remove it, or set a system or scheme that has it (this scheme's options: {', '.join(options) or 'none'})"
+    return f"placement.{unknown_key_message(key, [*fields, *options], tables, advice=advice)}"
 
 
 def place_of(key: str, tables: type[BaseModel], within: str = "") -> str:
