@@ -101,8 +101,13 @@ def test_nodes_that_are_full_with_a_warm_cache_need_it_warmed_before_use():
     )
 
 
-def test_the_decision_rounds_the_tolerable_loss_as_the_table_does():
-    # Two nodes have room for 5,500 of the 14,500 hits, which is 37.9%.
-    answer = a_store(2).replace(rate=29_000).cold_cache()
-    assert "under 38%" in answer.decision
-    assert repr(answer.table).split()[-1] == "38"
+@pytest.mark.parametrize(("rate", "percent"), [(29_000, 37), (30_000, 33), (39_300, 1)])
+def test_the_stated_loss_is_the_largest_whole_percentage_without_overload(rate, percent):
+    # At 29,000 reads/s, two nodes have room for 5,500 of the 14,500 hits, which is 37.9%.
+    plan = a_store(2).replace(rate=rate)
+    answer = plan.cold_cache()
+    assert f"under {percent}%" in answer.decision
+    assert repr(answer.table).split()[-1] == str(percent)
+    assert answer.table["loss_without_overload_percent"].iloc[-1] == 100 * answer.most_lost
+    assert plan.cold_cache(lost=percent / 100).overloaded_seconds == 0
+    assert plan.cold_cache(lost=(percent + 1) / 100).overloaded_seconds > 0

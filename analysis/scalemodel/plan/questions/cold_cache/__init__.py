@@ -17,10 +17,12 @@ from ..base_result import Result
 from ..cache_size import CacheSize, cache_size
 from ..figure import Figure, from_analysis
 from ..result import DoesNotApply, question
-from ..tables import ExtraTable, TitledTable
+from ..tables import ExtraTable, TitledTable, in_words
 from .analysis import WarmUpAnalysis
 from .chart import draw_warm_and_cold
-from .wording import WORDING
+from .wording import WORDING, safe_percent
+
+LOSS_COLUMN = "loss_without_overload_percent"
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -102,12 +104,27 @@ class ColdCache(Result):
         return {
             "busiest_node_if_full_percent": "busiest_node,_warm_cache_percent",
             "busiest_node_if_empty_percent": "busiest_node,_cold_cache_percent",
-            "may_be_lost_percent": "loss_without_overload_percent",
+            "may_be_lost_percent": LOSS_COLUMN,
         }
+
+    @property
+    def table(self) -> Shown:
+        """The main table, formatted for display."""
+        return LossTable("", super().table.to_frame())
 
     def plot(self, ax: "Axes | None" = None) -> "Axes":
         """Draw the utilisation of the busiest node with a warm and a cold cache, at each load."""
         return draw_warm_and_cold(self._analysis, ax)
+
+
+@dataclass(frozen=True, eq=False, repr=False)
+class LossTable(TitledTable):
+    """A table that displays the tolerable loss rounded down, as the decision does."""
+
+    @property
+    def _formatted(self) -> "pd.DataFrame":
+        frame = self.to_frame()
+        return in_words(frame.assign(**{LOSS_COLUMN: (frame[LOSS_COLUMN] / 100).map(safe_percent)}))
 
 
 @dataclass(frozen=True, eq=False, repr=False)

@@ -12,8 +12,16 @@ from ..advice import AnswerWording
 from ..answer_estimates import Gist
 from .analysis import WarmUpAnalysis
 
-MIN_BATCH_SHARE = 0.01
-"""A cache cannot be restarted in smaller batches than this share."""
+
+def safe_percent(share: float) -> int:
+    """Round a tolerable loss down to a whole percentage, so that the stated loss is tolerable too.
+
+    Examples
+    --------
+    >>> safe_percent(0.379), safe_percent(0.29), safe_percent(0.009)
+    (37, 29, 0)
+    """
+    return math.floor(round(100 * share, 9))
 
 
 def headline(analysis: WarmUpAnalysis) -> str:
@@ -54,8 +62,8 @@ def _overload_text(analysis: WarmUpAnalysis, loss: str) -> str:
         wait = format_time(warm_up.longest_wait)
         return f"The nodes recover from {loss}, but are overloaded {duration}, and reads wait up to {wait}"
     effect = f"{loss} overloads the nodes {duration}{', or longer if clients retry' if recovers else ''}"
-    if warm_up.most_lost >= MIN_BATCH_SHARE:
-        return f"Restart the cache in batches of well under {format_share(warm_up.most_lost)}: {effect}"
+    if percent := safe_percent(warm_up.most_lost):
+        return f"Restart the cache in batches of well under {percent}%: {effect}"
     return f"Warm the cache before it takes traffic: {effect}"
 
 
@@ -87,7 +95,7 @@ def gist(analysis: WarmUpAnalysis) -> Gist:
         return Gist(analysis.stays_within_limit, effect, utilisation)
     if not analysis.survives:
         return Gist(
-            "overload", f"at most {format_share(warm_up.most_lost)} of the cache may be cold", warm_up.most_lost
+            "overload", f"at most {safe_percent(warm_up.most_lost)}% of the cache may be cold", warm_up.most_lost
         )
     if warm_up.longest_wait <= NEGLIGIBLE_WAIT:
         return Gist("risk", "the nodes keep up if the hottest keys are cached again at once")
