@@ -17,6 +17,15 @@ def test_the_capacity_rises_from_the_default_quota_to_the_raised_one(rate, label
     assert lines["capacity"][-1] == pytest.approx(raised_quota / units_per_request, rel=0.005)
 
 
+def test_the_load_crosses_the_default_quota_in_the_stated_month_although_no_step_raises_it():
+    workload = {"rate": 8000, "peak": 3, "read_fraction": 0.6, "objects": 3e7, "object_bytes": 3000, "growth": "20%"}
+    forecast = Plan.of(system="dynamodb", workload=workload).forecast()
+    lines = {line.get_label(): line.get_ydata() for line in forecast.plot().lines}
+    assert lines["capacity"] == pytest.approx(40_000 / (0.4 * 3), rel=0.005)
+    month = (lines["forecast"] > lines["capacity"][0]).argmax()
+    assert f"a default quota is exceeded in {month} months" in forecast.decision
+
+
 def test_only_the_highest_label_has_a_unit():
     plan = Plan.of(
         workload={"rate": 2000, "peak": 1, "growth": "100%"},

@@ -1,15 +1,12 @@
 """The chart of a forecast: the history, the band, and the limit as a staircase."""
 
 import math
-from bisect import bisect_left
 from typing import Any
 
 import numpy as np
 
 from ..._base.arrays import Floats
 from ..._base.lazy import Axes
-from ..._planner.interface import needs_quota
-from ..._planner.moves import QUOTA
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend
@@ -73,8 +70,9 @@ def _scale_values(ax: "Axes", margin: float) -> None:
 
 
 def _months_shown(outlook: Outlook) -> int:
-    """Return the months of the forecast. Without steps, go on until today's size has run out."""
-    run_out_month = None if outlook.steps else outlook.runs_out()
+    """Return the months of the forecast. Without steps, go on until today's size reaches its capacity."""
+    quota_month = outlook.quota_month if outlook.schedule.today.default_quota < math.inf else None
+    run_out_month = None if outlook.steps else quota_month or outlook.runs_out()
     return min(max(outlook.months, (run_out_month or 0) + 2), outlook.paths.peak.shape[1])
 
 
@@ -90,18 +88,17 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
         rate * paths.peak[:, :months],
         1.0 if load_trend is None else rate / load_trend.history.recent,
     )
-    quota = _default_quota(outlook)
-    limits = rate * _limits(outlook, PEAK, quota)
+    limits = rate * _limits(outlook, PEAK)
     _draw_staircase(ax, limits, color=LIMIT_COLOUR, label="capacity")
     _label_sizes(outlook, ax, limits)
-    _draw_todays_limit(outlook, ax, quota)
+    _draw_todays_limit(outlook, ax)
     if outlook.steps and outlook.schedule.is_provisional(outlook.steps[-1].month):
         ax.axvline(outlook.schedule.firm_months or 0, ymax=0.8, color="0.4", linestyle=":", label="end of firm orders")
     for kind, group in enumerate(paths.events, FIRST_EVENT):
         loads = rate * np.median(group.load[:, :months], axis=0)
         is_first_group = kind == FIRST_EVENT
         event_months = np.flatnonzero(loads)
-        event_limits = rate * _limits(outlook, kind, quota)
+        event_limits = rate * _limits(outlook, kind)
         if len(event_months):
             ax.plot(
                 event_months + 0.5,
@@ -136,25 +133,12 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
     ax.yaxis.set_major_formatter(lambda value, _: format_count(value))
 
 
-def _default_quota(outlook: Outlook) -> float:
-    """Return the highest load within the default quotas, in times today's mean, if a step raises them.
-
-    The limits of a size include only stated quotas, so without this one, raising it would seem to lower the capacity.
-    """
-    if not any(QUOTA in step.size.fix.moves for step in outlook.steps):
-        return math.inf
-    model = outlook.model
-    factors: list[float] = np.geomspace(0.01, 100, 4096).tolist()
-    index = bisect_left(factors, True, key=lambda factor: needs_quota(model.at(factor, 1.0, {})))
-    depends_on_load = 0 < index < len(factors)
-    return model.demand.peak * factors[index - 1] if depends_on_load else math.inf
-
-
-def _draw_todays_limit(outlook: Outlook, ax: "Axes", quota: float) -> None:
+def _draw_todays_limit(outlook: Outlook, ax: "Axes") -> None:
     """Draw the limit of today's size if the staircase starts above it, because the first step is needed at once."""
-    limits = np.minimum(outlook.schedule.today.limits[PEAK, : _months_shown(outlook)], quota)
+    today = outlook.schedule.today
+    limits = _capacity(today, PEAK)[: _months_shown(outlook)]
     if outlook.steps and outlook.steps[0].month == 0 and limits.max() < UNLIMITED / 2:
-        size = f" ({counted(outlook.schedule.today.nodes, 'node')})" if outlook.has_nodes else ""
+        size = f" ({counted(today.nodes, 'node')})" if outlook.has_nodes else ""
         _draw_staircase(ax, outlook.model.rate * limits, "--", color=LIMIT_COLOUR, label=f"capacity today{size}")
 
 
@@ -226,13 +210,17 @@ def _draw_series(outlook: Outlook, ax: "Axes", trend: Trend | None, future: Floa
         ax.fill_between(middles, low, high, color=DEMAND_COLOUR, alpha=0.2, linewidth=0, label="90% interval")
 
 
-def _limits(outlook: Outlook, kind: int, default_quota: float = math.inf) -> Floats:
+def _limits(outlook: Outlook, kind: int) -> Floats:
     """Return a limit in each month; NaN where there is none. The last size stays where no change is enough."""
     sizes = _staircase(outlook)
     sizes = [sizes[min(month, len(sizes) - 1)] for month in range(_months_shown(outlook))]
-    quotas = [default_quota if size is outlook.schedule.today else math.inf for size in sizes]
-    limits = np.minimum([size.limits[kind, month] for month, size in enumerate(sizes)], quotas)
+    limits = np.array([_capacity(size, kind)[month] for month, size in enumerate(sizes)])
     return np.where(limits < UNLIMITED / 2, limits, np.nan)
+
+
+def _capacity(size: Size, kind: int) -> Floats:
+    """Return a limit of a size in each month. A default quota limits the load until it is raised."""
+    return np.minimum(size.limits[kind], math.inf if kind in (DATA, RETAINED) else size.default_quota)
 
 
 def _draw_staircase(ax: "Axes", limits: Floats, linestyle: str = "-", **line_style: Any) -> None:
