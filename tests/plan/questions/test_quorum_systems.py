@@ -93,6 +93,7 @@ def test_five_replicas_get_a_write_quorum_of_four_only_where_the_store_has_one()
     answer = plan(5).quorum_systems()
     assert answer.change == {"consistency": {"reads": 2, "writes": 4}}
     assert answer.best.capacity / answer.majority == pytest.approx(3.6 / 2.9)
+    assert "requests fail with 2 nodes" in " ".join(answer.reasons)
     cluster = {"nodes": 5, "zones": 5, "capacity": 200_000}
     assert plan(5, system="cassandra", cluster=cluster).quorum_systems().change == {}
 
