@@ -1,5 +1,6 @@
 """nbval compares only cells that were run, and never pictures; these tests close the gaps it leaves."""
 
+import ast
 import os
 import re
 import subprocess
@@ -15,6 +16,14 @@ from paths import ROOT
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 MACHINE = re.compile(r"at 0x[0-9a-f]{6,}|/home/|/tmp/|/root/")
 PLAN_FIRST = {"00", "17"}
+MAX_LINES_OF_SENTENCE = 15
+SENTENCE_CALLS = {
+    *("Answer", "says", "table", "format_share", "format_time"),
+    *("to_frame", "to_numpy", "filter", "item", "pivot_table", "query", "set_index"),
+    *("isfinite", "len", "max", "min", "round"),
+}
+"""The functions and methods that only select and format results."""
+
 each_notebook = pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.name)
 
 
@@ -101,6 +110,18 @@ def test_the_load_test_lesson_derives_the_size_of_its_answer():
     name = "15_what_does_this_load_test_say"
     size = re.search(r"needs (\d+ nodes)", shown_text(name, "answer.decision"))[1]
     assert f"**{size}**" in shown_text(name, "near_miss")
+
+
+def test_the_load_test_lesson_starts_from_the_capacities_of_its_answer():
+    name = "15_what_does_this_load_test_say"
+    text = "\n".join(cell.source for cell in nbformat.read(ROOT / "notebooks" / f"{name}.ipynb", 4).cells)
+    row = re.search(
+        r"cluster.capacity +\S+ +(?P<measured>\S+)k +\S+ +(?P<assumed>\S+)k", shown_text(name, "answer.table")
+    )
+    for variable, thousands in row.groupdict().items():
+        capacity = round(1000 * float(thousands))
+        assert round(int(re.search(rf"\n{variable} = (\w+)", text)[1]), -2) == capacity
+        assert f"{capacity:,} operations/s" in text
 
 
 def test_the_headroom_lesson_derives_the_limit_of_its_answer():
@@ -220,12 +241,46 @@ def test_the_model_is_in_view(path):
     assert any("table(" in source for source in visible_sources)
 
 
+def function_names(source):
+    return {node.name for node in ast.parse(source).body if isinstance(node, ast.FunctionDef)}
+
+
+def signs_of_a_model(source, known_functions=()):
+    """Return the code of a sentence cell that does more than select, combine and format results."""
+    allowed_calls = {*SENTENCE_CALLS, *known_functions}
+    return [
+        ast.unparse(node)
+        for node in ast.walk(ast.parse(source))
+        if isinstance(node, ast.Import | ast.ImportFrom | ast.For | ast.While | ast.ClassDef | ast.Lambda)
+        or (isinstance(node, ast.BinOp) and isinstance(node.op, ast.Pow | ast.MatMult))
+        or (isinstance(node, ast.Call) and ast.unparse(node.func).rpartition(".")[2] not in allowed_calls)
+    ]
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        'Answer(f"{cluster.evaluate().headroom}")',
+        'def p99(): return kth_of(2, replicas)\nAnswer(f"{p99()}")',
+        'lesson.says(f"{3 * p**2}")',
+        'for rate in rates: backlog += rate - capacity\nAnswer(f"{backlog}")',
+    ],
+)
+def test_a_model_in_a_sentence_is_noticed(source):
+    assert signs_of_a_model(source, function_names(source))
+
+
 @pytest.mark.parametrize("number", ["00", "01", "04", "05", "08", "10", "13", "17"])
 def test_a_main_notebook_folds_only_drawings_sentences_and_its_choice_of_plan(number):
     cells = code(next(path for path in NOTEBOOKS if path.name.startswith(number)))
     folded = [cell.source for cell in cells if "hide-input" in cell.metadata.get("tags", [])]
     visible = [cell.source for cell in cells if cell.source not in folded]
     assert all(re.search(r"(with chart|lesson\.says|Answer|Lesson\.of)\(", source) for source in folded)
+    sentences = [source for source in folded if not re.search(r"^ *with chart\(|^lesson = ", source, re.MULTILINE)]
+    known_functions = {name for source in (*visible, *sentences) for name in function_names(source)}
+    for source in sentences:
+        assert signs_of_a_model(source, known_functions) == []
+        assert len(source.splitlines()) <= MAX_LINES_OF_SENTENCE, source
     assert any("sns." in source for source in visible)
     assert any("sliders(" in source or ".interactive()" in source for source in (*folded, *visible))
 
