@@ -26,6 +26,21 @@ def test_the_load_crosses_the_default_quota_in_the_stated_month_although_no_step
     assert f"a default quota is exceeded in {month} months" in forecast.decision
 
 
+def test_the_default_quota_is_also_the_capacity_for_an_event():
+    workload = {"rate": 8000, "peak": 3, "read_fraction": 0.6, "objects": 3e7, "object_bytes": 3000, "growth": "20%"}
+    plan = Plan.of(system="dynamodb", workload=workload, events={"Sale": {"times": 3.5, "in": "5 months"}})
+    marks = {mark.get_label(): mark for mark in plan.forecast().plot().collections}
+    (segment,) = marks["capacity for the event"].get_segments()
+    assert segment[:, 1] == pytest.approx(40_000 / (0.4 * 3), rel=0.005)
+
+
+def test_a_quota_on_data_does_not_end_the_chart_of_the_load():
+    workload = {"rate": 500, "objects": 1e6, "object_bytes": 1000, "growth": "30%"}
+    forecast = Plan.of(system="etcd", workload=workload, cluster={"nodes": 3, "capacity": 10_000}).forecast()
+    lines = {line.get_label(): line.get_ydata() for line in forecast.plot().lines}
+    assert f"with a higher one, capacity runs out in {len(lines['forecast']) - 2} months" in forecast.decision
+
+
 def test_only_the_highest_label_has_a_unit():
     plan = Plan.of(
         workload={"rate": 2000, "peak": 1, "growth": "100%"},

@@ -107,6 +107,7 @@ def test_the_stated_loss_is_the_largest_whole_percentage_without_overload(rate, 
     plan = a_store(2).replace(rate=rate)
     answer = plan.cold_cache()
     assert f"under {percent}%" in answer.decision
+    assert f"at most {percent}% of the cache may be cold" in repr(answer._gist)
     assert repr(answer.table).split()[-1] == str(percent)
     assert answer.table["loss_without_overload_percent"].iloc[-1] == 100 * answer.most_lost
     assert plan.cold_cache(lost=percent / 100).overloaded_seconds == 0
