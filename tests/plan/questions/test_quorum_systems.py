@@ -129,3 +129,21 @@ def test_a_plan_that_only_lacks_nodes_keeps_its_small_read_quorum():
 def test_a_plan_that_has_the_advised_quorums_keeps_them():
     answer = plan(5, consistency={"reads": 2, "writes": 4}).quorum_systems()
     assert (answer.quorum, answer.change) == ("reads wait for 2, writes for 4", {})
+    assert answer.decision.startswith("Keep the quorums")
+
+
+@pytest.mark.parametrize(
+    ("replicas", "writes", "drawback"), [(5, 5, "fewer node failures"), (3, 3, "fewer node failures"), (4, 1, "stale")]
+)
+def test_no_change_lowers_the_throughput_of_a_plan_that_passes(replicas, writes, drawback):
+    answer = plan(replicas, consistency={"reads": 1, "writes": writes}).quorum_systems()
+    assert answer.best_per_s < 600_000 / (0.7 + 0.3 * replicas)
+    assert answer.change == {}
+    assert answer.decision.startswith("Keep today's quorums")
+    assert drawback in answer.decision
+
+
+def test_writes_to_all_replicas_are_not_kept_if_a_zone_may_fail():
+    answer = plan(consistency={"reads": "ONE", "writes": "ALL"}, targets={"tolerate": "zone"}).quorum_systems()
+    assert list(answer.change) == ["consistency"]
+    assert not answer.decision.startswith("Keep")

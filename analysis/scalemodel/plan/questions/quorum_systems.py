@@ -17,7 +17,8 @@ from ...stores.any_store import CUSTOM
 from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
-from ..cluster_model.state.consistency import waits_of
+from ..cluster_model.state.consistency import always_fresh, waits_of
+from ..cluster_model.state.guarantees import STALE_READS
 from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from .advice import AnswerWording, change_gist, resize_clause, verdict_gist
@@ -135,9 +136,15 @@ class QuorumAnalysis(SubjectAnalysis):
         )
 
     @property
+    def keeps_smaller_reads(self) -> bool:
+        """Whether today's reads ask fewer replicas than those of `best`, and no target calls for other quorums."""
+        is_smaller = max(self.plan.design.needed("reads").values()) < self.replicas - self.best.system.read_resilience
+        return is_smaller and bool(self.decision.holds or nodes_alone(self.decision))
+
+    @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the recommended quorums."""
-        return self._choice_and_fix[1]
+        """The change to the recommended quorums, unless it would lower the throughput."""
+        return None if self.keeps_smaller_reads else self._choice_and_fix[1]
 
     @cached_property
     def missed(self) -> str:
@@ -148,9 +155,14 @@ class QuorumAnalysis(SubjectAnalysis):
 def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
+    if quorums.keeps_smaller_reads:
+        drawback = "writes tolerate fewer node failures" if always_fresh(quorums.plan.design) else STALE_READS
+        return f"Keep today's quorums for throughput: reads ask fewer replicas than with a majority, but {drawback}"
     if best is not majority:
+        verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
-        return f'Use the quorums "{best.name}"{resize_clause(quorums)}: throughput is {gain} above that of a majority'
+        advice = f'{verb} the quorums "{best.name}"{resize_clause(quorums)}'
+        return f"{advice}: throughput is {gain} above that of a majority"
     if not quorums.decision.holds:
         return "Majority quorums are the best choice among those with the same guarantees"
     return "Keep majority quorums: they have the highest throughput of the store's quorums that meet the targets"
@@ -159,6 +171,8 @@ def _headline(quorums: QuorumAnalysis) -> str:
 def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
     best = quorums.best
     fastest = quorums.ways.all[-1]
+    if quorums.keeps_smaller_reads:
+        return (f'With "{best.name}", the busiest node would saturate at {format_count(best.capacity)} requests/s.',)
     findings = [
         f"The busiest node saturates at {format_count(best.capacity)} requests/s. "
         f"The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."
