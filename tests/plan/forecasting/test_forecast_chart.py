@@ -41,6 +41,11 @@ def test_a_quota_on_data_does_not_end_the_chart_of_the_load():
     assert f"with a higher one, capacity runs out in {len(lines['forecast']) - 2} months" in forecast.decision
 
 
+def test_a_quota_that_is_never_reached_does_not_flatten_the_forecast():
+    workload = {"rate": 100, "peak": 3, "read_fraction": 0.6, "objects": 3e7, "object_bytes": 3000, "growth": "20%"}
+    assert 360 < Plan.of(system="dynamodb", workload=workload).forecast().plot().get_ylim()[1] < 720
+
+
 def test_only_the_highest_label_has_a_unit():
     plan = Plan.of(
         workload={"rate": 2000, "peak": 1, "growth": "100%"},

@@ -7,6 +7,7 @@ import numpy as np
 
 from ..._base.arrays import Floats
 from ..._base.lazy import Axes
+from ..._planner.moves import QUOTA
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend
@@ -136,7 +137,7 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
 def _draw_todays_limit(outlook: Outlook, ax: "Axes") -> None:
     """Draw the limit of today's size if the staircase starts above it, because the first step is needed at once."""
     today = outlook.schedule.today
-    limits = _capacity(today, PEAK)[: _months_shown(outlook)]
+    limits = _capacity(outlook, today, PEAK)[: _months_shown(outlook)]
     if outlook.steps and outlook.steps[0].month == 0 and limits.max() < UNLIMITED / 2:
         size = f" ({counted(today.nodes, 'node')})" if outlook.has_nodes else ""
         _draw_staircase(ax, outlook.model.rate * limits, "--", color=LIMIT_COLOUR, label=f"capacity today{size}")
@@ -214,13 +215,15 @@ def _limits(outlook: Outlook, kind: int) -> Floats:
     """Return a limit in each month; NaN where there is none. The last size stays where no change is enough."""
     sizes = _staircase(outlook)
     sizes = [sizes[min(month, len(sizes) - 1)] for month in range(_months_shown(outlook))]
-    limits = np.array([_capacity(size, kind)[month] for month, size in enumerate(sizes)])
+    limits = np.array([_capacity(outlook, size, kind)[month] for month, size in enumerate(sizes)])
     return np.where(limits < UNLIMITED / 2, limits, np.nan)
 
 
-def _capacity(size: Size, kind: int) -> Floats:
-    """Return a limit of a size in each month. A default quota limits the load until it is raised."""
-    return np.minimum(size.limits[kind], math.inf if kind in (DATA, RETAINED) else size.default_quota)
+def _capacity(outlook: Outlook, size: Size, kind: int) -> Floats:
+    """Return a limit of a size in each month. Default quotas limit the load if the forecast reaches one."""
+    reaches_quota = outlook.quota_month is not None or any(QUOTA in step.size.fix.moves for step in outlook.steps)
+    quota = size.default_quota if reaches_quota and kind not in (DATA, RETAINED) else math.inf
+    return np.minimum(size.limits[kind], quota)
 
 
 def _draw_staircase(ax: "Axes", limits: Floats, linestyle: str = "-", **line_style: Any) -> None:
