@@ -32,10 +32,11 @@ def test_a_mutated_file_is_read_or_refused_in_one_line(tmp_path):
     assert {seed: complaint for seed, complaint in complaints.items() if complaint} == {}
 
 
-def test_a_repeated_region_is_named():
+@pytest.mark.parametrize("system", ["cockroachdb", "cassandra", "postgresql", "etcd"])
+def test_a_repeated_region_is_named(system):
     cluster = {"nodes": 9, "capacity": 1000, "regions": ["us-east-1", "us-east-2", "us-east-1"]}
     with pytest.raises(InputError, match="region 'us-east-1' appears more than once"):
-        Plan.of(system="cockroachdb", workload={"rate": 100}, cluster=cluster)
+        Plan.of(system=system, workload={"rate": 100}, cluster=cluster)
 
 
 def test_an_option_of_another_scheme_asks_for_its_system(run):

@@ -303,6 +303,7 @@ class Design(EvenCluster):
             raise InputError(
                 "the shares of the tables must add up to less than 100%: the plan itself is the remaining table"
             )
+        _check.unique_names(self.regions, "region")
         for side in ("reads", "writes"):  # reject levels that need more replicas than there are
             self.needed(side)
         if placing.hosted:
@@ -320,7 +321,6 @@ class Design(EvenCluster):
                 "placement.replicas"
             )
         if len(self.regions) > 1 and not placing.everywhere and not self.in_groups and self.listed is None:
-            _check.unique_names(self.regions, "region")
             for zones, (region, copies) in zip(self.sizes, self.held.items(), strict=True):
                 if copies > sum(zones):
                     raise InputError(
