@@ -293,6 +293,7 @@ class Design(EvenCluster):
         for name in ("unit_prices", "traffic_prices", "hot_keys"):
             object.__setattr__(self, name, FrozenMapping(getattr(self, name)))
         _check.positive(self.capacity, "capacity", " of operations per second of one node")
+        _check.unique_names(self.regions, "region")
         for region in self.regions[1:]:
             if self.round_trips is None or self.round_trips.get(self.regions[0], region) is None:
                 raise InputError(
@@ -303,7 +304,6 @@ class Design(EvenCluster):
             raise InputError(
                 "the shares of the tables must add up to less than 100%: the plan itself is the remaining table"
             )
-        _check.unique_names(self.regions, "region")
         for side in ("reads", "writes"):  # reject levels that need more replicas than there are
             self.needed(side)
         if placing.hosted:
