@@ -197,3 +197,10 @@ class AnySizeWays(QuorumWays):
 
     def _stores_with(self, quorum_sizes: set[int]) -> str:
         return "a store with numeric quorums"
+
+
+class AskAllWays(QuorumWays):
+    """The configurations of a store whose reads ask all replicas, so that a smaller R saves no work."""
+
+    def _stores_with(self, quorum_sizes: set[int]) -> str:
+        return ""

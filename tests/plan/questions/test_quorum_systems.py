@@ -132,15 +132,26 @@ def test_a_plan_that_has_the_advised_quorums_keeps_them():
     assert answer.decision.startswith("Keep the quorums")
 
 
-@pytest.mark.parametrize(
-    ("replicas", "writes", "drawback"), [(5, 5, "fewer node failures"), (3, 3, "fewer node failures"), (4, 1, "stale")]
-)
-def test_no_change_lowers_the_throughput_of_a_plan_that_passes(replicas, writes, drawback):
-    answer = plan(replicas, consistency={"reads": 1, "writes": writes}).quorum_systems()
-    assert answer.best_per_s < 600_000 / (0.7 + 0.3 * replicas)
+@pytest.mark.parametrize("replicas", [3, 5])
+def test_a_plan_that_reads_one_and_writes_all_keeps_its_throughput(replicas):
+    answer = plan(replicas, consistency={"reads": 1, "writes": replicas}).quorum_systems()
+    assert answer.best_per_s == pytest.approx(600_000 / (0.7 + 0.3 * replicas), rel=0.01)
     assert answer.change == {}
-    assert answer.decision.startswith("Keep today's quorums")
-    assert drawback in answer.decision
+    assert answer.decision.startswith(f'Keep the quorums "reads wait for 1, writes for {replicas}"')
+
+
+@pytest.mark.parametrize(("replicas", "size"), [(3, 1), (4, 2)])
+def test_overlapping_quorums_are_no_gain_over_those_that_do_not_overlap(replicas, size):
+    answer = plan(replicas, consistency={"reads": size, "writes": size}).quorum_systems()
+    assert answer.change == {}
+    assert "reads may be stale" in answer.decision
+
+
+@pytest.mark.parametrize(("replicas", "reads", "verb"), [(3, 1, "Majority"), (4, 3, "Keep majority")])
+def test_riak_gains_nothing_from_a_smaller_read_quorum(replicas, reads, verb):
+    answer = plan(replicas, system="riak", consistency={"reads": reads, "writes": 3}).quorum_systems()
+    assert answer.best_per_s == answer.majority_per_s
+    assert answer.decision.startswith(verb)
 
 
 def test_writes_to_all_replicas_are_not_kept_if_a_zone_may_fail():

@@ -12,13 +12,12 @@ from ..._planner.moves import CONSISTENCY, KeyChange
 from ...display import Shown, format_count, format_share
 from ...errors import InputError
 from ...quorum import QuorumWays
-from ...quorum.ways import CUSTOM_CLIENT_ONLY, AnySizeWays, Way
+from ...quorum.ways import CUSTOM_CLIENT_ONLY, AnySizeWays, AskAllWays, Way
 from ...stores.any_store import CUSTOM
 from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
-from ..cluster_model.state.consistency import always_fresh, waits_of
-from ..cluster_model.state.guarantees import STALE_READS
+from ..cluster_model.state.consistency import waits_of
 from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from .advice import AnswerWording, change_gist, resize_clause, verdict_gist
@@ -39,8 +38,8 @@ COLUMN_NAMES = {
 }
 """Maps the column names of `QuorumWays` to those that the answer shows."""
 
-ANY_SIZE_SYSTEMS = (CUSTOM.name, "Voldemort")
-"""The systems whose reads ask any chosen number of replicas. Riak takes a number too, but always asks all."""
+WAYS_BY_SYSTEM = {CUSTOM.name: AnySizeWays, "Voldemort": AnySizeWays, "Riak": AskAllWays}
+"""The quorums of the systems that do not have Cassandra's levels."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -55,6 +54,21 @@ class QuorumAnalysis(SubjectAnalysis):
     def replicas(self) -> int:
         """The number of replicas in the first region, which serves most requests."""
         return next(iter(self.plan.design.held.values()))
+
+    @cached_property
+    def todays_sizes(self) -> tuple[int, ...]:
+        """The replicas that the plan's reads and writes wait for, R and W."""
+        return tuple(max(self.plan.design.needed(side).values()) or self.replicas for side in ("reads", "writes"))
+
+    @property
+    def uses_majority(self) -> bool:
+        """Whether the plan waits for majorities, of one region or of all."""
+        return set(self.todays_sizes) <= {self.replicas // 2 + 1, self.plan.design.replicas // 2 + 1}
+
+    @property
+    def overlaps_today(self) -> bool:
+        """Whether the plan's quorums overlap, as all those that the question compares do."""
+        return sum(self.todays_sizes) > self.replicas
 
     @cached_property
     def node_requests(self) -> tuple[float, float]:
@@ -78,8 +92,10 @@ class QuorumAnalysis(SubjectAnalysis):
         # The throughput of one replica set of unit capacity. Every replica gets every write.
         majority_capacity = 1 / (reads * majority / self.replicas + writes)
         resilience = min(replicas_at_risk(self.plan), (self.replicas - 1) // 2)
+        if self.todays_sizes == (1, self.replicas) and not self.plan.targets.lost:
+            resilience = 0  # the plan already accepts that writes fail with any replica
         peak = self.plan.workload.load.peak()
-        ways_class = AnySizeWays if self.plan.design.placing.system in ANY_SIZE_SYSTEMS else QuorumWays
+        ways_class = WAYS_BY_SYSTEM.get(self.plan.design.placing.system, QuorumWays)
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
         return ways_class(
             capacities,
@@ -136,15 +152,9 @@ class QuorumAnalysis(SubjectAnalysis):
         )
 
     @property
-    def keeps_smaller_reads(self) -> bool:
-        """Whether today's reads ask fewer replicas than those of `best`, and no target calls for other quorums."""
-        is_smaller = max(self.plan.design.needed("reads").values()) < self.replicas - self.best.system.read_resilience
-        return is_smaller and bool(self.decision.holds or nodes_alone(self.decision))
-
-    @property
     def proposed_fix(self) -> Fix[ClusterModel] | None:
-        """The change to the recommended quorums, unless it would lower the throughput."""
-        return None if self.keeps_smaller_reads else self._choice_and_fix[1]
+        """The change to the recommended quorums. Whether to pay for overlapping quorums is another question."""
+        return self._choice_and_fix[1] if self.overlaps_today else None
 
     @cached_property
     def missed(self) -> str:
@@ -155,15 +165,14 @@ class QuorumAnalysis(SubjectAnalysis):
 def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
-    if quorums.keeps_smaller_reads:
-        drawback = "writes tolerate fewer node failures" if always_fresh(quorums.plan.design) else STALE_READS
-        return f"Keep today's quorums for throughput: reads ask fewer replicas than with a majority, but {drawback}"
+    if not quorums.overlaps_today:
+        return f'With the planned quorums, reads may be stale. The best quorums that prevent this are "{best.name}"'
     if best is not majority:
         verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
         advice = f'{verb} the quorums "{best.name}"{resize_clause(quorums)}'
         return f"{advice}: throughput is {gain} above that of a majority"
-    if not quorums.decision.holds:
+    if not (quorums.decision.holds and quorums.uses_majority):
         return "Majority quorums are the best choice among those with the same guarantees"
     return "Keep majority quorums: they have the highest throughput of the store's quorums that meet the targets"
 
@@ -171,10 +180,9 @@ def _headline(quorums: QuorumAnalysis) -> str:
 def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
     best = quorums.best
     fastest = quorums.ways.all[-1]
-    if quorums.keeps_smaller_reads:
-        return (f'With "{best.name}", the busiest node would saturate at {format_count(best.capacity)} requests/s.',)
+    saturates = "saturates" if quorums.overlaps_today else "would then saturate"
     findings = [
-        f"The busiest node saturates at {format_count(best.capacity)} requests/s. "
+        f"The busiest node {saturates} at {format_count(best.capacity)} requests/s. "
         f"The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."
     ]
     if fastest.who == CUSTOM_CLIENT_ONLY:
