@@ -166,7 +166,7 @@ def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
     if not quorums.overlaps_today:
-        return f'With the planned quorums, reads may be stale. The best quorums that prevent this are "{best.name}"'
+        return f'The planned quorums do not overlap, so reads may be stale. The best that do are "{best.name}"'
     if best is not majority:
         verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
