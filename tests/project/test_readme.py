@@ -56,10 +56,10 @@ def test_a_command_answers_for_its_plan(command, tmp_path, monkeypatch):
 
 
 def test_its_speed_figure_holds_against_the_fastest_peer():
-    (peer,) = re.findall(r"replays an LRU cache about twice as fast as\s+(\w+)", TEXT)
+    ((ratio, peer),) = re.findall(r"replays an LRU cache (\S+) times as fast as\s+(\w+)", TEXT)
     rows = csv.DictReader((ROOT / "analysis" / "benchmarks" / "races.csv").read_text(encoding="utf-8").splitlines())
     ratios = {row["peer"]: float(row["ratio"]) for row in rows if row["race"].startswith("LRU cache")}
-    assert ratios[peer] == min(ratios.values()) == pytest.approx(2, rel=0.25)
+    assert ratios[peer] == min(ratios.values()) == pytest.approx(float(ratio), abs=0.05)
 
 
 @pytest.mark.parametrize(
