@@ -280,7 +280,6 @@ def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
         arguments = ["notebook", "orders.toml", "07", "--to", "asked"]
         subprocess.run([sys.executable, "-c", f"{start}; {store}", *arguments], check=True, **run)
         book = json.loads((tmp_path / asked).read_text("utf-8"))
-        shown = [output.get("data", {}) for cell in book["cells"] for output in cell.get("outputs", [])]
-        _, full_answer, *_ = ("".join(data["text/markdown"]) for data in shown if "text/markdown" in data)
-        answers.append(full_answer)
+        (cell,) = (cell for cell in book["cells"] if cell["source"] == ["answer"])
+        answers.append("".join(cell["outputs"][0]["data"]["text/markdown"]))
     assert len(set(answers)) == 2
