@@ -132,9 +132,9 @@ def test_a_plan_that_has_the_advised_quorums_keeps_them():
     assert answer.decision.startswith("Keep the quorums")
 
 
-@pytest.mark.parametrize("replicas", [3, 5])
-def test_a_plan_that_reads_one_and_writes_all_keeps_its_throughput(replicas):
-    answer = plan(replicas, consistency={"reads": 1, "writes": replicas}).quorum_systems()
+@pytest.mark.parametrize(("replicas", "writes"), [(3, 3), (5, 5), (3, "IN_SYNC")])
+def test_a_plan_that_reads_one_and_writes_all_keeps_its_throughput(replicas, writes):
+    answer = plan(replicas, consistency={"reads": 1, "writes": writes}).quorum_systems()
     assert answer.best_per_s == pytest.approx(600_000 / (0.7 + 0.3 * replicas), rel=0.01)
     assert answer.change == {}
     assert answer.decision.startswith(f'Keep the quorums "reads wait for 1, writes for {replicas}"')

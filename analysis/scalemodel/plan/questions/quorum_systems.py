@@ -17,7 +17,6 @@ from ...stores.any_store import CUSTOM
 from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
-from ..cluster_model.state.consistency import waits_of
 from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from .advice import AnswerWording, change_gist, resize_clause, verdict_gist
@@ -126,7 +125,7 @@ class QuorumAnalysis(SubjectAnalysis):
             resilience = way.system.read_resilience, way.system.write_resilience  # tolerated node failures
             read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
             changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
-            if waits_of(changed_design) == waits_of(design):  # the plan already uses these quorums
+            if (read_quorum, write_quorum) == self.todays_sizes:
                 is_as_resilient = way.system.resilience >= majority.system.resilience
                 if self.decision.holds or is_as_resilient or nodes_alone(self.decision):
                     return way, None
