@@ -132,7 +132,7 @@ def test_a_plan_that_has_the_advised_quorums_keeps_them():
     assert answer.decision.startswith("Keep the quorums")
 
 
-@pytest.mark.parametrize(("replicas", "writes"), [(3, 3), (5, 5), (3, "IN_SYNC")])
+@pytest.mark.parametrize(("replicas", "writes"), [(3, 3), (5, 5), (3, "ALL")])
 def test_a_plan_that_reads_one_and_writes_all_keeps_its_throughput(replicas, writes):
     answer = plan(replicas, consistency={"reads": 1, "writes": writes}).quorum_systems()
     assert answer.best_per_s == pytest.approx(600_000 / (0.7 + 0.3 * replicas), rel=0.01)
@@ -145,6 +145,34 @@ def test_overlapping_quorums_are_no_gain_over_those_that_do_not_overlap(replicas
     answer = plan(replicas, consistency={"reads": size, "writes": size}).quorum_systems()
     assert answer.change == {}
     assert "reads may be stale" in answer.decision
+
+
+@pytest.mark.parametrize(("replicas", "targets"), [(3, {}), (5, {"tolerate": "zone"})])
+def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
+    """A replica that returns has missed writes, and there is no leader to keep reads away from it."""
+    answer = plan(replicas, consistency={"reads": 1, "writes": "IN_SYNC"}, targets=targets).quorum_systems()
+    assert answer.change == {}
+    assert "reads may be stale" in answer.decision
+
+
+@pytest.mark.parametrize(
+    ("reads", "writes", "overlap"),
+    [
+        ("ONE", "QUORUM", False),
+        ("LOCAL_QUORUM", "QUORUM", False),
+        ("QUORUM", "QUORUM", True),
+        ("LOCAL_QUORUM", "LOCAL_QUORUM", True),
+    ],
+)
+def test_overlap_counts_the_replicas_of_all_regions(reads, writes, overlap):
+    """Of the four replicas that acknowledge a write at QUORUM, three can be in the other region."""
+    trips = [{"between": ["a", "b"], "seconds": 0.03}]
+    answer = plan(
+        cluster={"nodes": 60, "regions": ["a", "b"], "round_trips": trips, "zones": 3, "capacity": 20_000},
+        placement={"replicas": {"a": 3, "b": 3}},
+        consistency={"reads": reads, "writes": writes},
+    ).quorum_systems()
+    assert ("reads may be stale" not in answer.decision) == overlap
 
 
 @pytest.mark.parametrize(("replicas", "reads", "verb"), [(3, 1, "Majority"), (4, 3, "Keep majority")])

@@ -17,6 +17,7 @@ from ...stores.any_store import CUSTOM
 from ...stores.placing import Consistency
 from ..cluster_model.model import ClusterModel
 from ..cluster_model.moves.changes import OTHER_WAITS_TRADEOFF
+from ..cluster_model.state.guarantees import STALE, freshness_of
 from ..cluster_model.state.state import Model
 from ..file.descriptions.cluster_description import ClusterDescription
 from .advice import AnswerWording, change_gist, resize_clause, verdict_gist
@@ -56,8 +57,8 @@ class QuorumAnalysis(SubjectAnalysis):
 
     @cached_property
     def todays_sizes(self) -> tuple[int, ...]:
-        """The replicas that the plan's reads and writes wait for, R and W."""
-        return tuple(max(self.plan.design.needed(side).values()) or self.replicas for side in ("reads", "writes"))
+        """The replicas that the plan's reads and writes wait for, R and W. 0 means all that are up."""
+        return tuple(max(self.plan.design.needed(side).values()) for side in ("reads", "writes"))
 
     @property
     def uses_majority(self) -> bool:
@@ -66,8 +67,8 @@ class QuorumAnalysis(SubjectAnalysis):
 
     @property
     def overlaps_today(self) -> bool:
-        """Whether the plan's quorums overlap, as all those that the question compares do."""
-        return sum(self.todays_sizes) > self.replicas
+        """Whether the plan's quorums overlap within each region, as all those that the question compares do."""
+        return freshness_of(self.plan.design) != STALE
 
     @cached_property
     def node_requests(self) -> tuple[float, float]:
@@ -165,7 +166,7 @@ def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
     if not quorums.overlaps_today:
-        return f'The planned quorums do not overlap, so reads may be stale. The best that do are "{best.name}"'
+        return f'The planned quorums do not always overlap, so reads may be stale. For overlap, use "{best.name}"'
     if best is not majority:
         verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
