@@ -91,9 +91,9 @@ def copies(hashes, first, points, owners, starts, bits, weights, factor, domains
     shift = np.uint64(64 - bits)
     last = len(points) - 1
     lists = np.empty((len(hashes), n), np.int32)
-    lists[:, 0] = first
     loads = np.zeros(len(weights), np.int64)
-    for node in first:
+    for i, node in enumerate(first):
+        lists[i, 0] = node  # numba takes seconds to compile the assignment of a whole column
         loads[node] += 1
     seen_by = np.full(len(weights), -1, np.int64)  # the last walk that came past the node
     walk = 0

@@ -28,7 +28,8 @@ def most_used(sums, lo, hi):
 def _longer(values):
     """Return a copy of the array with twice the length."""
     longer = np.empty(2 * len(values), values.dtype)
-    longer[: len(values)] = values
+    for i, value in enumerate(values):  # numba takes seconds to compile an assignment to a slice
+        longer[i] = value
     return longer
 
 
@@ -219,7 +220,7 @@ def shift(weights, capacities, domains, receivers, table, loads):
                 loads[to] += weights[moved]
                 break
         if best > -np.inf:
-            open_receiver[:] = receivers
+            open_receiver = receivers.copy()
         else:
             open_receiver[to] = False
 
