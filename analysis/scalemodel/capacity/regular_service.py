@@ -27,11 +27,14 @@ transforms", INFORMS Journal on Computing 18 (2006). Errors are near 1e-8 where 
 _MAX_JUMPS = 64  # point masses of the service time at which the integrals are split
 _GAUSS_NODES, _GAUSS_WEIGHTS = np.polynomial.legendre.leggauss(12)
 
+_MAX_TIME_RATIO = 5  # residual times beyond this multiple of t add less than 1e-20 to a transform
+_TIMES_PER_BLOCK = 32
+
 
 def positive_wait_tail(c: int, utilisation: Floats, service: Latency, times: Floats) -> Floats:
     """Return P(wait > t) for requests that wait, ``float64[u, t]``, at times above 0."""
     first_residual = _residual_time(service, c).transform(times)
-    later_residual = _residual_time(service, 1).transform(c * times)
+    later_residual = first_residual if c == 1 else _residual_time(service, 1).transform(c * times)
     tails = np.empty((len(utilisation), len(times)))
     for i, rho in enumerate(utilisation):
         wait_transform = (1 - rho) * first_residual / (1 - rho * later_residual)
@@ -60,8 +63,13 @@ class _ResidualTime(ArrayHolder):
 
     def transform(self, times: Floats) -> NDArray[np.complex128]:
         """Return the Laplace transform at ``_EULER_POINTS / t``, a row for each time."""
-        ratio = self.times / times[:, None]
-        term = self.masses * np.exp(-_EULER_POINTS[0] * ratio)
+        blocks = np.split(times, range(_TIMES_PER_BLOCK, len(times), _TIMES_PER_BLOCK))
+        return np.concatenate([self._transform_block(block) for block in blocks])
+
+    def _transform_block(self, times: Floats) -> NDArray[np.complex128]:
+        contributes = self.times < _MAX_TIME_RATIO * times.max(initial=0.0)
+        ratio = self.times[contributes] / times[:, None]
+        term = (self.masses[contributes] * np.exp(-_EULER_POINTS[0].real * ratio)).astype(np.complex128)
         rotation = np.exp(-1j * math.pi * ratio)
         transforms = np.empty((len(times), len(_EULER_POINTS)), np.complex128)
         for k in range(len(_EULER_POINTS)):
