@@ -107,7 +107,7 @@ class Schedule:
         size = self.size_of(Fix(self.model, self.model, {}))
         for month in range(0 if self.is_certain else self.paths.peak.shape[1]):
             self._refine(size, month, 0.95 if month < self.months else 0.5)
-            if self.exceeded(size)[:, :, month].any(axis=0).mean() > 0.5:
+            if self.exceeded(size, month + 1)[:, :, month].any(axis=0).mean() > 0.5:
                 break
         return size
 
@@ -117,9 +117,10 @@ class Schedule:
             self._over_budget[size] = over_budget(size.model, self.paths)
         return self._over_budget[size]
 
-    def exceeded(self, size: Size) -> Any:
+    def exceeded(self, size: Size, months: int | None = None) -> Any:
         """Return whether each kind of demand has been above its limit, in each path and by the end of each month."""
-        return np.logical_or.accumulate(self.paths.highest > size.limits[:, None, :] * (1 + 1e-9), axis=2)
+        is_above = self.paths.highest[:, :, :months] > size.limits[:, None, :months] * (1 + 1e-9)
+        return np.logical_or.accumulate(is_above, axis=2)
 
     def risk(self) -> Floats:
         """Return the share of the paths in which today's size has missed a target, by the end of each month."""
@@ -307,12 +308,12 @@ class Schedule:
         size: Size | None = next(size for size in sizes if size.fix.remedies == remedies)
         share = 0.0
         while size is not None and share < MAX_COVERED_SHARE:
-            served_share = float(np.mean(~self.exceeded(size)[:, :, months].any(axis=0)))
+            served_share = float(np.mean(~self.exceeded(size, months.stop)[:, :, months].any(axis=0)))
             share = min(max(served_share, share) + MIN_SHARE_PER_SIZE, MAX_COVERED_SHARE)
             size = self._covering_size(size, UpgradePath(self.model), cases, case_months, share)
             sizes += [] if size is None or size in sizes else [size]
         sizes.sort(key=lambda size: size.nodes)
-        is_enough = np.array([~self.exceeded(size)[:, :, months].any(axis=0) for size in sizes])
+        is_enough = np.array([~self.exceeded(size, months.stop)[:, :, months].any(axis=0) for size in sizes])
         return sizes, np.where(is_enough.any(axis=0), is_enough.argmax(axis=0), len(sizes) - 1)
 
     def size_of(self, design: Fix[Any]) -> Size:
