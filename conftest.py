@@ -2,6 +2,7 @@
 
 import gc
 import hashlib
+import linecache
 import os
 import sys
 from pathlib import Path
@@ -42,6 +43,12 @@ def pytest_configure(config):
     """
     if config.getoption("hypothesis_profile") != "search":
         providers.is_local_module_file = lambda _: False
+
+
+def pytest_runtest_setup(item):
+    """Spare a doctest's debugger from checking each source file that earlier tests have read."""
+    if isinstance(item, pytest.DoctestItem):
+        linecache.clearcache()
 
 
 def pytest_runtest_logfinish():

@@ -1,7 +1,7 @@
 """Start notebook kernels by forking a process that has already imported the large libraries.
 
-Importing them takes longer than most notebooks run. Each notebook still gets a process of its own, in which nothing
-of scalemodel has been imported.
+Importing them takes longer than most notebooks run. Each notebook still gets a process of its own. Under
+`./dev elsewhere`, nothing of scalemodel has been imported in it, so that a fault in the order of imports shows.
 """
 
 import atexit
@@ -21,7 +21,8 @@ from jupyter_client import KernelManager
 from jupyter_client.provisioning import LocalProvisioner
 from traitlets.config import Config
 
-LIBRARIES = ["ipykernel.debugger", "matplotlib.pyplot", "pandas.io.formats.style", "scipy.signal", "scipy.stats"]
+LIBRARIES = ["ipykernel.debugger", "pandas.io.formats.style", "scipy.signal", "scipy.stats", "seaborn"]
+OWN_MODULES = ["scalemodel.charts", "scalemodel.plan.plan"]
 
 
 class Kernels(KernelManager):
@@ -78,7 +79,8 @@ def serve():
     os.environ["JPY_PARENT_PID"] = str(os.getpid())
     os.environ.setdefault("MPLBACKEND", "module://matplotlib_inline.backend_inline")  # as ipykernel does
     gc.set_threshold(50_000, 20, 20)
-    for name in LIBRARIES:
+    is_elsewhere = "ELSEWHERE_SEED" in os.environ
+    for name in LIBRARIES if is_elsewhere else LIBRARIES + OWN_MODULES:
         import_module(name)
     import numba
     import pandas
@@ -99,7 +101,7 @@ def serve():
         arguments, folder = json.loads(line)
         os.chdir(folder)
         config = Config()
-        if "ELSEWHERE_SEED" in os.environ:  # nbval compares no pictures, and ./dev test has rendered them
+        if is_elsewhere:  # nbval compares no pictures, and ./dev test has rendered them
             config.InlineBackend.figure_formats = set()
         launch_new_instance(arguments, config=config)
         break
