@@ -15,6 +15,15 @@ def plan(replicas=3, **tables):
     return Plan.of(**(said | tables))
 
 
+def two_regions(reads, writes, replicas=(3, 3)):
+    trips = [{"between": ["a", "b"], "seconds": 0.03}]
+    return plan(
+        cluster={"nodes": 60, "regions": ["a", "b"], "round_trips": trips, "zones": 3, "capacity": 20_000},
+        placement={"replicas": dict(zip("ab", replicas, strict=True))},
+        consistency={"reads": reads, "writes": writes},
+    )
+
+
 def test_majority_throughput_matches_a_hand_calculation():
     """A read works on 2 of 3 nodes, a write on all: 0.7 * 2 + 0.3 * 3 operations, of 600,000."""
     answer = plan().quorum_systems()
@@ -66,19 +75,21 @@ def test_a_display_label_does_not_rename_its_column():
     assert "maximum requests/s" in table._repr_html_()
 
 
-def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses():
-    """Per request, its 30 nodes get 0.2 writes and 0.8 * 0.25 / 2 reads. A majority of five is three."""
+@pytest.mark.parametrize(("level", "asked"), [("LOCAL_QUORUM", 3), ("QUORUM", 6)])
+def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses(level, asked):
+    """Per request, its 30 nodes get 0.2 writes and 0.8 * 0.25 / 2 reads. Each region has five replicas."""
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     answer = plan(
         workload={"rate": 50_000, "peak": 2, "read_fraction": 0.8, "objects": 10**9},
         cluster={"nodes": 60, "regions": ["a", "b"], "round_trips": trips, "zones": 5, "capacity": 10_000},
         placement={"replicas": {"a": 5, "b": 5}},
         cache={"objects": 7.5e8, "policy": "lfu"},
+        consistency=level,
     ).quorum_systems()
     assert answer.reaching == pytest.approx((0.1, 0.2))
     majority = answer.to_frame().iloc[0]
-    assert majority["requests_per_s"] == pytest.approx(300_000 / (0.1 * 3 + 0.2 * 5), rel=0.005)
-    assert majority["node_utilisation_percent"] == pytest.approx(100 * 1.3 / 3, rel=0.005)
+    assert majority["requests_per_s"] == pytest.approx(300_000 / (0.1 * asked + 0.2 * 5), rel=0.005)
+    assert majority["node_utilisation_percent"] == pytest.approx(100 * (0.1 * asked + 0.2 * 5) / 3, rel=0.005)
     assert answer.ways.resilience == 1
 
 
@@ -151,6 +162,7 @@ def test_overlapping_quorums_are_no_gain_over_those_that_do_not_overlap(replicas
 def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
     """A replica that returns has missed writes, and there is no leader to keep reads away from it."""
     answer = plan(replicas, consistency={"reads": 1, "writes": "IN_SYNC"}, targets=targets).quorum_systems()
+    assert answer.ways.resilience == 1
     assert answer.change == {}
     assert "reads may be stale" in answer.decision
 
@@ -166,13 +178,29 @@ def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
 )
 def test_overlap_counts_the_replicas_of_all_regions(reads, writes, overlap):
     """Of the four replicas that acknowledge a write at QUORUM, three can be in the other region."""
-    trips = [{"between": ["a", "b"], "seconds": 0.03}]
-    answer = plan(
-        cluster={"nodes": 60, "regions": ["a", "b"], "round_trips": trips, "zones": 3, "capacity": 20_000},
-        placement={"replicas": {"a": 3, "b": 3}},
-        consistency={"reads": reads, "writes": writes},
-    ).quorum_systems()
-    assert ("reads may be stale" not in answer.decision) == overlap
+    decision = two_regions(reads, writes).quorum_systems().decision
+    assert ("Keep majority" if overlap else "The best that do are LOCAL_QUORUM") in decision
+
+
+def test_an_option_at_the_same_cost_is_not_shown_as_a_saving():
+    writes_to_all = plan(4, consistency={"reads": "ONE", "writes": "ALL"}, targets={"tolerate": "zone"})
+    assert writes_to_all.quorum_systems().decision.endswith("at the same cost")
+
+
+@pytest.mark.parametrize("replicas", [(3, 5), (5, 3)])
+def test_majorities_are_kept_in_either_order_of_the_regions(replicas):
+    assert two_regions("LOCAL_QUORUM", "EACH_QUORUM", replicas).quorum_systems().decision.startswith("Keep majority")
+
+
+def test_a_read_of_all_replicas_overlaps_any_write():
+    assert "stale" not in plan(consistency={"reads": 3, "writes": "IN_SYNC"}).quorum_systems().decision
+
+
+def test_other_quorums_are_shown_beside_the_planned_ones():
+    """Of 600,000 operations, a request takes 0.7 * 2 + 0.3 * 4, and as planned 0.7 + 0.3 * 4."""
+    answer = plan(4, consistency="ONE").quorum_systems()
+    assert answer.decision.endswith('"reads wait for 2, writes for 3"')
+    assert "231k requests/s with these quorums, and at 316k as planned" in answer.reasons[0]
 
 
 @pytest.mark.parametrize(("replicas", "reads", "verb"), [(3, 1, "Majority"), (4, 3, "Keep majority")])
@@ -180,9 +208,12 @@ def test_riak_gains_nothing_from_a_smaller_read_quorum(replicas, reads, verb):
     answer = plan(replicas, system="riak", consistency={"reads": reads, "writes": 3}).quorum_systems()
     assert answer.best_per_s == answer.majority_per_s
     assert answer.decision.startswith(verb)
+    state = next(iter(answer.evaluation.states.values()))
+    assert answer.best_per_s == pytest.approx(100_000 / state.utilisation.median)
 
 
 def test_writes_to_all_replicas_are_not_kept_if_a_zone_may_fail():
     answer = plan(consistency={"reads": "ONE", "writes": "ALL"}, targets={"tolerate": "zone"}).quorum_systems()
     assert list(answer.change) == ["consistency"]
+    assert answer.to_frame()["by writes"].min() == 1
     assert not answer.decision.startswith("Keep")

@@ -166,6 +166,8 @@ def rival_clause(analysis: Analysis) -> str:
         return text
     currency = analysis.decision.words.currency
     own_cost = money(analysis.proposed_fix.model.cost, currency)
+    if money(recommended.model.cost, currency) == own_cost:
+        return f"{text}, at the same cost"
     return f"{text}, for {per_year(recommended.model.cost, currency)} instead of {own_cost}"
 
 

@@ -63,12 +63,23 @@ class QuorumAnalysis(SubjectAnalysis):
     @property
     def uses_majority(self) -> bool:
         """Whether the plan waits for majorities, of one region or of all."""
-        return set(self.todays_sizes) <= {self.replicas // 2 + 1, self.plan.design.replicas // 2 + 1}
+        design = self.plan.design
+        return all(
+            count == design.held.get(region, design.replicas) // 2 + 1
+            for side in ("reads", "writes")
+            for region, count in design.needed(side).items()
+        )
 
     @property
     def overlaps_today(self) -> bool:
         """Whether the plan's quorums overlap within each region, as all those that the question compares do."""
-        return freshness_of(self.plan.design) != STALE
+        design = self.plan.design
+        return design.replicas in self.todays_sizes or freshness_of(design) != STALE
+
+    @property
+    def ways_class(self) -> type[QuorumWays]:
+        """The quorums that the plan's store offers."""
+        return WAYS_BY_SYSTEM.get(self.plan.design.placing.system, QuorumWays)
 
     @cached_property
     def node_requests(self) -> tuple[float, float]:
@@ -77,13 +88,22 @@ class QuorumAnalysis(SubjectAnalysis):
         region_count = len(self.plan.design.held)  # regions share the reads, but each gets all writes
         return read_fraction * (1 - self.peak.hit_ratio) / region_count, 1 - read_fraction
 
+    def _saturation_rate(self, consistency: Consistency) -> float:
+        design = replace(self.plan.design, consistency=consistency)
+        peak = self.plan.workload.load.peak()
+        return peak / Model(design, self.plan.workload).under(peak).utilisation.median
+
+    @cached_property
+    def planned_rate(self) -> float:
+        """The rate in requests per second that saturates the busiest node with the plan's quorums."""
+        return self._saturation_rate(self.plan.design.consistency)
+
     @cached_property
     def majority_rate(self) -> float:
         """The rate in requests per second that saturates the busiest node with majority quorums."""
-        design = self.plan.design
-        peak = self.plan.workload.load.peak()
-        by_majority = replace(design, consistency="LOCAL_QUORUM")  # type: ignore[arg-type]  # Design converts it
-        return peak / Model(by_majority, self.plan.workload).under(peak).utilisation.median
+        if (self.uses_majority and self.overlaps_today) or self.ways_class is AskAllWays:
+            return self.planned_rate
+        return self._saturation_rate(Consistency.of("LOCAL_QUORUM"))
 
     def _ways(self, capacities: Sequence[float]) -> QuorumWays:
         """Return the quorum systems for replicas with these relative capacities."""
@@ -95,9 +115,8 @@ class QuorumAnalysis(SubjectAnalysis):
         if self.todays_sizes == (1, self.replicas) and not self.plan.targets.lost:
             resilience = 0  # the plan already accepts that writes fail with any replica
         peak = self.plan.workload.load.peak()
-        ways_class = WAYS_BY_SYSTEM.get(self.plan.design.placing.system, QuorumWays)
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
-        return ways_class(
+        return self.ways_class(
             capacities,
             read_fraction=reads / (reads + writes),
             rate=peak,
@@ -123,10 +142,9 @@ class QuorumAnalysis(SubjectAnalysis):
         if len(design.regions) > 1:  # no level waits for more than a majority within a region
             return majority, None
         for way in reversed(other_ways):
-            resilience = way.system.read_resilience, way.system.write_resilience  # tolerated node failures
-            read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
-            changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
-            if (read_quorum, write_quorum) == self.todays_sizes:
+            sizes = _sizes_of(way, self.replicas)
+            changed_design = replace(design, consistency=Consistency(*sizes))
+            if sizes == self.todays_sizes:
                 is_as_resilient = way.system.resilience >= majority.system.resilience
                 if self.decision.holds or is_as_resilient or nodes_alone(self.decision):
                     return way, None
@@ -162,11 +180,17 @@ class QuorumAnalysis(SubjectAnalysis):
         return first_missed_target(self.plan, self.plan.design)
 
 
+def _sizes_of(way: Way, replicas: int) -> tuple[int, int]:
+    """Return R and W, which are the replicas less the failures that each side tolerates."""
+    return replicas - way.system.read_resilience, replicas - way.system.write_resilience
+
+
 def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
     if not quorums.overlaps_today:
-        return f'The planned quorums do not always overlap, so reads may be stale. For overlap, use "{best.name}"'
+        name = "LOCAL_QUORUM for reads and writes" if len(quorums.plan.design.held) > 1 else f'"{best.name}"'
+        return f"The planned quorums do not always overlap, so reads may be stale. The best that do are {name}"
     if best is not majority:
         verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
@@ -180,11 +204,11 @@ def _headline(quorums: QuorumAnalysis) -> str:
 def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
     best = quorums.best
     fastest = quorums.ways.all[-1]
-    saturates = "saturates" if quorums.overlaps_today else "would then saturate"
-    findings = [
-        f"The busiest node {saturates} at {format_count(best.capacity)} requests/s. "
-        f"The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."
-    ]
+    saturation = f"The busiest node saturates at {format_count(best.capacity)} requests/s"
+    planned = format_count(quorums.planned_rate)
+    if _sizes_of(best, quorums.replicas) != quorums.todays_sizes and planned != format_count(best.capacity):
+        saturation += f" with these quorums, and at {planned} as planned"
+    findings = [f"{saturation}. The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."]
     if fastest.who == CUSTOM_CLIENT_ONLY:
         gain = format_share(fastest.capacity / best.capacity - 1)
         findings.append(
