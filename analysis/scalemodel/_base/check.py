@@ -73,7 +73,8 @@ def must_be(name: str, allowed: str, value: Any) -> str:
 
 def number(value: Any, name: str, low: float = 0.0, high: float = math.inf, hint: str = "") -> float:
     """Return a finite float within ``[low, high]``. `hint` follows "a number" in an error: " of seconds"."""
-    if isinstance(value, bool | np.bool_ | np.timedelta64) or not isinstance(value, Real):
+    is_plain = type(value) in (float, int)  # the test for Real is several times slower
+    if not is_plain and (isinstance(value, bool | np.bool_ | np.timedelta64) or not isinstance(value, Real)):
         kind = "an int or a float" if isinstance(value, Decimal) else "a number"
         advice = SECONDS_ADVICE if isinstance(value, datetime.timedelta | np.timedelta64) else ""
         raise InputTypeError(must_be(name, f"{kind}{hint}", value) + advice)
