@@ -38,6 +38,16 @@ def test_many_exponential_servers(c, busy, response):
         assert late == pytest.approx(1 - p, rel=1e-9)
 
 
+def test_two_servers_with_a_constant_service_time_against_requests_one_by_one():
+    """The servers take turns, so a request starts a second after the last but one, or else when it arrives."""
+    arrivals = np.random.default_rng(0).gamma(2, 1.0, 200_000).cumsum()  # at one of the servers
+    slack = arrivals - np.arange(len(arrivals))
+    waits = np.maximum.accumulate(slack) - slack
+    times = np.array([0.25, 0.5, 1.0])
+    errors = waiting_tail(2, [0.5], Constant(1.0), times)[0] - (waits > times[:, None]).mean(axis=1)
+    assert 0 < errors.min() <= errors.max() < 0.02  # for several servers, the formula is an approximation
+
+
 def test_one_server_is_exact():
     regular = MG1(0.8, Constant(1.0))
     times = (0.3, 1.7, 4.2)

@@ -28,6 +28,7 @@ from scalemodel.placement import (
     neighbours,
     restore,
 )
+from scalemodel.placement.schemes._kernels.tablets import shift
 from scalemodel.units import GB, GiB, KiB
 from scalemodel.workload import Empirical, Uniform, Workload, Zipf
 
@@ -688,3 +689,19 @@ HASHED = Tablets(range(10), 1.0)
 def test_bad_input(make, error, says):
     with pytest.raises(error, match=says):
         make()
+
+
+def test_a_node_for_which_nothing_fitted_is_tried_again_after_a_move():
+    """So a second pass over the same receivers finds nothing more to move."""
+    random = np.random.default_rng(0)
+    for _ in range(200):
+        weights = random.integers(1, 20, 12).astype(float)
+        capacities = random.integers(1, 4, 6).astype(float)
+        table = random.integers(0, 2, (12, 1)).astype(np.int32)
+        loads = np.bincount(table[:, 0], weights, 6)
+        receivers = np.ones(6, bool)
+        shift(weights, capacities, np.arange(6), receivers, table, loads)
+        assert receivers.all()
+        settled = table.copy()
+        shift(weights, capacities, np.arange(6), receivers, table, loads)
+        assert (table == settled).all()
