@@ -75,21 +75,19 @@ def test_a_display_label_does_not_rename_its_column():
     assert "maximum requests/s" in table._repr_html_()
 
 
-@pytest.mark.parametrize(("level", "asked"), [("LOCAL_QUORUM", 3), ("QUORUM", 6)])
-def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses(level, asked):
-    """Per request, its 30 nodes get 0.2 writes and 0.8 * 0.25 / 2 reads. Each region has five replicas."""
+def test_a_region_gets_all_writes_and_its_share_of_the_cache_misses():
+    """Per request, its 30 nodes get 0.2 writes and 0.8 * 0.25 / 2 reads. A majority of five is three."""
     trips = [{"between": ["a", "b"], "seconds": 0.03}]
     answer = plan(
         workload={"rate": 50_000, "peak": 2, "read_fraction": 0.8, "objects": 10**9},
         cluster={"nodes": 60, "regions": ["a", "b"], "round_trips": trips, "zones": 5, "capacity": 10_000},
         placement={"replicas": {"a": 5, "b": 5}},
         cache={"objects": 7.5e8, "policy": "lfu"},
-        consistency=level,
     ).quorum_systems()
     assert answer.reaching == pytest.approx((0.1, 0.2))
     majority = answer.to_frame().iloc[0]
-    assert majority["requests_per_s"] == pytest.approx(300_000 / (0.1 * asked + 0.2 * 5), rel=0.005)
-    assert majority["node_utilisation_percent"] == pytest.approx(100 * (0.1 * asked + 0.2 * 5) / 3, rel=0.005)
+    assert majority["requests_per_s"] == pytest.approx(300_000 / (0.1 * 3 + 0.2 * 5), rel=0.005)
+    assert majority["node_utilisation_percent"] == pytest.approx(100 * 1.3 / 3, rel=0.005)
     assert answer.ways.resilience == 1
 
 
@@ -171,6 +169,7 @@ def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
     ("reads", "writes", "overlap"),
     [
         ("ONE", "QUORUM", False),
+        ("THREE", "ONE", False),
         ("LOCAL_QUORUM", "QUORUM", False),
         ("QUORUM", "QUORUM", True),
         ("LOCAL_QUORUM", "LOCAL_QUORUM", True),
@@ -179,7 +178,7 @@ def test_writes_to_the_live_replicas_are_not_writes_to_all(replicas, targets):
 def test_overlap_counts_the_replicas_of_all_regions(reads, writes, overlap):
     """Of the four replicas that acknowledge a write at QUORUM, three can be in the other region."""
     decision = two_regions(reads, writes).quorum_systems().decision
-    assert ("Keep majority" if overlap else "The best that do are LOCAL_QUORUM") in decision
+    assert ("Keep majority" if overlap else "within a region is LOCAL_QUORUM") in decision
 
 
 def test_an_option_at_the_same_cost_is_not_shown_as_a_saving():
@@ -196,11 +195,23 @@ def test_a_read_of_all_replicas_overlaps_any_write():
     assert "stale" not in plan(consistency={"reads": 3, "writes": "IN_SYNC"}).quorum_systems().decision
 
 
-def test_other_quorums_are_shown_beside_the_planned_ones():
-    """Of 600,000 operations, a request takes 0.7 * 2 + 0.3 * 4, and as planned 0.7 + 0.3 * 4."""
+def test_a_majority_of_both_regions_has_its_own_throughput():
+    """Of 1.2 million operations, a request takes 0.7 * 4 + 0.3 * 6, and with local reads 0.7 * 2 + 0.3 * 6."""
+    answer = two_regions("QUORUM", "QUORUM").quorum_systems()
+    assert "375k requests/s with LOCAL_QUORUM, and at 261k as planned" in answer.reasons[0]
+
+
+def test_waiting_for_all_writes_is_no_majority_but_has_its_throughput():
+    answer = plan(consistency={"reads": 2, "writes": 3}).quorum_systems()
+    assert answer.decision.startswith("Majority quorums")
+    assert "261k requests/s. " in answer.reasons[0]
+
+
+def test_the_throughput_of_other_quorums_is_not_given_as_that_of_the_plan():
+    """Of 600,000 operations, a request takes 0.7 * 2 + 0.3 * 4."""
     answer = plan(4, consistency="ONE").quorum_systems()
     assert answer.decision.endswith('"reads wait for 2, writes for 3"')
-    assert "231k requests/s with these quorums, and at 316k as planned" in answer.reasons[0]
+    assert "231k requests/s with that choice" in answer.reasons[0]
 
 
 @pytest.mark.parametrize(("replicas", "reads", "verb"), [(3, 1, "Majority"), (4, 3, "Keep majority")])
@@ -209,7 +220,7 @@ def test_riak_gains_nothing_from_a_smaller_read_quorum(replicas, reads, verb):
     assert answer.best_per_s == answer.majority_per_s
     assert answer.decision.startswith(verb)
     state = next(iter(answer.evaluation.states.values()))
-    assert answer.best_per_s == pytest.approx(100_000 / state.utilisation.median)
+    assert f"at {100 / state.utilisation.median:.0f}k" in answer.reasons[0]
 
 
 def test_writes_to_all_replicas_are_not_kept_if_a_zone_may_fail():

@@ -76,11 +76,6 @@ class QuorumAnalysis(SubjectAnalysis):
         design = self.plan.design
         return design.replicas in self.todays_sizes or freshness_of(design) != STALE
 
-    @property
-    def ways_class(self) -> type[QuorumWays]:
-        """The quorums that the plan's store offers."""
-        return WAYS_BY_SYSTEM.get(self.plan.design.placing.system, QuorumWays)
-
     @cached_property
     def node_requests(self) -> tuple[float, float]:
         """The reads and writes that reach a region's nodes, per client request."""
@@ -101,8 +96,6 @@ class QuorumAnalysis(SubjectAnalysis):
     @cached_property
     def majority_rate(self) -> float:
         """The rate in requests per second that saturates the busiest node with majority quorums."""
-        if (self.uses_majority and self.overlaps_today) or self.ways_class is AskAllWays:
-            return self.planned_rate
         return self._saturation_rate(Consistency.of("LOCAL_QUORUM"))
 
     def _ways(self, capacities: Sequence[float]) -> QuorumWays:
@@ -115,8 +108,9 @@ class QuorumAnalysis(SubjectAnalysis):
         if self.todays_sizes == (1, self.replicas) and not self.plan.targets.lost:
             resilience = 0  # the plan already accepts that writes fail with any replica
         peak = self.plan.workload.load.peak()
+        ways_class = WAYS_BY_SYSTEM.get(self.plan.design.placing.system, QuorumWays)
         # One replica set represents all, as hot keys and uneven ranges cost each quorum system the same share.
-        return self.ways_class(
+        return ways_class(
             capacities,
             read_fraction=reads / (reads + writes),
             rate=peak,
@@ -142,9 +136,10 @@ class QuorumAnalysis(SubjectAnalysis):
         if len(design.regions) > 1:  # no level waits for more than a majority within a region
             return majority, None
         for way in reversed(other_ways):
-            sizes = _sizes_of(way, self.replicas)
-            changed_design = replace(design, consistency=Consistency(*sizes))
-            if sizes == self.todays_sizes:
+            resilience = way.system.read_resilience, way.system.write_resilience  # tolerated node failures
+            read_quorum, write_quorum = (self.replicas - failures for failures in resilience)
+            changed_design = replace(design, consistency=Consistency(read_quorum, write_quorum))
+            if (read_quorum, write_quorum) == self.todays_sizes:
                 is_as_resilient = way.system.resilience >= majority.system.resilience
                 if self.decision.holds or is_as_resilient or nodes_alone(self.decision):
                     return way, None
@@ -180,17 +175,21 @@ class QuorumAnalysis(SubjectAnalysis):
         return first_missed_target(self.plan, self.plan.design)
 
 
-def _sizes_of(way: Way, replicas: int) -> tuple[int, int]:
-    """Return R and W, which are the replicas less the failures that each side tolerates."""
-    return replicas - way.system.read_resilience, replicas - way.system.write_resilience
+def _name_of_best(quorums: QuorumAnalysis) -> str:
+    if quorums.best is not quorums.ways.all[0]:
+        return f'"{quorums.best.name}"'
+    return "LOCAL_QUORUM" if len(quorums.plan.design.held) > 1 else "a majority"
 
 
 def _headline(quorums: QuorumAnalysis) -> str:
     best = quorums.best
     majority = quorums.ways.all[0]
     if not quorums.overlaps_today:
-        name = "LOCAL_QUORUM for reads and writes" if len(quorums.plan.design.held) > 1 else f'"{best.name}"'
-        return f"The planned quorums do not always overlap, so reads may be stale. The best that do are {name}"
+        scope = " within a region" if len(quorums.plan.design.held) > 1 else ""
+        return (
+            "The planned quorums do not always overlap, so reads may be stale. "
+            f"The best choice with overlap{scope} is {_name_of_best(quorums)}"
+        )
     if best is not majority:
         verb = "Use" if quorums.proposed_fix else "Keep"
         gain = format_share(best.capacity / majority.capacity - 1)
@@ -206,8 +205,10 @@ def _findings(quorums: QuorumAnalysis) -> tuple[str, ...]:
     fastest = quorums.ways.all[-1]
     saturation = f"The busiest node saturates at {format_count(best.capacity)} requests/s"
     planned = format_count(quorums.planned_rate)
-    if _sizes_of(best, quorums.replicas) != quorums.todays_sizes and planned != format_count(best.capacity):
-        saturation += f" with these quorums, and at {planned} as planned"
+    if best is quorums.ways.all[0] and planned != format_count(quorums.majority_rate):
+        saturation += f" with {_name_of_best(quorums)}, and at {planned} as planned"
+    elif not quorums.overlaps_today:
+        saturation += " with that choice"
     findings = [f"{saturation}. The peak load is {format_count(quorums.plan.workload.load.peak())} requests/s."]
     if fastest.who == CUSTOM_CLIENT_ONLY:
         gain = format_share(fastest.capacity / best.capacity - 1)
