@@ -37,6 +37,7 @@ RELEASES = [
         "da2592de",
         "3fbb88aa",
         "4f17bc84",
+        "3b126576",
     )
 ]
 """Unpacked folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""

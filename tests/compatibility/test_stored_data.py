@@ -194,6 +194,12 @@ def test_the_overhead_of_cached_objects_is_read_as_it_was_meant(release):
     assert plan.design != plan.with_values({"cache.object_overhead": 0}).design
 
 
+@releases_with("busy_topics.toml")
+def test_a_busy_topic_is_read_as_it_was_meant(release):
+    shares = sorted(read_plan("busy_topics.toml").design.tables.shards.share)
+    assert shares == pytest.approx([0.46 / 114] * 114 + [0.09] * 6)
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
