@@ -166,7 +166,7 @@ class Batching(Shown):
     def response(self) -> Latency:
         """The total response time of a request.
 
-        This is an approximation that treats the parts as independent. Its p99 is within 5% of the simulated one for
+        This is an approximation that treats the parts as independent. Its p99 is within 10% of the simulated one for
         batches of ten requests or more. For smaller batches, it is up to 25% above, and at a low utilisation up to 30%
         below. For batches of one request, `MG1` is exact.
         """
