@@ -219,6 +219,12 @@ def test_the_nodes_of_a_list_share_their_weight_and_domains():
         RING.add(["g", "h"], zone=["x", "y"])
 
 
+@pytest.mark.parametrize("change", [RING.add, RING.remove])
+def test_a_frame_is_no_list_of_nodes(change):
+    with pytest.raises(InputTypeError, match="column of names"):
+        change(pd.DataFrame({"node": ["g", "h"]}))
+
+
 def test_other_mappings_are_not_read_as_lists():
     with pytest.warns(UserWarning, match="only the keys of zones"):
         assert Topology.grid(6, zones={"x": 2, "y": 4}) == Topology.grid(6, zones=["x", "y"])

@@ -1,5 +1,6 @@
 """Pauses against the published simulation, retries in layers, and the settings of resilience4j."""
 
+import numpy as np
 import pytest
 
 from scalemodel.latency import Gamma
@@ -75,3 +76,8 @@ def test_settings_of_resilience4j():
 def test_invalid_input_is_rejected(call, message):
     with pytest.raises(ValueError, match=message):
         call()
+
+
+@pytest.mark.parametrize("limit", [25, 25.0, np.int64(25)])
+def test_any_whole_number_is_exported_as_a_bulkhead(limit):
+    assert "maxConcurrentCalls: 25\n" in to_resilience4j(Policy(at_once=limit)) + "\n"

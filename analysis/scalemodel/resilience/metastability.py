@@ -185,6 +185,8 @@ def metastability_map(
 def critical_load(policy: Policy, capacity: float = 10_000.0, clients: int | None = None) -> float:
     """Return the load above which retries can keep servers overloaded, as a share of the capacity.
 
+    It ignores the policy's `codel` and `late`, and is a lower bound with either. `compare_policies` simulates them.
+
     Parameters
     ----------
     policy : Policy
