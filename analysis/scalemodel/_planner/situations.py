@@ -178,7 +178,7 @@ class Demand:
         """Yield each single failure, and the tolerated combination. Tolerating a zone implies a node."""
         for level in LEVELS:
             if not self.exhausted((level,)):
-                yield self.failure((level,), binding=(level,) in _implied_failures(self.tolerate))
+                yield self.failure((level,), binding=(level,) in implied_failures(self.tolerate))
         if len(self.tolerate) > 1 and not self.exhausted(self.tolerate):
             yield self.failure(self.tolerate)
 
@@ -188,7 +188,7 @@ class Demand:
             yield Situation(event, event, load, event=event)
         largest_event = max(self.events, key=self.events.__getitem__, default=None)
         for event, load in self.events.items():
-            event_failures = _implied_failures(self.tolerate_during.get(event, ()))
+            event_failures = implied_failures(self.tolerate_during.get(event, ()))
             plan_failure = self.tolerate if event == largest_event else ()
             for lost in dict.fromkeys((*event_failures, plan_failure)):
                 if lost and not self.exhausted(lost):
@@ -199,7 +199,7 @@ class Demand:
                     )
 
 
-def _implied_failures(tolerated: Lost) -> list[Lost]:
+def implied_failures(tolerated: Lost) -> list[Lost]:
     """Return each single failure up to the largest of a tolerated combination, and that combination."""
     largest_level = max(map(LEVELS.index, tolerated), default=-1)
     return [*((level,) for level in LEVELS[: largest_level + 1]), tolerated]

@@ -1,11 +1,16 @@
 """The disks of stores that rebuild a lost node by themselves, and of those whose operator replaces it."""
 
+from itertools import combinations, combinations_with_replacement
+
+import numpy as np
 import pytest
 from inline_snapshot import snapshot
+from scipy.optimize import linprog
 from wording import says, starts_with
 
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.checks.rebuilding import rebuild_growth
+from scalemodel.plan.cluster_model.wording.transient_warnings import rebuild_note
 
 
 def plan(system="tidb", nodes=6, zones=3, tolerate="zone", **tables):
@@ -89,3 +94,90 @@ def test_an_index_rebuilds_a_lost_zone_in_the_other_two():
     for tolerate, disks in (("zone", 6), ("node", 8)):
         index = plan("elasticsearch", nodes=9, tolerate=tolerate, placement={"partitions": 36})
         assert judged(index.evaluate()) == pytest.approx(2.2 / disks, rel=0.01)
+
+
+def layout(system, nodes, zones, replicas, tolerate, data="1 TB", **tables):
+    return Plan.of(
+        system=system,
+        workload={"rate": 100, "read_fraction": 0.5, "data": data},
+        cluster={"nodes": nodes, "zones": zones, "capacity": 20_000, "price": 1000, "disk": "1 TB"},
+        placement={"replicas": replicas} | ({"partitions": 24} if system == "elasticsearch" else {}),
+        targets={"tolerate": tolerate},
+        **tables,
+    )
+
+
+@pytest.mark.parametrize(
+    ("keys", "copies_per_node", "named"),
+    [
+        (("cockroachdb", 15, 5, 5, "2 nodes"), 1, "group of nodes"),
+        (("cockroachdb", 20, 5, 5, "2 nodes"), 1 / 2, "group of nodes"),
+        (("cockroachdb", 9, 3, 5, "2 nodes"), 1, "group of nodes"),
+        (("cockroachdb", 9, 3, 5, "node"), 5 / 8, "node"),
+        (("cockroachdb", 8, 4, 5, "node"), 1, "node"),
+        (("cockroachdb", 12, 6, 5, "2 zones"), 1 / 2, "zone"),  # only one zone is spare
+        (("cockroachdb", 14, 7, 5, "2 zones"), 1 / 2, "group of zones"),
+        (("cockroachdb", 12, 4, 7, ["zone", "node"]), 7 * 3 / 4 / 8, "group of nodes"),  # the zone takes nothing
+        (("elasticsearch", 12, 4, 3, ["zone", "node"]), 1 / 2, "group of nodes"),
+        (("elasticsearch", 11, 3, 3, "2 nodes"), 1, "group of nodes"),
+        (("elasticsearch", 8, 3, 3, "node"), 1, "node"),
+        (("elasticsearch", 6, 3, 4, "node"), 20 / 24, "node"),  # two zones may hold all four copies
+    ],
+)
+def test_a_disk_has_room_for_the_whole_tolerated_failure(keys, copies_per_node, named):
+    evaluation = layout(*keys).evaluate()
+    assert judged(evaluation) == pytest.approx(copies_per_node, rel=0.01)
+    assert f"a lost {named} on" in rebuild_note(evaluation.planned)
+
+
+def test_the_failure_of_an_event_is_not_added_to_that_of_the_peak():
+    for tolerate, nodes_left in (("node", 3), ("2 nodes", 2)):
+        events = {"sale": {"times": 2, "tolerate": tolerate}}
+        evaluation = layout("cockroachdb", 20, 5, 5, "node", events=events).evaluate()
+        assert judged(evaluation) == pytest.approx(1 / nodes_left)
+
+
+def test_a_tolerated_region_covers_the_rebuild_of_a_zone():
+    keys = {"cluster.regions": ["us-east-1", "us-east-2", "us-west-2"]}
+    assert judged(layout("cockroachdb", 18, 3, 3, "region").with_values(keys).evaluate()) == pytest.approx(1 / 4)
+
+
+def test_an_index_has_one_copy_in_each_of_three_unequal_zones():
+    tables = layout("elasticsearch", 8, 3, 3, "node").design.tables
+    assert np.bincount(tables.nodes.zone, tables.held) == pytest.approx([1, 1, 1])
+
+
+@pytest.mark.slow
+def test_more_replicas_are_no_cure_for_a_full_disk():
+    assert layout("cockroachdb", 9, 3, 3, "2 nodes", data="1.2 TB").evaluate().recommended.nodes == 12
+
+
+def fullest_by_linear_program(sizes, copies):
+    """Spread the copies as evenly over the zones as whole copies allow, and then over the nodes."""
+    zones = len(sizes)
+    bounds = [(copies // zones, -(-copies // zones))] * zones
+    per_node = np.column_stack([np.eye(zones), -sizes])
+    return linprog(
+        [0] * zones + [1], per_node, np.zeros(zones), [[1] * zones + [0]], [copies], [*bounds, (0, None)]
+    ).fun
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_no_choice_of_zones_and_nodes_fills_a_disk_more(seed):
+    rng = np.random.default_rng(seed)
+    sizes = rng.choice([2, 3, 4, 5, 12], rng.integers(3, 7))
+    copies = int(rng.choice([3, 5]))
+    lost_zones = int(len(sizes) > copies)
+    lost = ("zone",) * lost_zones + ("node",) * int(rng.integers(1, 3))
+    layouts = {
+        tuple(sorted(np.array(left) - np.bincount(nodes, minlength=len(left))))
+        for left in combinations(sizes, len(sizes) - lost_zones)
+        for count in range(1, lost.count("node") + 1)
+        for nodes in combinations_with_replacement(range(len(left)), count)
+    }
+    worst = max(fullest_by_linear_program(np.trim_zeros(np.array(left)), copies) for left in layouts)
+    design = layout(
+        "cockroachdb", int(sizes.sum()), dict(zip("abcdef", sizes.tolist(), strict=False)), copies, "node"
+    ).design
+    before = design.tables.held.max()
+    assert rebuild_growth(design, (lost,)) * before == pytest.approx(max(min(worst, 1), before))

@@ -188,8 +188,8 @@ def _max_node_bytes(plan: Plan) -> float | None:
     design = plan.design
     thresholds = []
     if design.disk is not None:
-        tolerated = plan.targets.tolerated
-        growth = rebuild_growth(design, loses_zone="zone" in tolerated) if tolerated else None
+        tolerated = plan.targets._failures
+        growth = rebuild_growth(design, tolerated) if tolerated else None
         thresholds.append(design.disk * design.placing.usable_share * (cluster.limits.disk or 1.0) / (growth or 1.0))
     if (node_bytes := cluster.model.largest_node) and (early_alert := data_alert(plan_outlook(plan))):
         thresholds.append(early_alert.multiple * node_bytes / plan.workload.data_growth)

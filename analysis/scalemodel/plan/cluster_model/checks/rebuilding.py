@@ -1,22 +1,24 @@
 """The disks of a store that copies the data of lost nodes to its other nodes, without waiting for an operator."""
 
 import math
-from collections.abc import Collection
+from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from itertools import accumulate
 
 import numpy as np
 
+from ...._planner.situations import Lost
+from ....stores.placing import Placing
 from ..design.design import Design
 from ..state.state import Model
 
 
 @lru_cache(maxsize=256)
-def rebuild_growth(design: Design, *, loses_zone: bool = False) -> float | None:
-    """Return the factor by which the data on the fullest node grows when the worst lost node has been rebuilt.
+def rebuild_growth(design: Design, tolerated: tuple[Lost, ...] = ()) -> float | None:
+    """Return the factor by which the data on the fullest node grows when the worst failure has been rebuilt.
 
-    It is None if the operator replaces the node, or if no other node can take its replicas. The store balances the
-    remaining nodes of the region, or only those of the zone if each zone must keep a replica of every key.
-    With `loses_zone`, the other zones also take the data of a lost zone, if they can still keep the replicas apart.
+    That is one node, or any of the tolerated failures. The factor is None if the operator replaces a node, or if no
+    other node can take its replicas. Replicas stay in their region.
 
     Examples
     --------
@@ -30,17 +32,12 @@ def rebuild_growth(design: Design, *, loses_zone: bool = False) -> float | None:
         return None
     tables = design.tables
     key_shares = tables.held
-    shares_after = []
+    shares_after: list[float] = []
     for region, copies in enumerate(design.held.values()):
-        in_region = tables.nodes.region == region
-        zones = np.unique(tables.nodes.zone[in_region])
-        if design.replicas == 1 or in_region.sum() <= copies:  # no copy is left to read, or no node to write it to
-            continue
-        pools = [tables.nodes.zone == zone for zone in zones] if placing.apart and len(zones) == copies else [in_region]
-        shares_after += [key_shares[pool].sum() / (pool.sum() - 1) for pool in pools if pool.sum() > 1]
-        if loses_zone and len(zones) > (copies if placing.apart else 1):
-            nodes_left = in_region.sum() - max((tables.nodes.zone == zone).sum() for zone in zones)
-            shares_after.append(key_shares[in_region].sum() / nodes_left)
+        zone_sizes = np.unique(tables.nodes.zone[tables.nodes.region == region], return_counts=True)[1].tolist()
+        if design.replicas > 1 and sum(zone_sizes) > copies:  # a copy is left to read, and a node to write it to
+            for lost in (("node",), *tolerated):
+                shares_after += _rebuilt_shares(placing, sorted(zone_sizes), copies, lost)
     if not shares_after:
         return None
     fullest_share = float(max(shares_after))
@@ -49,12 +46,52 @@ def rebuild_growth(design: Design, *, loses_zone: bool = False) -> float | None:
     return max(min(fullest_share, 1.0) / float(key_shares.max()), 1.0)
 
 
-def rebuilt_disk(model: Model, tolerated: Collection[str] = ()) -> float | None:
-    """Return the usage of the fullest disk once a lost node or a tolerated zone is rebuilt; None if it is not."""
-    growth = rebuild_growth(model.design, loses_zone="zone" in tolerated)
+def _rebuilt_shares(placing: Placing, zone_sizes: list[int], copies: int, lost: Lost) -> Iterator[float]:
+    """Yield the share of the keys on the fullest node of a region after each step of a failure.
+
+    The largest zones fail, and then the nodes of the smallest. A zone is rebuilt only if the others can keep the
+    replicas apart.
+    """
+    spare_zones = max(len(zone_sizes) - (copies if placing.apart else 1), 0)
+    rebuilt_zones = min(lost.count("zone"), spare_zones)
+    sizes = zone_sizes[: len(zone_sizes) - rebuilt_zones]
+    if rebuilt_zones:
+        yield _fullest_share(placing, sizes, copies)
+    # A lost zone that is not rebuilt hands over no data, but takes none either.
+    live_nodes = sum(zone_sizes[: max(len(zone_sizes) - lost.count("zone"), 1)])
+    yield copies / sum(sizes) * live_nodes / max(live_nodes - lost.count("node"), 1)
+    for _ in range(min(lost.count("node"), sum(sizes) - 1)):
+        sizes = [sizes[0] - 1, *sizes[1:]] if sizes[0] > 1 else sizes[1:]
+        yield _fullest_share(placing, sizes, copies)
+
+
+def _fullest_share(placing: Placing, zone_sizes: Sequence[int], copies: int) -> float:
+    """Return the share of the keys on the fullest node, if the nodes are as even as their zones allow.
+
+    A zone holds the copies divided by the zones, rounded up or down. A search index has only the upper limit. The
+    smallest zone comes first.
+
+    Examples
+    --------
+    >>> [_fullest_share(Placing(), sizes, 2) for sizes in ([2, 3, 3], [2, 6], [1, 2, 5])]
+    [0.25, 0.5, 0.3333333333]
+    """
+    if not placing.apart:
+        return copies / sum(zone_sizes)
+    zones = len(zone_sizes)
+    max_copies = math.ceil(copies / zones)
+    min_copies = 0 if placing.reads_from == "all_shards" else copies // zones
+    # The smallest zones share what the others cannot hold.
+    shares = ((copies - max_copies * (zones - count)) / nodes for count, nodes in enumerate(accumulate(zone_sizes), 1))
+    return max(min_copies / zone_sizes[0], *shares)
+
+
+def rebuilt_disk(model: Model, tolerated: tuple[Lost, ...] = ()) -> float | None:
+    """Return the usage of the fullest disk once a lost node or a tolerated failure is rebuilt; None if it is not."""
+    growth = rebuild_growth(model.design, tolerated)
     return None if growth is None or model.fullest_disk is None else growth * model.fullest_disk
 
 
-def judged_disk(model: Model, tolerated: Collection[str]) -> float | None:
+def judged_disk(model: Model, tolerated: tuple[Lost, ...]) -> float | None:
     """Return the usage to which the disk target applies. It covers a rebuild if the plan tolerates a failure."""
     return (rebuilt_disk(model, tolerated) if tolerated else None) or model.fullest_disk

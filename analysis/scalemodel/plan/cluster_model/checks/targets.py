@@ -8,6 +8,7 @@ from typing import Any, Literal, NamedTuple, get_args
 
 from ...._base import check as _check
 from ...._base.mapping import FrozenMapping
+from ...._planner.situations import implied_failures
 from ....display import format_share, format_time
 from ....errors import InputError
 from ....stores.resources import MAX_FILL
@@ -144,6 +145,12 @@ class Targets:
     def tolerated(self) -> frozenset[Part]:
         """The kinds of failure that must be tolerated, at peak or during an event."""
         return frozenset(self.lost).union(*self.survive_during.values())
+
+    @property
+    def _failures(self) -> tuple[tuple[Part, ...], ...]:
+        """Each failure that must be tolerated, at peak or during an event. Single ones come first."""
+        stated = filter(None, (self.lost, *self.survive_during.values()))
+        return tuple(sorted(dict.fromkeys(failure for lost in stated for failure in implied_failures(lost)), key=len))
 
     @property
     def given(self) -> tuple[str, ...]:
@@ -372,7 +379,7 @@ MEASURES: Mapping[str, Measure] = {
         breach_template="the fullest disk exceeds {}",
         unit="share",
         per_situation=False,
-        of=lambda state, targets: judged_disk(state.model, targets.tolerated),
+        of=lambda state, targets: judged_disk(state.model, targets._failures),
         needs="cluster.disk, workload.objects and workload.object_bytes",
     ),
     "quota": Measure(

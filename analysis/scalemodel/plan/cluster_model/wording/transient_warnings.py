@@ -22,14 +22,16 @@ MAX_HARMLESS_REFRESHES = 2
 
 
 def _rebuilt_level(cluster: MeasuredCluster) -> str:
-    after = rebuilt_disk(cluster.model, cluster.stated_targets.tolerated)
-    return "node" if after == rebuilt_disk(cluster.model) else "zone"
+    """Name the smallest failure that fills the disks most."""
+    failures = cluster.stated_targets._failures or (("node",),)
+    worst = max(failures, key=lambda lost: round(rebuilt_disk(cluster.model, (lost,)) or 0.0, 9))
+    return worst[0] if len(worst) == 1 else f"group of {'nodes' if 'node' in worst else 'zones'}"
 
 
 def _rebuild_text(cluster: MeasuredCluster, name: str) -> str:
     """Say how far the rebuild of a lost node fills the fullest disk, or return an empty text if it does not."""
     before = cluster.model.fullest_disk
-    after = rebuilt_disk(cluster.model, cluster.stated_targets.tolerated)
+    after = rebuilt_disk(cluster.model, cluster.stated_targets._failures)
     if before is None or after is None or after <= before * (1 + 1e-9):
         return ""
     return (
