@@ -96,7 +96,8 @@ class ExtraFailure(NamedTuple):
         """
         nodes = self.cluster.nodes
         is_up_in_region = ~self.cluster.down & ((region < 0) | (nodes.region == region))
-        unserved = np.where(is_up_in_region, self.unserved, -1.0)
+        may_fail = is_up_in_region if is_up_in_region.any() else self.cluster.down  # whose loss changes nothing
+        unserved = np.where(may_fail, self.unserved, -1.0)
         leaves_most = unserved >= unserved.max() * (1 - 1e-3) - 1e-12
         is_eligible = np.broadcast_to(leaves_most, (len(self.hot_shards), len(nodes)))
         if unserved.max() <= 0 or not self.hot_shards.shape[1]:

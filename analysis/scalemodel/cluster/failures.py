@@ -22,14 +22,13 @@ OtherTables = tuple[tuple[float, Cluster], ...]
 
 def worst(cluster: Cluster, losses: Iterable[Bools]) -> tuple[Cluster, ...]:
     """Return the cluster after each failure that is not dominated in lost quorums, load and distance."""
-    return worst_with_tables(cluster, losses, ())
+    return worst_with_tables(map(cluster.without, losses), ())
 
 
-def worst_with_tables(cluster: Cluster, losses: Iterable[Bools], others: OtherTables) -> tuple[Cluster, ...]:
-    """Return `worst` for a table that shares its nodes with others, whose harm counts too."""
+def worst_with_tables(failures: Iterable[Cluster], others: OtherTables) -> tuple[Cluster, ...]:
+    """Return the `worst` failures of a table that shares its nodes with others, whose harm counts too."""
     candidates: list[tuple[tuple[float, ...], Cluster]] = []
-    for lost in losses:
-        degraded = cluster.without(lost)
+    for degraded in failures:
         harm = _harm(degraded, others)
         if any(_no_worse(harm, other_harm) for other_harm, _ in candidates):
             continue
@@ -49,7 +48,7 @@ def _no_worse(harm: tuple[float, ...], other: tuple[float, ...]) -> bool:
 def _harm(cluster: Cluster, others: OtherTables) -> tuple[float, ...]:
     """Return the keys without a quorum, the busiest node's load, how far requests travel, and how many must respond."""
     main_share = 1 - sum(share for share, _ in others)
-    tables = [(main_share, cluster), *((share, other.without(cluster.down)) for share, other in others)]
+    tables = [(main_share, cluster), *((share, other._with_failure_of(cluster)) for share, other in others)]
     unserved = []
     loads = np.zeros((3, len(cluster.nodes)))
     waits = []

@@ -186,13 +186,13 @@ def _split_hot_keys(cluster: Cluster, keys: Keys, hot_keys: tuple[HotKey, ...]) 
         if any(key.missed < 1 for key in hot_keys):  # a cache answers reads of the others, too
             read_write_mix = np.array([[1 - counts @ writes], [counts @ writes]])
         named_keys = named_keys * read_write_mix
-        hot = np.hstack([named_keys, other_share * hot])[:, :MAX_HOT_KEYS]
-        others = other_share * others
-        squares = other_share**2 * squares
-        shard = np.append([key.shard for key in hot_keys], shard)[:MAX_HOT_KEYS]
-        order = np.argsort(-hot.sum(axis=0), kind="stable")
-        hot = hot[:, order]
-        shard = shard[order]
+        hot = np.hstack([named_keys, other_share * hot])
+        hottest, surplus = np.split(np.argsort(-hot.sum(axis=0), kind="stable"), [MAX_HOT_KEYS])
+        reads, writes = hot[:, surplus]
+        others = other_share * others + [reads.sum(), writes.sum()]
+        squares = other_share**2 * squares + [reads @ reads, 2 * reads @ writes, writes @ writes]
+        hot = hot[:, hottest]
+        shard = np.append([key.shard for key in hot_keys], shard)[hottest]
     return Requests(hot=hot, others=others, squares=squares, shard=shard)
 
 
@@ -308,7 +308,7 @@ def _placed_profile(table: SharedTable, placement_count: int, lost: Ints | None,
     utilisation = np.maximum(loads, 0.0) * inverse_capacity
     shard_use = limits_used(cluster, requests.hot, requests.others, hot_shards) if cluster.limits else utilisation
     busiest = np.maximum(utilisation.max(axis=1), shard_use.max(axis=1))
-    live_nodes = len(cluster.nodes) - (lost is not None) - int(cluster.down.sum())
+    live_nodes = int((~cluster.down).sum()) - (lost is not None and not cluster.down[lost[0]])
     reads, writes = map(cluster._kinds_on_nodes, np.array(operations[:2]) * requests.total_shares[:, None, None])
     hottest_key_members = cluster.shards.members[hot_shards[:, :1]]
     hottest_key_use = (

@@ -19,14 +19,25 @@ def failures_survived(cluster: Cluster, routes: Sequence[Route], domain: Ints) -
     if cluster.shards.copies is not None:  # any other node takes over, without the data
         return domain_count - 1
     labels = domain[cluster.shards.members]
-    sizes_by_group = [domain_sizes(labels, group) for group in _member_groups(cluster)]
+    sizes_by_group = [domain_sizes(labels, group) for group in member_groups(cluster)]
     voter_orders = list(_voter_orders(cluster, domain))
     for count in range(1, domain_count):
         orders = [*(_worst_order(labels, sizes, count) for sizes in sizes_by_group), *voter_orders]
         failures = {tuple(sorted(order[:count].tolist())) for order in orders}
-        if not all(_serves(cluster.without(np.isin(domain, failure)), routes) for failure in failures):
+        if not all(serves(cluster.without(np.isin(domain, failure)), routes) for failure in failures):
             return count - 1
     return domain_count - 1
+
+
+def coordinator_survives(sites: int) -> int:
+    """Return how many zones or regions a coordinator with a member in each can lose. Two are assumed to have a third.
+
+    Examples
+    --------
+    >>> [coordinator_survives(sites) for sites in (2, 3, 4, 5)]
+    [1, 1, 1, 2]
+    """
+    return max((sites - 1) // 2, 1)
 
 
 def domain_sizes(labels: Ints, is_member: Bools) -> Ints:
@@ -42,7 +53,7 @@ def domain_sizes(labels: Ints, is_member: Bools) -> Ints:
     return np.where(is_first, shares_domain.sum(axis=2), 0)
 
 
-def _member_groups(cluster: Cluster) -> Iterator[Bools]:
+def member_groups(cluster: Cluster) -> Iterator[Bools]:
     """Yield the members of which a request may need some: all, those that vote or can lead, and each region's."""
     yield cluster.there
     if cluster.voters:
@@ -72,7 +83,8 @@ def _voter_orders(cluster: Cluster, domain: Ints) -> Iterator[Ints]:
         yield np.append(first_with_leader, order[order != first_with_leader])
 
 
-def _serves(cluster: Cluster, routes: Sequence[Route]) -> bool:
+def serves(cluster: Cluster, routes: Sequence[Route]) -> bool:
+    """Return whether all clients have a quorum for every key on some routes."""
     shards = cluster._kinds_of_shards[0]
     return not refuses(cluster) and all(
         serve(cluster, route, cluster.up[shards], shards, client).ok.all()

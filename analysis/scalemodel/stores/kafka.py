@@ -19,6 +19,7 @@ from typing import ClassVar, Self
 
 from .._base.mapping import FrozenMapping
 from ..cluster.striped import check_topics
+from ..cluster.survival import coordinator_survives
 from ..errors import InputError
 from ..latency import Constant, Latency, Uniform, slowest
 from ..units import GB, GiB, MiB, days
@@ -309,6 +310,9 @@ class Kafka(Brokers):
         """
         if self.replicas_left(lost) < self.least_in_sync:
             return {"replicas in sync": math.inf}
+        sites = {"zone": self.zones * self.regions, "region": self.regions}
+        if any(lost.count(level) > coordinator_survives(count) for level, count in sites.items()):
+            return {"controllers": math.inf}
         live_brokers = self.nodes_left(lost)
         byte_rate = rate * self.message
         busiest_share = self.busiest_share

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple, Self
 import numpy as np
 
 from ...._planner.situations import LEVELS, Level, Lost
-from ....cluster.survival import domain_sizes, failures_survived
+from ....cluster.survival import coordinator_survives, domain_sizes, failures_survived
 from ....cluster.tables import Cluster, Route
 from ....stores import store_of
 from ...values.text import counted, listed
@@ -147,7 +147,7 @@ def _table_guarantees(design: Design) -> Guarantees:
         zones = min(zones, coordinator_survives(len(np.unique(cluster.nodes.zone))))
         regions = min(regions, coordinator_survives(len(design.held)))
     if (storage := design.placing.storage) is not None:
-        zones = min(zones, (storage.copies - storage.need) // math.ceil(storage.copies / storage.zones))
+        zones = min(zones, storage._zones_survived)
     copies = write_copies(design)
     follows_replicas = storage is None and design.needed("writes").get("any") == 0
     min_copies = min(copies, cluster.writes.least) if follows_replicas else copies
@@ -161,17 +161,6 @@ def _table_guarantees(design: Design) -> Guarantees:
         min_durable_levels=_durable_levels(design, min_copies),
         freshness=freshness_of(design) if design.cache is None else STALE,
     )
-
-
-def coordinator_survives(sites: int) -> int:
-    """Return how many zones or regions a coordinator with a member in each can lose. Two are assumed to have a third.
-
-    Examples
-    --------
-    >>> [coordinator_survives(sites) for sites in (2, 3, 4, 5)]
-    [1, 1, 1, 2]
-    """
-    return max((sites - 1) // 2, 1)
 
 
 def _member_tables(design: Design) -> Cluster:
@@ -188,8 +177,9 @@ def _without_operator(design: Design) -> Cluster:
 
 
 def _nodes_survived(cluster: Cluster, routes: Sequence[Route]) -> int:
-    # A coordinator has its own nodes, and fails only with their zones.
-    return failures_survived(replace(cluster, coordinator=None), routes, np.arange(len(cluster.nodes)))
+    # A coordinator and a provider's storage have their own nodes, and fail only with their zones.
+    own_nodes = replace(cluster, coordinator=None, writes=replace(cluster.writes, storage=None))
+    return failures_survived(own_nodes, routes, np.arange(len(cluster.nodes)))
 
 
 def tolerated_failures(design: Design, side: str) -> int:

@@ -27,12 +27,18 @@ from ..design.failures import Lost, after_losses, losses
 
 if TYPE_CHECKING:
     from ....availability import SystemUnavailability
-    from ....quorum import Node
+    from ....quorum import Expression
 
 T = TypeVar("T")
 
 MAX_EXACT_VOTERS = 15
-"""With more voters, only the failure of a zone that holds half of them counts as losing the majority."""
+"""More voters are counted by zone, because the exact sum takes seconds for hundreds of them."""
+
+MAX_VOTING_ZONES = 6
+"""The zones that count separately. With more of them, a majority is lost mainly with whole regions."""
+
+MAX_NODES_PER_BLOCK = 8
+"""The nodes that stand for a block of voters. Only the failure of their site takes all of them down."""
 
 MAX_PLACEMENTS = 16
 """Placements of a key that are evaluated for the clients of a region: the most crowded ones, and the most spread."""
@@ -200,13 +206,13 @@ def _all_quorum_losses(design: Design, lost: Lost | None, *, can_leave: bool) ->
 @lru_cache(maxsize=256)
 def _quorum_losses(design: Design, lost: Lost | None, *, can_leave: bool) -> tuple[QuorumLoss, ...]:
     """Return the downtime of each placement of a key, for each region whose clients need other replicas."""
-    domain_losses, extra_node_fails = losses(design, lost)
-    cluster = after_losses(even_tables(design), domain_losses)[0]
+    failure = losses(design, lost)
+    cluster = after_losses(even_tables(design), failure)[0]
     client_by_needs: dict[object, int] = {}
     for client in np.flatnonzero(cluster.clients).tolist() or [0]:
         client_by_needs.setdefault((cluster.reads.needs[client], cluster.writes.needs[client]), client)
     return tuple(
-        _quorum_loss(design, cluster, shard, client, extra_node_fails=extra_node_fails, can_leave=can_leave)
+        _quorum_loss(design, cluster, shard, client, extra_node_fails=failure.extra_node_fails, can_leave=can_leave)
         for client in client_by_needs.values()
         for shard in _distinct_placements(cluster, design.risks.failures, client)
     )
@@ -261,7 +267,7 @@ def _quorum_loss(
     if extra_node_fails and len(live_members):
         is_needed = np.isin(table.region[live_members], _needed_regions(cluster, client))
         live_members = np.delete(live_members, is_needed.argmax())
-    nodes = [Node(names[i], place=str(table.zone[i])) for i in live_members]
+    nodes: list[Expression] = [Node(names[i], place=str(table.zone[i])) for i in live_members]
     home = _home(design, cluster, shard)
     sides = [
         list(_required_quorums(cluster, route, nodes, table.region[live_members], client, home))
@@ -277,10 +283,13 @@ def _quorum_loss(
         for route, side in zip((cluster.reads, cluster.writes), sides, strict=True):
             if route.needs_leader:
                 side.append((sum(cluster.voters) // 2 + 1, list(compress(nodes, is_voter))))
-    for count, members in _voters(cluster, shard_members, live_members):
-        voters = [Node(names[i], place=str(table.zone[i])) for i in members]
+    for count, blocks in _voters(cluster, shard_members, live_members):
+        votes: list[Expression] = []
+        for block in blocks:
+            sample = block[:: math.ceil(len(block) / MAX_NODES_PER_BLOCK)]
+            votes += len(block) * [choose(1, [Node(names[i], place=str(table.zone[i])) for i in sample])]
         for side in sides:
-            side.append((count, voters))
+            side.append((count, votes))
     quorums = [
         gate(None, [choose(count, members) for count, members in side]) for side in sides if _has_enough_nodes(side)
     ]
@@ -366,7 +375,7 @@ def _refusal_probability(
     from ....quorum import Node, choose
     from ....quorum.expression import gate
 
-    cluster = after_losses(tables, losses(design, lost)[0])[0]
+    cluster = after_losses(tables, losses(design, lost))[0]
     worst_shard = _worst_shard(cluster)
     names = _node_names(tables, topology)
     other_shards = [
@@ -424,12 +433,14 @@ def _required_quorums(
         yield max(count, route.least, majority if place < 0 else 1), candidates
 
 
-def _voters(cluster: Cluster, shard: Ints, live_members: Ints) -> Iterator[tuple[int, Ints]]:
-    """Yield further quorums that must be up, given the remaining members of a key's shard."""
+def _voters(cluster: Cluster, shard: Ints, live_members: Ints) -> Iterator[tuple[int, list[Ints]]]:
+    """Yield the votes that the whole cluster needs, and its voters, given the remaining members of a key's shard.
+
+    The voters come in blocks. A block has all its votes while any of its nodes is up.
+    """
     if cluster.majority in ("", "members"):
         return
     leaders_vote = cluster.majority == "leaders"
-    zone = cluster.nodes.zone
     voters = cluster.leaders if leaders_vote else np.arange(len(cluster.nodes))
     is_down = cluster.down if leaders_vote else cluster.down | np.isin(voters, np.setdiff1d(shard, live_members))
     majority_size = len(voters) // 2 + 1
@@ -442,12 +453,17 @@ def _voters(cluster: Cluster, shard: Ints, live_members: Ints) -> Iterator[tuple
         live_voters = np.append(
             live_voters, np.repeat(live_members[0], majority_size - 1)
         )  # no vote is needed while the primary is up
-    if len(voters) <= MAX_EXACT_VOTERS or len(live_voters) < majority_size:
-        yield majority_size, live_voters
-        return
-    for large_zone in np.flatnonzero(2 * np.bincount(zone[voters]) >= len(voters)):
-        yield 1, live_voters[zone[live_voters] == large_zone]
+    is_exact = len(voters) <= MAX_EXACT_VOTERS
+    yield majority_size, list(live_voters[:, None]) if is_exact else _by_site(cluster, live_voters)
 
 
-def _has_enough_nodes(quorums: "list[tuple[int, list[Node]]]") -> bool:
+def _by_site(cluster: Cluster, voters: Ints) -> list[Ints]:
+    """Group the voters of each of the largest zones, and any others by their region."""
+    zone = cluster.nodes.zone[voters]
+    largest_zones = np.argsort(-np.bincount(zone), kind="stable")[:MAX_VOTING_ZONES]
+    site = np.where(np.isin(zone, largest_zones), zone, -1 - cluster.nodes.region[voters])
+    return [voters[site == label] for label in np.unique(site)]
+
+
+def _has_enough_nodes(quorums: "list[tuple[int, list[Expression]]]") -> bool:
     return all(count <= len(nodes) for count, nodes in quorums)

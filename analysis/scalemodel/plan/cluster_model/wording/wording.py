@@ -189,6 +189,10 @@ class ClusterWording:
             case.profile.cluster.coordinator_lost for case in cluster.state(check.situation).cases
         ):
             yield "The coordinator that decides failovers loses its majority."
+        if name == "without_quorum" and any(
+            case.profile.cluster._storage_lost for case in cluster.state(check.situation).cases
+        ):
+            yield "The provider's storage loses its quorum, however many nodes are left."
         if name == "without_quorum" and cluster.design.tables.majority == "leaders":
             failures = (case.profile.cluster for case in cluster.state(check.situation).cases)
             down = max((failure.down[failure.leaders] for failure in failures), key=sum)
