@@ -14,6 +14,7 @@ from scalemodel._planner.checks import holds
 from scalemodel.cluster.fatal_failures import fatal_failures
 from scalemodel.cluster.routes import refuses, refuses_without
 from scalemodel.cluster.survival import serves
+from scalemodel.plan.cluster_model.state.guarantees import guarantees_of
 
 CAUTIOUS_STORES = {"memcached": "a key has three candidate servers, although real clients can go on to any other"}
 
@@ -130,6 +131,11 @@ def test_three_members_are_not_told_to_become_five_in_the_same_zones():
         ("etcd", "zone node node", spread(1, 1, 1, 1, 1, 1, 3), False),
         ("etcd", "zone node node", spread(1, 2, 2, 2, 2), True),
         ("aurora", "zone zone", spread(1, 1, 1), False),
+        ("postgresql", "region zone", regions(1, a=1, b=1, c=1), False),  # as with two zones
+        ("postgresql", "region zone", regions(3, a=3, b=3, c=3), True),
+        ("elasticsearch", "zone", {"nodes": 7, "zones": 3}, True),
+        ("aurora", "region zone zone", regions(3, a=3, b=3), False),
+        ("aurora", "region zone", regions(3, a=3, b=3), True),
         ("aurora", "zone node", spread(1, 1, 1), True),
         ("aurora", "node node node", spread(1, 1, 2), True),  # an instance takes no storage with it
     ],
@@ -148,6 +154,23 @@ def test_a_log_needs_its_controllers_alone_and_as_a_queue(system, zones, passes)
         targets={"tolerate": "2 zones"},
     )
     assert plan.evaluate().holds == as_only_queue(plan, min_in_sync=1).evaluate().holds == passes
+    if system == "msk":  # only the provider can move the controllers
+        assert not any("placement.coordinator" in option.change for option in plan.evaluate().options)
+
+
+def test_clients_stay_in_a_region_whose_nodes_fail_one_by_one():
+    levels = {"reads": "LOCAL_ONE", "writes": "LOCAL_ONE"}
+    tables = {"placement": {"replicas": {"a": 2, "b": 2}}, "consistency": levels, "tables": {"other": {"share": 0.5}}}
+    plan = idle("cassandra", "node node", regions(2, a=2, b=2), **tables)
+    state = plan.evaluate().model.under(1000, plan.design.topology.nodes[:2])
+    assert [case.profile.unserved for case in state.cases] == [pytest.approx((0.5, 0.5))] * 2
+    assert guarantees_of(plan.design).nodes == 1
+
+
+def test_the_availability_after_three_nodes_is_that_of_a_key_that_lost_three_replicas():
+    tables = {"placement": {"replicas": 5}, "consistency": {"reads": "ONE", "writes": "ONE"}}
+    model = idle("cassandra", "node", {"nodes": 24, "zones": 3}, **tables).evaluate().model
+    assert 1 - model.under(1000, ("node",) * 3).uptime == pytest.approx(1e-4 + 0.005**2, rel=0.01)  # two in one zone
 
 
 def test_aurora_without_two_zones_is_told_to_relax_the_target():

@@ -11,7 +11,7 @@ LEVELS = ("node", "zone", "region")
 HOSTED = ("dynamodb", "keyspaces", "spanner")
 NEEDS_MAJORITY = ("etcd", "consul", "zookeeper", "mongodb", "cockroachdb", "tidb", "redpanda", *HOSTED)
 HAS_COORDINATOR = ("postgresql", "mysql", "sharded-sql", "kafka", "msk")
-NEEDS_TWO_OF_THREE_ZONES = ("aurora", "documentdb", "memorydb")
+NEEDS_TWO_OF_THREE_ZONES = ("aurora", "documentdb", "memorydb", "opensearch-service")
 
 
 def sites(design, level):
@@ -70,10 +70,11 @@ def is_served(design, up, client):
 def survives(design, lost):
     """Return whether every key of every table is served after every failure."""
     system = design.placing.system
-    for level in ("zone", "region"):  # a lock service or the controllers have a member in each
-        if system in HAS_COORDINATOR and lost.count(level) > 1 and 2 * lost.count(level) >= len(sites(design, level)):
-            return False
-    if system in (*NEEDS_TWO_OF_THREE_ZONES, "opensearch-service") and lost.count("zone") > 1 >= len(design.regions):
+    zones, regions = (len(sites(design, level)) for level in ("zone", "region"))
+    lost_zones = lost.count("zone") + lost.count("region") * zones // regions
+    if system in HAS_COORDINATOR and len(lost) - lost.count("node") > 1 and 2 * lost_zones >= zones:
+        return False  # a lock service or the controllers have a member in each zone
+    if system in NEEDS_TWO_OF_THREE_ZONES and lost.count("zone") >= 2 * (regions - lost.count("region")):
         return False
     up, zone_is_up = every_failure(design, lost)
     return bool(up.any(axis=1).all()) and all(

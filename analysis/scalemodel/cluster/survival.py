@@ -13,8 +13,14 @@ from .routes import refuses, serve
 from .tables import Cluster, Route
 
 
-def failures_survived(cluster: Cluster, routes: Sequence[Route], domain: Ints) -> int:
-    """Return how many failure domains can be down at once, whatever the load. `domain` has the label of each node."""
+def failures_survived(cluster: Cluster, routes: Sequence[Route], domain: Ints | None = None) -> int:
+    """Return how many failure domains can be down at once, whatever the load.
+
+    `domain` has the site of each node. By default, single nodes fail.
+    """
+    without = cluster._without_nodes if domain is None else cluster.without
+    if domain is None:
+        domain = np.arange(len(cluster.nodes))
     domain_count = len(np.unique(domain))
     if cluster.shards.copies is not None:  # any other node takes over, without the data
         return domain_count - 1
@@ -24,20 +30,9 @@ def failures_survived(cluster: Cluster, routes: Sequence[Route], domain: Ints) -
     for count in range(1, domain_count):
         orders = [*(_worst_order(labels, sizes, count) for sizes in sizes_by_group), *voter_orders]
         failures = {tuple(sorted(order[:count].tolist())) for order in orders}
-        if not all(serves(cluster.without(np.isin(domain, failure)), routes) for failure in failures):
+        if not all(serves(without(np.isin(domain, failure)), routes) for failure in failures):
             return count - 1
     return domain_count - 1
-
-
-def coordinator_survives(sites: int) -> int:
-    """Return how many zones or regions a coordinator with a member in each can lose. Two are assumed to have a third.
-
-    Examples
-    --------
-    >>> [coordinator_survives(sites) for sites in (2, 3, 4, 5)]
-    [1, 1, 1, 2]
-    """
-    return max((sites - 1) // 2, 1)
 
 
 def domain_sizes(labels: Ints, is_member: Bools) -> Ints:

@@ -19,7 +19,7 @@ from typing import ClassVar, Self
 
 from .._base.mapping import FrozenMapping
 from ..cluster.striped import check_topics
-from ..cluster.survival import coordinator_survives
+from ..cluster.tables import coordinator_in_each_zone
 from ..errors import InputError
 from ..latency import Constant, Latency, Uniform, slowest
 from ..units import GB, GiB, MiB, days
@@ -310,8 +310,8 @@ class Kafka(Brokers):
         """
         if self.replicas_left(lost) < self.least_in_sync:
             return {"replicas in sync": math.inf}
-        sites = {"zone": self.zones * self.regions, "region": self.regions}
-        if any(lost.count(level) > coordinator_survives(count) for level, count in sites.items()):
+        controllers = coordinator_in_each_zone(self.zones, self.regions, lost)
+        if controllers and not controllers.keeps_majority(lost.count("zone"), lost.count("region")):
             return {"controllers": math.inf}
         live_brokers = self.nodes_left(lost)
         byte_rate = rate * self.message

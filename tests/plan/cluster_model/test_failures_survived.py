@@ -30,15 +30,16 @@ def design_of(system, nodes, zones=3, **keys):
     return Plan.of(system=system, **tables).design
 
 
-def by_brute_force(cluster, domain, *, has_voter_in_each=False):
+def by_brute_force(cluster, domain, *, has_voter_in_each=False, are_nodes=False):
     """Fail every set of domains, the smallest first, until some request is not served."""
+    without = cluster._without_nodes if are_nodes else cluster.without
     labels = np.unique(domain)
     for count in range(1, len(labels)):
         voters_left = max(len(labels), 3) - count
         if has_voter_in_each and voters_left <= count:
             return count - 1
         for failed in combinations(labels, count):
-            if work(cluster.without(np.isin(domain, failed))).unserved.max() > 1e-9:
+            if work(without(np.isin(domain, failed))).unserved.max() > 1e-9:
                 return count - 1
     return len(labels) - 1
 
@@ -56,7 +57,7 @@ def assert_equal_to_brute_force(design):
         "sharded-sql",
     )
     assert guarantees_of(design).survived == {
-        "node": by_brute_force(replace(cluster, coordinator=None), np.arange(len(cluster.nodes))),
+        "node": by_brute_force(cluster, np.arange(len(cluster.nodes)), are_nodes=True),
         "zone": by_brute_force(cluster, cluster.nodes.zone, has_voter_in_each=assumes_coordinator),
         "region": by_brute_force(cluster, cluster.nodes.region, has_voter_in_each=assumes_coordinator),
     }, design

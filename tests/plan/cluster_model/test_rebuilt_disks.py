@@ -117,8 +117,8 @@ def layout(system, nodes, zones, replicas, tolerate, data="1 TB", **tables):
         (("cockroachdb", 8, 4, 5, "node"), 1, "node"),
         (("cockroachdb", 12, 6, 5, "2 zones"), 1 / 2, "zone"),  # only one zone is spare
         (("cockroachdb", 14, 7, 5, "2 zones"), 1 / 2, "group of zones"),
-        (("cockroachdb", 12, 4, 7, ["zone", "node"]), 7 * 3 / 4 / 8, "group of nodes"),  # the zone takes nothing
-        (("elasticsearch", 12, 4, 3, ["zone", "node"]), 1 / 2, "group of nodes"),
+        (("cockroachdb", 12, 4, 7, ["zone", "node"]), 7 * 3 / 4 / 8, "group of zones and nodes"),  # no spare zone
+        (("elasticsearch", 12, 4, 3, ["zone", "node"]), 1 / 2, "group of zones and nodes"),
         (("elasticsearch", 11, 3, 3, "2 nodes"), 1, "group of nodes"),
         (("elasticsearch", 8, 3, 3, "node"), 1, "node"),
         (("elasticsearch", 6, 3, 4, "node"), 20 / 24, "node"),  # two zones may hold all four copies
@@ -140,6 +140,22 @@ def test_the_failure_of_an_event_is_not_added_to_that_of_the_peak():
 def test_a_tolerated_region_covers_the_rebuild_of_a_zone():
     keys = {"cluster.regions": ["us-east-1", "us-east-2", "us-west-2"]}
     assert judged(layout("cockroachdb", 18, 3, 3, "region").with_values(keys).evaluate()) == pytest.approx(1 / 4)
+
+
+@pytest.mark.parametrize(("nodes", "zones", "after"), [(8, 4, 1), (9, 3, 5 / 8)])
+def test_the_chart_of_five_replicas_has_the_figure_of_the_verdict(nodes, zones, after):
+    question = layout("cockroachdb", nodes, zones, 5, "node").moving_data()
+    assert (question.disk_after, question.disks.fullest_after) == pytest.approx((after, after), rel=0.01)
+    assert question.disks.may_fill == pytest.approx(5 / nodes / after)
+
+
+@pytest.mark.parametrize("partitions", [None, 5, 24])
+@pytest.mark.parametrize(("nodes", "zones", "copies"), [(7, 3, 2), (13, 3, 2), (11, 3, 3), (10, 4, 3), (14, 4, 3)])
+def test_an_index_keeps_its_copies_apart_in_unequal_zones(nodes, zones, copies, partitions):
+    index = layout("elasticsearch", nodes, zones, copies, "zone", data="1 GB")
+    tables = index.with_values({"placement.partitions": partitions}).design.tables
+    assert all(len(set(row)) == copies for row in tables.nodes.zone[tables.shards.members])
+    assert tables.held.max() < max(copies / nodes, (copies == zones) / (nodes // zones)) + 1 / len(tables.shards)
 
 
 def test_an_index_has_one_copy_in_each_of_three_unequal_zones():

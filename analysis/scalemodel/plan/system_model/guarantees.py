@@ -1,10 +1,9 @@
 """The guarantees of the components of a system whose replication is known."""
 
-from ...cluster.survival import coordinator_survives
 from ...services.components import Part
 from ...services.queue_rules import QueueRules
 from ...stores.kafka import Kafka
-from ..cluster_model.state.guarantees import FRESH, Guarantees, guarantees_of
+from ..cluster_model.state.guarantees import FRESH, Guarantees, coordinator_survives, guarantees_of
 from .store_component import StoreRules
 
 

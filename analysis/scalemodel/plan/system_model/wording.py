@@ -360,7 +360,9 @@ def _component_hint(part: Part, check: Check) -> str:
     if check.value == math.inf:
         if "region" in check.situation.lost and part.regions == 1:
             return "it runs in a single region. Add regions, or relax targets.tolerate"
-        return "too few of its replicas are left. Relax targets.tolerate"
+        limits = part.rules.through(0.0, check.situation.lost) if isinstance(part.rules, QueueRules) else {}
+        members = "controllers" if "controllers" in limits else "replicas"
+        return f"too few of its {members} are left. Relax targets.tolerate"
     if isinstance(part.rules, QueueRules):
         return part.rules.queue.remedy
     if part.hosted and part.rules is not None:

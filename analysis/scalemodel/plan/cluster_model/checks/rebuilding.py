@@ -3,10 +3,10 @@
 import math
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
-from itertools import accumulate
 
 import numpy as np
 
+from ...._base.arrays import Floats, Ints
 from ...._planner.situations import Lost
 from ....stores.placing import Placing
 from ..design.design import Design
@@ -56,34 +56,33 @@ def _rebuilt_shares(placing: Placing, zone_sizes: list[int], copies: int, lost: 
     rebuilt_zones = min(lost.count("zone"), spare_zones)
     sizes = zone_sizes[: len(zone_sizes) - rebuilt_zones]
     if rebuilt_zones:
-        yield _fullest_share(placing, sizes, copies)
+        yield node_shares(placing, sizes, copies).max()
     # A lost zone that is not rebuilt hands over no data, but takes none either.
     live_nodes = sum(zone_sizes[: max(len(zone_sizes) - lost.count("zone"), 1)])
     yield copies / sum(sizes) * live_nodes / max(live_nodes - lost.count("node"), 1)
     for _ in range(min(lost.count("node"), sum(sizes) - 1)):
         sizes = [sizes[0] - 1, *sizes[1:]] if sizes[0] > 1 else sizes[1:]
-        yield _fullest_share(placing, sizes, copies)
+        yield node_shares(placing, sizes, copies).max()
 
 
-def _fullest_share(placing: Placing, zone_sizes: Sequence[int], copies: int) -> float:
-    """Return the share of the keys on the fullest node, if the nodes are as even as their zones allow.
+def node_shares(placing: Placing, zone_sizes: Sequence[int] | Ints, copies: int) -> Floats:
+    """Return the share of the keys on a node of each zone, if the nodes are as even as their zones allow.
 
-    A zone holds the copies divided by the zones, rounded up or down. A search index has only the upper limit. The
-    smallest zone comes first.
+    A zone holds the copies divided by the zones, rounded up or down. A search index has only the upper limit.
 
     Examples
     --------
-    >>> [_fullest_share(Placing(), sizes, 2) for sizes in ([2, 3, 3], [2, 6], [1, 2, 5])]
-    [0.25, 0.5, 0.3333333333]
+    >>> [node_shares(Placing(), sizes, 2).tolist() for sizes in ([2, 3, 3], [2, 8], [1, 1, 5])]
+    [[0.25, 0.25, 0.25], [0.5, 0.125], [0.5, 0.5, 0.2]]
     """
+    sizes = np.array(zone_sizes)
     if not placing.apart:
-        return copies / sum(zone_sizes)
-    zones = len(zone_sizes)
-    max_copies = math.ceil(copies / zones)
-    min_copies = 0 if placing.reads_from == "all_shards" else copies // zones
-    # The smallest zones share what the others cannot hold.
-    shares = ((copies - max_copies * (zones - count)) / nodes for count, nodes in enumerate(accumulate(zone_sizes), 1))
-    return max(min_copies / zone_sizes[0], *shares)
+        return np.full(len(sizes), copies / sizes.sum())
+    lowest = (0 if placing.reads_from == "all_shards" else copies // len(sizes)) / sizes
+    highest = math.ceil(copies / len(sizes)) / sizes
+    levels = np.union1d(lowest, highest)  # all nodes fill to one level, within the limits of their zones
+    level = np.interp(copies, np.clip(levels[:, None], lowest, highest) @ sizes, levels)
+    return np.asarray(np.clip(level, lowest, highest).clip(max=1.0))
 
 
 def rebuilt_disk(model: Model, tolerated: tuple[Lost, ...] = ()) -> float | None:

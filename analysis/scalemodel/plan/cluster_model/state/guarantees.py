@@ -1,7 +1,7 @@
 """What a design guarantees at any load: the failures that it survives, its acknowledged writes, and fresh reads."""
 
 import math
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import lru_cache
 from typing import Any, NamedTuple, Self
@@ -9,8 +9,8 @@ from typing import Any, NamedTuple, Self
 import numpy as np
 
 from ...._planner.situations import LEVELS, Level, Lost
-from ....cluster.survival import coordinator_survives, domain_sizes, failures_survived
-from ....cluster.tables import Cluster, Route
+from ....cluster.survival import domain_sizes, failures_survived
+from ....cluster.tables import Cluster
 from ....stores import store_of
 from ...values.text import counted, listed
 from ..design.design import Design, even_tables
@@ -152,7 +152,7 @@ def _table_guarantees(design: Design) -> Guarantees:
     follows_replicas = storage is None and design.needed("writes").get("any") == 0
     min_copies = min(copies, cluster.writes.least) if follows_replicas else copies
     return Guarantees(
-        nodes=_nodes_survived(cluster, routes),
+        nodes=failures_survived(cluster, routes),
         zones=zones,
         regions=regions,
         write_copies=copies,
@@ -161,6 +161,17 @@ def _table_guarantees(design: Design) -> Guarantees:
         min_durable_levels=_durable_levels(design, min_copies),
         freshness=freshness_of(design) if design.cache is None else STALE,
     )
+
+
+def coordinator_survives(sites: int) -> int:
+    """Return how many zones or regions a coordinator with a member in each can lose. Two are assumed to have a third.
+
+    Examples
+    --------
+    >>> [coordinator_survives(sites) for sites in (2, 3, 4, 5)]
+    [1, 1, 1, 2]
+    """
+    return max((sites - 1) // 2, 1)
 
 
 def _member_tables(design: Design) -> Cluster:
@@ -176,12 +187,6 @@ def _without_operator(design: Design) -> Cluster:
     return replace(cluster, leaders_keep_region=True) if is_manual else cluster
 
 
-def _nodes_survived(cluster: Cluster, routes: Sequence[Route]) -> int:
-    # A coordinator and a provider's storage have their own nodes, and fail only with their zones.
-    own_nodes = replace(cluster, coordinator=None, writes=replace(cluster.writes, storage=None))
-    return failures_survived(own_nodes, routes, np.arange(len(cluster.nodes)))
-
-
 def tolerated_failures(design: Design, side: str) -> int:
     """Return how many replicas of one key may fail for its ``"reads"`` or ``"writes"``, in the worst combination."""
     cluster = _without_operator(design)
@@ -190,7 +195,7 @@ def tolerated_failures(design: Design, side: str) -> int:
     route = cluster.writes if side == "writes" else cluster.reads
     # A member without a majority may refuse even stale reads, as in ZooKeeper.
     min_replicas = design.replicas // 2 + 1 if cluster.majority == "members" else 1
-    return min(_nodes_survived(cluster, [route]), design.replicas - min_replicas)
+    return min(failures_survived(cluster, [route]), design.replicas - min_replicas)
 
 
 def write_copies(design: Design) -> int:

@@ -25,7 +25,8 @@ def _rebuilt_level(cluster: MeasuredCluster) -> str:
     """Name the smallest failure that fills the disks most."""
     failures = cluster.stated_targets._failures or (("node",),)
     worst = max(failures, key=lambda lost: round(rebuilt_disk(cluster.model, (lost,)) or 0.0, 9))
-    return worst[0] if len(worst) == 1 else f"group of {'nodes' if 'node' in worst else 'zones'}"
+    levels = " and ".join(f"{level}s" for level in ("zone", "node") if level in worst)
+    return worst[0] if len(worst) == 1 else f"group of {levels}"
 
 
 def _rebuild_text(cluster: MeasuredCluster, name: str) -> str:

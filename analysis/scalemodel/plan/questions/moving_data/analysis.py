@@ -18,7 +18,7 @@ from ....stores.cassandra import CASSANDRA
 from ....stores.placing import num_tokens_of
 from ....stores.resources import NETWORK_EFFICIENCY
 from ....stores.tables import runs_kafka
-from ...cluster_model.checks.rebuilding import rebuild_growth, rebuilt_disk
+from ...cluster_model.checks.rebuilding import node_shares, rebuild_growth, rebuilt_disk
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.state.resources import bytes_per_object, stored_bytes
 from ...cluster_model.state.state import Model
@@ -155,6 +155,9 @@ class CopyingAnalysis(SubjectAnalysis):
         node_count = fullest_region(self.plan.design).nodes
         if self.disks is None or self.advises_replacement:
             received_bytes = np.array([self._fullest_node_bytes])
+        elif self._rebuilds_in_shared_zones:
+            after = self.disks.after[self.disks.nodes.index(self.disks.worst_failure)]
+            received_bytes = np.maximum(after - self.disks.held, 0.0)
         else:
             received_bytes = self._removal(self.disks.worst_failure).received
             node_count -= 1  # no replacement joins
@@ -264,7 +267,25 @@ class CopyingAnalysis(SubjectAnalysis):
         region = fullest_region(self.plan.design)
         mean_node_data = self.data * region.replicas / region.nodes
         disk_bytes = region.disk * region.placing.usable_share if region.disk else mean_node_data
-        return disk_use(self._ring, self.data, disk_bytes, region.replicas, spread=spread_level(region))
+        if not self._rebuilds_in_shared_zones:
+            return disk_use(self._ring, self.data, disk_bytes, region.replicas, spread=spread_level(region))
+        zone = np.repeat(np.arange(region.zones), region.sizes[0])
+
+        def held_without(failed_node: int | None) -> Floats:
+            is_up = np.arange(len(zone)) != failed_node
+            _, live_zone, sizes = np.unique(zone[is_up], return_inverse=True, return_counts=True)
+            held = np.zeros(len(zone))
+            held[is_up] = self.data * node_shares(region.placing, sizes, region.replicas)[live_zone]
+            return held
+
+        after = np.array([held_without(node) for node in range(len(zone))])
+        return DiskUse(nodes=region.topology.nodes, held=held_without(None), after=after, disk=disk_bytes)
+
+    @property
+    def _rebuilds_in_shared_zones(self) -> bool:
+        """Whether a rebuild keeps the replicas spread over fewer zones than replicas, which a ring cannot do."""
+        region = fullest_region(self.plan.design)
+        return self.rebuild_growth is not None and region.placing.apart and 1 < region.zones < region.replicas
 
     @property
     def rebuild_growth(self) -> float | None:
