@@ -325,6 +325,10 @@ TIDB = COCKROACHDB.product(
         "https://github.com/pingcap/docs/blob/master/pd-configuration-file.md",
     ),
     follower_read_age=0.0,
+    follower_read_caveat=(  # https://github.com/pingcap/docs/blob/00abd69b/follower-read.md
+        "The follower reads of TiDB ask the leader first, so they are never stale. "
+        'To model that, set placement.linearizable = "leader".'
+    ),
     quotas=(Quota("max_item", 6 * MiB, "Raise txn-entry-size-limit, up to 120 MiB", TIDB_LIMITS, 120 * MiB),),
     min_machine=MinMachine(16, 64 * GB, 'TiDB, "Software and Hardware Requirements": TiKV in production'),
 )

@@ -103,6 +103,8 @@ class Store:
         Whether Apache Kafka's own code places the partitions and replicates them, with followers that fetch.
     segments : Segments, optional
         The parts in which a log deletes its messages.
+    follower_read_caveat : str
+        The doubt about a plan whose reads from followers can be stale.
     """
 
     name: str
@@ -148,6 +150,7 @@ class Store:
     runs_kafka: bool = field(default=False, repr=False)
     segments: Segments | None = field(default=None, repr=False)
     max_voters: int | None = field(default=None, repr=False)
+    follower_read_caveat: str = field(default="", repr=False)
 
     @property
     def family(self) -> str:

@@ -12,6 +12,7 @@ from . import store_of
 from .borrowed_rules import PRODUCTS_WITHOUT_RULES
 from .connection_limits import DefaultLimit
 from .listing_formats import read_nodes
+from .placing import Placing
 from .products import RDS
 from .rules import Rule
 from .service_terms import AWS_TRAFFIC_RULE, TRAFFIC_RULE_BY_CLOUD, ServiceTerms, WritePrice
@@ -67,6 +68,20 @@ def provider_reserve(system: str) -> tuple[Rule, ...]:
     """Return the rules of reserved memory that take precedence over those that a product borrows."""
     borrower = PRODUCTS_WITHOUT_RULES.get(system)
     return () if borrower is None else borrower.reserve
+
+
+def follower_read_age(system: str) -> float:
+    """Return the age in seconds of the snapshot that a read uses if any replica may serve it."""
+    borrower = PRODUCTS_WITHOUT_RULES.get(system)
+    if borrower is not None and borrower.follower_read_age is not None:
+        return borrower.follower_read_age
+    return store_of(system or "custom").follower_read_age
+
+
+def reads_ask_all(placing: Placing) -> bool:
+    """Return whether a read goes to all replicas that its level covers, and waits for the fastest of them."""
+    borrower = PRODUCTS_WITHOUT_RULES.get(placing.system)
+    return borrower is not None and borrower.reads_ask_all and placing.reads_from == "any" and not placing.led
 
 
 def terms_of(system: str) -> ServiceTerms:

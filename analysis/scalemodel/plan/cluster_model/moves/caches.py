@@ -12,6 +12,7 @@ from ...._planner.interface import Remedy
 from ...._planner.rule import MIN_SHARE_SAVED
 from ....workload import Workload
 from ..design.design import Cache, Design
+from ..design.reads import replicas_read
 from ..state.cache_hits import MAX_OBJECTS_IN_CLIENT, cached_objects, has_measured_hits
 from ..state.state import Model
 from .changes import CACHE_TRADEOFF, HOT_KEY_CACHE_TRADEOFF, cache_move, cache_size_text, design_remedy, with_fields
@@ -73,7 +74,7 @@ def _node_operations(model: Model) -> float:
     read_fraction = model.workload.read_fraction
     hits = model.hits(model.workload.load.peak())
     misses = read_fraction * (1.0 if hits is None else hits.miss_ratio)
-    operations = misses * sum(model.design.needed("reads").values()) + (1 - read_fraction) * model.design.replicas
+    operations = misses * replicas_read(model.design) + (1 - read_fraction) * model.design.replicas
     return max(operations, sys.float_info.min)
 
 

@@ -21,6 +21,7 @@ from ..design.extra_calls import SINGLE_CALLS, CallLoad, SteadyCalls, settled_lo
 from ..design.failures import Lost
 from ..design.kept_imbalance import kept_imbalance
 from ..design.load_profiles import FailureProfiles, overall_read_fraction
+from ..design.reads import read_hedge
 from .connection_load import ConnectionLoad
 from .resources import CPU, PARTITION_THROUGHPUT, SLOWEST_SUPPLY, Resource, cpu_demand, io_resources
 from .split_partitions import is_fully_split, with_further_splits
@@ -135,7 +136,7 @@ class ResourceLoads:
     ) -> tuple[Loaded, ...]:
         design = self.design
         latency = design.latency
-        hedge = design.clients._hedge(calls.granted) if design.clients else None
+        hedge = read_hedge(design, calls.granted)
         if hedge and design.tables.reads.coordinated and design.consistency.reads == "EACH_QUORUM":
             hedge = hedge._replace(share=0.0)  # it adds load, but a coordinator never asks a spare at this level
         cases = [

@@ -17,6 +17,7 @@ from ....workload.traced import Traced
 from ...cluster_model.checks.targets import Targets, inverted_target_warnings
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
+from ...cluster_model.design.reads import read_hedge
 from ...cluster_model.design.search_space import Space, default_space
 from ...cluster_model.model import ClusterModel, with_split_partitions
 from ...cluster_model.moves.changes import cache_size_text
@@ -298,7 +299,7 @@ class ClusterDescription(BaseDescription):
         notes.append(Note(self.medians, "assumed", "medians of the uncertain inputs"))
         if design.clients is not None and self.value("clients.attempts") is None:
             notes.append(assumed("a single attempt", "clients.attempts", "most drivers retry"))
-        if design.clients is not None and (hedge := design.clients._hedge()):
+        if hedge := read_hedge(design):
             notes.append(assumed_correlation(hedge.correlation))
         notes += as_notes(excluded_machine_notes(design, self.value("explore.machine") or ()))
         notes += [

@@ -21,6 +21,7 @@ from ....resilience.speculative_reads import LATENCY_TOLERANCE
 from ...cluster_model.checks.highest_rates import highest_rates
 from ...cluster_model.checks.targets import Targets
 from ...cluster_model.design.design import Design
+from ...cluster_model.design.reads import read_hedge
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.hedges import (
     MIN_HEDGE_DELAY,
@@ -185,7 +186,7 @@ class TailAnalysis(SubjectAnalysis):
     @property
     def planned_hedge_delay(self) -> float | None:
         """The seconds after which the plan's clients already hedge a read, or None if they do not."""
-        hedge = clients_of(self.plan.design)._hedge()
+        hedge = read_hedge(self.plan.design)
         return None if hedge is None else hedge.delay
 
     def peak_with(self, hedge: HedgeSetting | None) -> State:
