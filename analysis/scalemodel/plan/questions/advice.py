@@ -72,10 +72,11 @@ def verdict_gist(analysis: Analysis) -> Gist:
 
 def horizon_clause(decision: Decision[Any], fix: Fix[Any]) -> str:
     """Name the future load that a change can serve: "for the load until August 2027". Empty for today's load."""
-    return _load_clause(decision, sized_until(decision, fix))
+    return load_clause(decision, sized_until(decision, fix))
 
 
-def _load_clause(decision: Decision[Any], month: int | None) -> str:
+def load_clause(decision: Decision[Any], month: int | None) -> str:
+    """Name the load of a month of the forecast. Empty without a month."""
     if decision.outlook is None or month is None:
         return ""
     calendar = decision.outlook.calendar
@@ -88,7 +89,7 @@ def node_count_text(analysis: SubjectAnalysis) -> str:
         return ""
     current = analysis.plan.design
     sizes = f"{size_text(analysis.resized_design)} (now {by_region(current) or f'{count(current):,}'})"
-    return joined(sizes, _load_clause(analysis.decision, analysis.sized_until))
+    return joined(sizes, load_clause(analysis.decision, analysis.sized_until))
 
 
 def resize_clause(analysis: SubjectAnalysis) -> str:

@@ -11,7 +11,7 @@ from ....units import GB, GiB
 from ...cluster_model.moves.changes import is_in_decimal_units
 from ...evaluation.figures import unit_of
 from .analysis import CacheAnalysis
-from .search import RESIZE_FACTORS, CacheOption
+from .search import CacheOption
 
 TOP_MARGIN = 1.25
 """The end of the cost axis, as a multiple of the highest cost that must be visible."""
@@ -67,12 +67,8 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
 
 def _plotted_options(sizing: CacheAnalysis) -> list[CacheOption]:
     """Return the feasible sizes. With an observed hit ratio, keep those near today's size or in the table."""
-    options = [option for option in sizing.curve if math.isfinite(option.cost)]
-    if not sizing.has_observed_hits:
-        return options
-    shown_sizes: list[float] = [math.ceil(factor * sizing.current_objects) for factor in RESIZE_FACTORS]
-    shown_sizes += [option.objects for option in sizing.nearby_sizes]
-    return [option for option in options if min(shown_sizes) <= option.objects <= max(shown_sizes)]
+    options = sizing.curve_near_today if sizing.has_observed_hits else sizing.curve
+    return [option for option in options if math.isfinite(option.cost)]
 
 
 def _highest_visible_cost(costs: Sequence[float], uncached_cost: float) -> float:
@@ -81,11 +77,11 @@ def _highest_visible_cost(costs: Sequence[float], uncached_cost: float) -> float
 
 
 def _mark_sizes(sizing: CacheAnalysis, units_per_object: float, ax: "Axes") -> None:
-    """Draw a line at today's cache, and a dot at the cheapest one if that pays."""
+    """Draw a line at today's cache, and a dot at the cheapest one if that pays and is advisable."""
     if sizing.current_objects:
         label = f"today ({sizing.size_label(sizing.current_objects)})"
         ax.axvline(sizing.current_objects * units_per_object, color="0.3", linewidth=1.2, linestyle=":", label=label)
-    if sizing.pays:
+    if sizing.pays and not sizing.defers_to_verdict:
         name = "cheapest in this range" if sizing.best_ends_range else "cheapest"
         label = f"{name} ({sizing.size_label(sizing.best.objects)})"
         ax.plot([sizing.best.objects * units_per_object], [sizing.best.cost], "o", color=PALETTE[1], label=label)
