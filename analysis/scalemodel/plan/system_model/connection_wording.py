@@ -4,7 +4,8 @@ from collections.abc import Collection, Iterator
 
 from ..._planner.situations import Situation
 from ...services.state import SystemState
-from ..cluster_model.wording.connection_wording import default_sentence, limit_warnings, use_clause
+from ..cluster_model.design.connections import ConnectionUse
+from ..cluster_model.wording.connection_wording import default_sentence, limit_warnings, pool_doubts, use_clause
 from ..values.note import Note
 from ..values.text import fails, joined, listed
 from .connections import is_described, limit_key, observed_connections, pools_to, store_limit
@@ -45,19 +46,30 @@ def limit_failure(model: MeasuredSystem, name: str, situation: Situation) -> str
     )
 
 
+def _uses(model: MeasuredSystem, name: str) -> list[tuple[Situation, ConnectionUse]]:
+    """Return the connections of a store in each situation. Busy connections mean little on an overloaded node."""
+    return [
+        (situation, use)
+        for situation in model.demand.situations
+        if situation.binding
+        and (use := model.connections(name, situation)) is not None
+        and (use.basis != "busy" or not model.is_full(name, situation))
+    ]
+
+
 def connection_warnings(model: MeasuredSystem) -> Iterator[str]:
-    """Yield the warnings about the connections of each store. Busy connections mean little on an overloaded node."""
+    """Yield the warnings about the connections of each store."""
     for name, part in model.system.parts.items():
-        if store_limit(model.system, part) is None:
-            continue
-        uses = [
-            (situation, use)
-            for situation in model.demand.situations
-            if situation.binding
-            and (use := model.connections(name, situation)) is not None
-            and (use.basis != "busy" or not model.is_full(name, situation))
-        ]
-        yield from limit_warnings(uses, observed_connections(part), name, file_key(part, limit_key(part)))
+        if store_limit(model.system, part) is not None:
+            key = file_key(part, limit_key(part))
+            yield from limit_warnings(_uses(model, name), observed_connections(part), name, key)
+
+
+def connection_doubts(model: MeasuredSystem) -> Iterator[str]:
+    """Yield those of the `connection_warnings` that question an input."""
+    for name, part in model.system.parts.items():
+        if store_limit(model.system, part) is not None and (observed := observed_connections(part)) is not None:
+            yield from pool_doubts(_uses(model, name), observed, name)
 
 
 def unknown_limits_note(model: MeasuredSystem) -> Note:

@@ -84,18 +84,45 @@ def limit_warnings(
     elif MAX_SAFE_SHARE < use.share <= 1:
         reserve_advice = "Leave 5% for administrators, monitoring and reserved connections."
         yield joined(f"Warning: {clause}.", reserve_advice, default_sentence(use, key))
-    if is_pooled and observed is not None and observed.connections > use.connections:
+    yield from _unexplained_warnings(use, observed, server)
+
+
+def _unexplained_warnings(
+    use: ConnectionUse, observed: ObservedConnections | None, server: str, allowance: float = 0.0
+) -> Iterator[str]:
+    """Warn if the observed connections exceed those of the pools by more than an allowance."""
+    if use.basis in ("pools", "pooler") and observed is not None and observed.connections > use.connections + allowance:
         yield (
             f"Warning: {observed.connections:,.0f} connections were observed on {server}, but the pools in the plan "
             f"open at most {use.connections:,.0f}. The other connections are not counted."
         )
 
 
-def connection_warnings(cluster: MeasuredCluster) -> list[str]:
-    """Return the warnings about the connections of a cluster. Busy connections mean little on an overloaded node."""
-    uses = [
+def pool_doubts(
+    uses: Sequence[tuple[Situation, ConnectionUse]], observed: ObservedConnections, server: str
+) -> Iterator[str]:
+    """Yield the warning of connections that no pool explains, if they exceed the reserve for administrators."""
+    if uses:
+        _, use = max(uses, key=lambda entry: entry[1].share)
+        yield from _unexplained_warnings(use, observed, server, (1 - MAX_SAFE_SHARE) * use.limit.connections)
+
+
+def _uses(cluster: MeasuredCluster) -> list[tuple[Situation, ConnectionUse]]:
+    """Return the connections in each situation. Busy connections mean little on an overloaded node."""
+    return [
         (situation, use)
         for situation, state in cluster.binding_states
         if (use := state.connections.use) is not None and (use.basis != "busy" or state.cpu.utilisation.median < 1)
     ]
-    return list(limit_warnings(uses, cluster.design.connections.observed, "a node", "cluster.max_connections"))
+
+
+def connection_warnings(cluster: MeasuredCluster) -> list[str]:
+    """Return the warnings about the connections of a cluster."""
+    observed = cluster.design.connections.observed
+    return list(limit_warnings(_uses(cluster), observed, "a node", "cluster.max_connections"))
+
+
+def connection_doubts(cluster: MeasuredCluster) -> list[str]:
+    """Return those of the `connection_warnings` that question an input."""
+    observed = cluster.design.connections.observed
+    return [] if observed is None else list(pool_doubts(_uses(cluster), observed, "a node"))
