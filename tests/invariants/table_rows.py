@@ -82,6 +82,7 @@ FIGURES = {
     "stale_reads": lambda plan: _peak(plan).stale_reads(plan.targets.stale_after) or 0.0,
     "unavailability": lambda plan: None if (up := plan.evaluate().availability) is None else 1 - up,
     "meets": _meets,
+    "saturation": lambda plan: plan.headroom()._analysis.capacity,
     "fullest_to_mean": lambda plan: plan.load_balance().fullest_to_mean,
     "mean_p50": lambda plan: plan.leader_placement().mean_p50_now,
     "takeover": lambda plan: plan.failover().takeover,
@@ -167,7 +168,7 @@ def quorum_rows(answer):
             consistency = "LOCAL_QUORUM"
         else:
             continue
-        figures = {"utilisation": row["node_utilisation_percent"] / 100}
+        figures = {"utilisation": row["node_utilisation_percent"] / 100, "saturation": row["requests_per_s"]}
         figures["meets", "utilisation", "the peak"] = row.get("target") != "missed"
         yield Row(label, {"consistency": consistency}, figures)
 
@@ -200,13 +201,21 @@ def client_rows(answer):
 
 
 def layout_rows(answer):
-    """Other replicas can need other levels, so the keys are those that the answer would propose."""
+    """Other replicas can need other levels, so the keys are those that the answer would propose.
+
+    The answer says if its rows leave out timeouts, or if more replicas may need more capacity for a failed region.
+    """
+    without_timeouts = {"clients": None} if "without timeouts" in answer.table._repr_html_() else {}
+    may_need_nodes = any("more nodes than shown" in reason for reason in answer.reasons)
     for layout, row in zip(answer._analysis.layouts_by_size, _records(answer), strict=True):
         figures = {"unavailability": row["downtime_minutes"] * minutes / years}
         figures["nodes"] = row.get("nodes", answer.plan.design.nodes)
         if answer.plan.targets.availability:
             figures["meets", "availability"] = row["target"] == "met"
-        yield Row(str(layout), answer._analysis.keys_of(layout.design), figures)
+        change = answer._analysis.keys_of(layout.design) | without_timeouts
+        if may_need_nodes and layout.design.replicas > answer.plan.design.replicas:
+            change["cluster.capacity"] = layout.design.replicas * answer.plan.design.capacity
+        yield Row(str(layout), change, figures)
 
 
 def step_rows(answer):

@@ -1,14 +1,17 @@
 """Each row of a table of settings or designs is applied to its plan, and must give the figures that it shows."""
 
+import math
 import random
 
 import pytest
 from paths import ROOT
 from plan_answers import PlanAnswers
+from ring_plans import SLOW, at_peak, reported
 from table_rows import OTHER_TABLES, QUESTION_TABLES, SEARCH_TABLES, SYSTEM_TABLES, all_violations, rows_of, violations
 from typical_plans import KINDS, write_typical_plan
 
 from scalemodel._io.toml import key, toml
+from scalemodel.availability.loss_causes import DISKS
 from scalemodel.plan import Plan
 from scalemodel.plan.questions import QUESTIONS
 
@@ -54,6 +57,43 @@ SLOW_VOLUMES = RING | {
     "observed": {"rate": 19_000, "nodes": 9, "machine": "r6i.2xlarge", "cpu": "20%", "iops": 2_100},
 }
 
+PLAIN_RING = {
+    "system": "custom",
+    "workload": {"rate": 10_000, "read_fraction": 0.8},
+    "cluster": {"nodes": 12, "zones": 4, "capacity": 15_000},
+    "placement": {"replicas": 4, "partitions": 48},
+    "risks": {"failures_per_year": 0.05, "repair": "6 h"},
+    "targets": {"availability": "99.9%", "utilisation": "70%"},
+}
+HARD_PLANS = {
+    "timeout": PLAIN_RING | {"latency": SLOW, "clients": {"timeout": "100 ms", "attempts": 1}},
+    "hedge": PLAIN_RING | {"latency": SLOW, "clients": {"hedge": "15 ms"}},
+    "tables": PLAIN_RING
+    | {"tables": {"sessions": {"share": "50%", "replicas": 2, "consistency": {"reads": 1, "writes": 1}}}},
+    "disks": PLAIN_RING
+    | {
+        "system": "cassandra",
+        "workload": PLAIN_RING["workload"] | {"objects": 2_000_000_000, "object_bytes": 1_000},
+        "cluster": {"nodes": 12, "zones": 4, "machine": "m6i.2xlarge", "disk": "2 TB", "iops": 8_000},
+        "placement": {"replicas": 4},
+    },
+    "ttl": PLAIN_RING
+    | {
+        "workload": {"rate": 10_000, "read_fraction": 0.95, "objects": 1_000_000, "alpha": 0.8},
+        "cache": {"objects": 100_000, "ttl": "20 s"},
+    },
+    "regions": PLAIN_RING
+    | {
+        "system": "cassandra",
+        "workload": {"rate": 20_000, "read_fraction": 0.5},
+        "cluster": {"nodes": 18, "zones": 3, "capacity": 7_500, "regions": ["us-east-1", "us-west-2"]},
+        "placement": {"replicas": 6},
+        "risks": PLAIN_RING["risks"] | {"down": {"node": 0.001, "region": 0.0005}},
+        "targets": {"availability": "99.99%"},
+    },
+}
+"""Plans whose figures are not proportional to the load, or to the replicas that a request asks."""
+
 QUESTION_CASES = [
     ("tail-latency", RING),
     ("load-balance", RING),
@@ -98,6 +138,40 @@ def test_each_row_has_the_figures_of_the_changed_plan(command, plan, tmp_path):
     if command in QUESTIONS:
         listed_parts = {part for question, part in QUESTION_TABLES if question == command}
         assert listed_parts | set(OTHER_TABLES.get(command, ())) == {"", *answers.plan.ask(command).parts}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["quorum-systems", "replicas-and-zones", "consistency", "data-loss"])
+@pytest.mark.parametrize("name", HARD_PLANS)
+def test_the_rows_of_a_hard_plan(name, command, tmp_path):
+    answers = answers_of(HARD_PLANS[name], tmp_path, seed=name)
+    rows = rows_of(answers, command)
+    assert rows
+    assert list(violations(answers, command, rows)) == []
+
+
+@pytest.mark.weekly
+@pytest.mark.parametrize("name", HARD_PLANS)
+def test_all_rows_of_a_hard_plan(name, tmp_path):
+    assert list(all_violations(answers_of(HARD_PLANS[name], tmp_path, seed=name))) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", HARD_PLANS)
+def test_two_answers_agree_on_a_figure_that_both_show(name):
+    plan = Plan.of(**HARD_PLANS[name])
+    utilisation = pytest.approx(at_peak(plan).utilisation.median)
+    quorums = plan.quorum_systems()
+    assert quorums.majority_per_s == pytest.approx(plan.headroom()._analysis.capacity)
+    assert quorums.to_frame()["node_utilisation_percent"][0] / 100 == utilisation
+    assert plan.load_balance().busiest_utilisation == utilisation
+    assert plan.tail_latency().busiest_utilisation == utilisation
+    losses = plan.data_loss().now.per_year[DISKS]
+    assert reported(plan, "nines of all data") == pytest.approx(-math.log10(losses), abs=0.01)
+    availability = plan.with_values({"clients": None}).evaluate().availability
+    assert plan.replicas_and_zones().unavailability_now == pytest.approx(1 - availability)
+    if plan.design.cache:
+        assert plan.cold_cache().busiest_utilisation == utilisation
 
 
 def test_every_question_is_listed_and_every_listed_table_has_a_case():

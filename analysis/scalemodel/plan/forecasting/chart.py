@@ -223,7 +223,21 @@ def _capacity(outlook: Outlook, size: Size, kind: int) -> Floats:
     """Return a limit of a size in each month. Default quotas limit the load if the forecast reaches one."""
     reaches_quota = outlook.quota_month is not None or any(QUOTA in step.size.fix.moves for step in outlook.steps)
     quota = size.default_quota if reaches_quota and kind not in (DATA, RETAINED) else math.inf
-    return np.minimum(size.limits[kind], quota)
+    return np.minimum(_todays_limits(outlook, kind) if size is outlook.schedule.today else size.limits[kind], quota)
+
+
+def _todays_limits(outlook: Outlook, kind: int) -> Floats:
+    """Return a limit of today's size, with its interpolation moved through the exact limits of the named months."""
+    schedule = outlook.schedule
+    limits: Floats = schedule.today.limits[kind]
+    if not schedule.is_certain or kind in (DATA, RETAINED) or limits.max() > UNLIMITED / 2:
+        return limits  # the dates of an uncertain forecast are read from these limits
+    errors = {0: 0.0, schedule.months - 1: 0.0}
+    for named_month in filter(None, (outlook.quota_month, outlook.runs_out())):
+        for month in (named_month - 1, named_month):
+            errors[month] = limits[month] - schedule.limits_in(schedule.today, month)[1][kind]
+    months = sorted(errors)
+    return np.maximum(limits - np.interp(np.arange(len(limits)), months, [errors[month] for month in months]), 0.0)
 
 
 def _draw_staircase(ax: "Axes", limits: Floats, linestyle: str = "-", **line_style: Any) -> None:

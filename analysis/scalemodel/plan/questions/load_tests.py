@@ -24,6 +24,7 @@ from ..evaluation.options import Options
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..values.note import Note
 from ..values.shape import Essential
+from ..values.text import joined
 from .advice import AnswerWording
 from .analysis import Analysis
 from .base_result import Result
@@ -165,21 +166,25 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
     """State the measured capacity, the first missed target, and the command for the next test."""
     export_command = f"scalemodel export PLAN --to locust --share {tests.next_test.share:g}"
     planned_capacity = format_count(tests.plan.design.capacity)
+    sharing = ""
+    if tests.tested_nodes > 1:
+        sharing = "The rate assumes that the tested nodes share the requests equally, each going to one replica."
     if tests.measured_node is None:
         return (
             f"The plan assumes that a node can serve {planned_capacity} operations/s. "
             "To verify that, add load until latency rises.",
-            Essential(f"Generate the test in the table with `{export_command}`."),
+            Essential(joined(f"Generate the test in the table with `{export_command}`.", sharing)),
             Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
         )
     low, value, high = tests.measured_node.planned_capacity.estimate
     interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
     rate = format_count(tests.next_test_rate)
+    next_step = f"Next, test at up to {rate} requests/s, to match the busiest node{tests.when}: `{export_command}`."
     return (
         f"The measured node capacity is {format_count(value)} operations/s{interval}. "
         f"The plan assumes {planned_capacity}.",
         Essential(tests.at_horizon.finding),
-        Essential(f"Next, test at up to {rate} requests/s, to match the busiest node{tests.when}: `{export_command}`."),
+        Essential(joined(next_step, sharing)),
     )
 
 

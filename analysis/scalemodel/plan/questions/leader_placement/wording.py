@@ -4,6 +4,7 @@ import math
 
 from ....display import format_time
 from ...values.note import Note, assumed
+from ...values.text import joined
 from ..advice import AnswerWording, change_gist, resize_clause, verdict_gist
 from ..answer_estimates import Gist
 from .analysis import LeaderAnalysis, LeaderRegion, write_p50_by_client_region
@@ -39,7 +40,9 @@ def findings(leader: LeaderAnalysis) -> tuple[str, ...]:
     """State the range of the write latency with the recommended region, and compare it with another."""
     if not math.isfinite(leader.mean_p50(leader.best)):
         return ()
-    return _write_range_text(leader.best), _comparison_text(leader)
+    has_cache = leader.plan.design.cache is not None
+    scope = "The read latencies are those of cache misses." if has_cache else ""
+    return joined(_write_range_text(leader.best), scope), _comparison_text(leader)
 
 
 def _write_range_text(candidate: LeaderRegion) -> str:

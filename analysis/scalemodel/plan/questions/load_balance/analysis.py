@@ -163,8 +163,8 @@ class BalanceAnalysis(SubjectAnalysis):
 
     @property
     def proposed_fix_is_optional(self) -> bool:
-        """Whether the fix changes the partition count. That moves keys, a needless risk if all targets are met."""
-        return self.balancing_change is not None and self.balancing_change.move.name == PARTITIONS.name
+        """Whether the fix changes tokens or partitions. That moves keys, a needless risk if all targets are met."""
+        return self.balancing_change is not None and self.balancing_change.move.name in (TOKENS.name, PARTITIONS.name)
 
 
 def excess_of(utilisations: Floats) -> float:

@@ -93,7 +93,18 @@ class TokenChoices(Watched):
         change = {f"placement.{name}": value for name, value in options.items()}
         if _imported_ring_ignores(design, options.get("num_tokens")):
             change |= resized(design, replace(design, listing=None))  # states the node counts in place of the ring
-        return KeyChange(TOKENS, f"{self.better_choice} per node", change, "new tokens move data between all nodes")
+        tradeoff = _tradeoff(design, self._with_tokens(design, self.better_choice))
+        return KeyChange(TOKENS, f"{self.better_choice} per node", change, tradeoff)
+
+
+def _tradeoff(design: Design, changed: Design) -> str:
+    """Name the drawbacks of other tokens."""
+    drawbacks = ["new tokens move data between all nodes"]
+    if design.placing.scheme == "cassandra" and num_tokens_of(changed.placing) != num_tokens_of(design.placing):
+        drawbacks.append("a node cannot restart with another number of tokens, so each must be replaced")
+    if changed.replica_sets > design.replica_sets:
+        drawbacks.append("more replica sets make data loss more frequent")
+    return "; ".join(drawbacks)
 
 
 def _imported_ring_ignores(design: Design, num_tokens: int | None) -> bool:

@@ -102,11 +102,12 @@ def layout_of(design: Design, workload: Workload) -> Layout:
 
 
 def layouts_to_compare(design: Design, workload: Workload) -> Iterator[Layout]:
-    """Yield the plan's layout, and others whose replicas are spread evenly over the regions."""
+    """Yield the plan's layout, and others that the store allows, whose replicas are spread evenly over the regions."""
     current = layout_of(design, workload)
     yield current
     current_replicas_by_region = tuple(design.held.values())
-    for total in sorted(_replica_totals(design)):
+    max_replicas = design.placing.max_replicas or math.inf
+    for total in sorted(total for total in _replica_totals(design) if total <= max_replicas):
         replicas_by_region = evenly(total, len(current_replicas_by_region))
         for zones in _zone_counts(design, replicas_by_region):
             if (replicas_by_region, zones) != (current_replicas_by_region, current.zones):

@@ -1,0 +1,203 @@
+"""A figure that two answers show is the same in both, and a different quantity has a different label."""
+
+import pytest
+from ring_plans import SLOW, at_peak, reported, ring
+
+from scalemodel import Plan
+from scalemodel.availability.loss_causes import DISKS
+
+# ---- data loss
+
+
+@pytest.mark.parametrize(
+    ("keys", "sets"),
+    [
+        ({"system": "elasticsearch", "placement.partitions": 60}, 3 * 4 * 4),
+        ({"system": "elasticsearch", "placement.partitions": 2}, 2),
+        ({"system": "kafka", "nodes": 30, "placement.partitions": 30}, 30),
+        ({"system": "redis"}, 6),
+        ({"system": "mongodb", "replicas": 3}, 4),
+        ({"system": "cockroachdb"}, 4**3),
+        ({"nodes": 18, "cluster.regions": ["us-east-1", "us-west-2"], "replicas": 6}, 18 * 16),
+    ],
+)
+def test_only_replica_sets_that_can_exist_are_counted(keys, sets):
+    assert ring(keys, rate=100).data_loss().now.sets == sets
+
+
+def test_the_table_with_the_fewest_replicas_decides_the_durability():
+    tables = {"sessions": {"share": "40%", "replicas": 2}}
+    plan = ring(tables=tables, risks={"failures_per_year": 0.05, "repair": "6 h"})
+    losses = pytest.approx(48 * 2 * 0.05**2 * 6 / 8_766, rel=0.01)
+    assert plan.data_loss().now.per_year[DISKS] == losses
+    assert 10 ** -reported(plan, "nines of all data") == losses
+
+
+def test_a_node_is_copied_as_it_is_stored():
+    keys = {"workload.objects": 1e9, "object_bytes": 1000, "compression": 4, "rebalance_bandwidth": "25 MB/s"}
+    plan = ring(keys)
+    assert reported(plan, "time to fill a new node") == pytest.approx(62.5e9 / 25e6)
+    assert plan.data_loss()._analysis.repair_seconds == pytest.approx(62.5e9 / 25e6)
+
+
+# ---- availability
+
+
+def test_the_downtime_of_some_key_knows_the_partitions():
+    plan = ring({"placement.partitions": 30}, system="kafka", nodes=30)
+    some_key = plan.replicas_and_zones().some_key_unavailability
+    assert 10 ** -reported(plan, "nines of the whole cluster") == pytest.approx(some_key)
+
+
+@pytest.mark.slow
+def test_the_layouts_of_an_overloaded_ring_leave_out_timeouts_and_say_so():
+    plan = ring(rate=100_000, latency=SLOW, availability="99.99%")
+    plain = plan.replicas_and_zones()
+    timed = plan.replace(clients={"timeout": "1 s"}).replicas_and_zones()
+    assert timed.to_frame().equals(plain.to_frame())
+    for answer in (plain, timed):
+        texts = [table._repr_html_() for table in (answer.table, *answer.parts.values())]
+        texts += [chart.plot().get_title(loc="left") for chart in (answer, answer.parts["causes"])]
+        assert {"timeouts" in text for text in [answer.decision, *texts]} == {answer is timed}
+
+
+@pytest.mark.parametrize("replicas", [2, 7])
+def test_only_the_plans_own_layout_may_exceed_the_replicas_that_the_store_allows(replicas):
+    own, *others = ring(system="elasticache", nodes=3 * replicas, replicas=replicas).replicas_and_zones().layouts
+    assert own.replicas == replicas
+    assert max(layout.replicas for layout in others) == 5
+
+
+# ---- quorums
+
+
+def test_other_quorums_change_only_the_tables_that_inherit_them():
+    plan = ring(
+        system="custom",
+        replicas=4,
+        zones=4,
+        tables={"logs": {"share": "50%", "consistency": {"reads": 1, "writes": 1}}},
+    )
+    assert plan.quorum_systems().best_per_s == pytest.approx(180_000 / (0.8 * 1.5 + 0.2 * 4), rel=1e-4)
+
+
+def test_a_write_quorum_that_a_table_cannot_have_is_not_offered():
+    plan = ring(system="custom", replicas=5, zones=1, tables={"logs": {"share": "40%", "replicas": 2}})
+    assert not plan.quorum_systems().to_frame()["quorums"].str.contains("writes for 4").any()
+
+
+def test_hedges_grow_with_the_load_until_the_quorums_saturate():
+    plan = ring(latency=SLOW, clients={"hedge": "15 ms"})
+    answer = plan.quorum_systems()
+    assert answer.to_frame()["node_utilisation_percent"][0] == pytest.approx(100 * at_peak(plan).utilisation.median)
+    assert at_peak(plan.replace(rate=0.99 * answer.majority_per_s)).utilisation.median < 1
+    assert at_peak(plan.replace(rate=1.01 * answer.majority_per_s)).utilisation.median > 1
+
+
+def test_quorums_behind_a_cache_that_absorbs_any_load_are_compared_at_todays_hit_ratio():
+    plan = ring({"workload.objects": 1000}, read_fraction=1, cache={"objects": 1000, "ttl": "10 s"})
+    assert plan.quorum_systems().majority_per_s == pytest.approx(10_000 / at_peak(plan).utilisation.median)
+
+
+def test_older_nodes_are_judged_with_ideal_and_with_even_routing():
+    assert "17% if reads avoid them, and by 50% if not" in " ".join(ring().quorum_systems().reasons)
+
+
+def test_reads_of_all_replicas_are_fresh_and_stay_so():
+    plan = ring(system="custom", consistency={"reads": 3, "writes": "IN_SYNC"})
+    assert sum(plan.consistency().change["consistency"].values()) > 3
+    assert "stale" in plan.replace(consistency={"reads": 1, "writes": "IN_SYNC"}).quorum_systems().decision
+
+
+# ---- caches
+
+
+def cached_regions():
+    shares = {"eu-west-1": 0.7, "us-east-1": 0.15, "us-east-2": 0.15}
+    return Plan.of(
+        system="mongodb",
+        workload={"rate": 10_000, "read_fraction": 0.97, "alpha": 1, "objects": 1e7, "regions": shares},
+        cluster={"nodes": 3, "regions": list(shares), "capacity": 15_000},
+        cache={"objects": 1e6},
+    )
+
+
+def test_a_regional_cache_has_one_warm_up_time():
+    plan = cached_regions()
+    answer = plan.cold_cache()
+    (load,) = answer.loads
+    assert reported(plan, "time to nine tenths of the hits") == pytest.approx(answer.refill(load).time_to(0.9))
+
+
+def test_the_leader_and_the_hot_keys_are_judged_behind_the_cache():
+    cached = cached_regions()
+    assert cached.leader_placement().best.region == "eu-west-1"
+    for plan in (cached, cached.replace(cache=None)):
+        assert ("cache misses" in plan.leader_placement()._short_reasons[0]) == (plan is cached)
+        assert ("Behind the cache" in " ".join(plan.hot_keys()._reasons)) == (plan is cached)
+
+
+# ---- advice with a condition
+
+
+def test_more_tokens_are_optional_and_name_their_price():
+    answer = ring(nodes=48, zones=2).load_balance()
+    assert answer.change["placement.num_tokens"] == 256
+    assert not answer.recommended.change
+    assert all(phrase in " ".join(answer.tradeoffs) for phrase in ("restart", "data loss"))
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"system": "custom", "placement": {"scheme": "ring", "vnodes": 8, "replicas": 1}},
+        {"nodes": 48, "placement": {"num_tokens": 16, "allocation": "random"}},
+    ],
+)
+def test_tokens_without_more_replica_sets_or_another_count_only_move_data(keys):
+    assert ring(keys).load_balance().tradeoffs == ["new tokens move data between all nodes"]
+
+
+@pytest.mark.parametrize("tested", [1, 12])
+def test_a_load_test_of_several_nodes_says_how_they_share_the_requests(tested):
+    assert ("one replica" in " ".join(ring().load_tests(tested=tested)._short_reasons)) == (tested > 1)
+
+
+@pytest.mark.slow
+def test_a_split_key_may_need_more_nodes():
+    plan = ring(rate=60_000, read_fraction=0.1, nodes=24, utilisation="70%", hot_keys={"a": "30%"})
+    assert all(phrase in plan.hot_keys().decision for phrase in ("at least 2", "More nodes"))
+
+
+# ---- observations
+
+
+@pytest.mark.parametrize(
+    ("latency", "is_guessed"), [({"write_p99": "14 ms"}, False), ({"read_p99": "4 ms"}, True), ({}, True)]
+)
+def test_a_comparison_marks_only_a_guessed_write_latency(latency, is_guessed):
+    plan = Plan.of(
+        system="mongodb",
+        workload={"rate": 9_000, "read_fraction": 0.75},
+        cluster={"nodes": 3, "zones": 3},
+        observed={"rate": 9_000, "nodes": 3, "cpu": "55%", **latency},
+    )
+    assert ("~" in str(plan.compare(nodes=[3, 5]))) == is_guessed
+
+
+@pytest.mark.parametrize("is_system", [False, True])
+@pytest.mark.parametrize(("connections", "counts"), [(40, [0, 0]), (43, [1, 0]), (65, [1, 0]), (480, [1, 1])])
+def test_unexplained_connections_beyond_the_reserve_reach_the_questions(is_system, connections, counts):
+    cluster = {"nodes": 3, "zones": 3, "machine": "r6i.2xlarge", "max_connections": 500}
+    observed = {"rate": 4000, "nodes": 3, "machine": "r6i.2xlarge", "cpu": "30%", "connections": connections}
+    store = {"system": "postgresql", "observed": observed}
+    if is_system:
+        plan = Plan.of(
+            requests={"GET /": {"rate": 4000, "service": "api", "calls": ["db"]}},
+            services={"api": {"nodes": 4, "capacity": 5000, "latency": "2 ms", "pool": 10}},
+            stores={"db": store | cluster},
+        )
+    else:
+        plan = Plan.of(**store, workload={"rate": 4000}, cluster=cluster, clients={"processes": 4, "pool": 10})
+    texts = (" ".join(str(answer).split()) for answer in (plan.evaluate(), plan.ask("tail-latency")))
+    assert [text.count("connections were observed") for text in texts] == counts
