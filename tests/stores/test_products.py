@@ -33,6 +33,8 @@ def test_borrowed_rules_are_named_also_after_a_change(name):
     assert store_of(name) is PRODUCTS_WITHOUT_RULES[name].store
     has_own_failover = PRODUCTS_WITHOUT_RULES[name].failover
     start = f"{name} has its own failover" if has_own_failover else f"scalemodel has no specific rules for {name}"
+    if name in ("Riak", "YugabyteDB"):
+        start = f"{name} has its own rule for reads"
     assert any(note.startswith(start) for note in changed.notes)
 
 

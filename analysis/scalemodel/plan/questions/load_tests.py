@@ -173,7 +173,7 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
         return (
             f"The plan assumes that a node can serve {planned_capacity} operations/s. "
             "To verify that, add load until latency rises.",
-            Essential(joined(f"Generate the test in the table with `{export_command}`.", sharing)),
+            Essential(joined(sharing, f"Generate the test in the table with `{export_command}`.")),
             Essential("Then evaluate the results with `scalemodel ask load-tests PLAN -o log=FILE`."),
         )
     low, value, high = tests.measured_node.planned_capacity.estimate
@@ -184,7 +184,7 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
         f"The measured node capacity is {format_count(value)} operations/s{interval}. "
         f"The plan assumes {planned_capacity}.",
         Essential(tests.at_horizon.finding),
-        Essential(joined(next_step, sharing)),
+        Essential(joined(sharing, next_step)),
     )
 
 

@@ -363,3 +363,8 @@ def write_safety_lost(before: dict[str, Guarantees], after: dict[str, Guarantees
 def loses_writes(current: Design, proposed: Design) -> bool:
     """Return whether one failed node or zone can lose acknowledged writes that the current design keeps."""
     return any(write_losses(guarantees_of(current), guarantees_of(proposed)).values())
+
+
+def weakest_table(design: Design) -> Design:
+    """Return the design of the table with the fewest replicas, which loses data first."""
+    return min((table for _, table, _ in design.parts), key=lambda table: table.replicas)
