@@ -163,7 +163,7 @@ def test_two_answers_agree_on_a_figure_that_both_show(name):
     utilisation = pytest.approx(at_peak(plan).utilisation.median)
     quorums = plan.quorum_systems()
     assert quorums.majority_per_s == pytest.approx(plan.headroom()._analysis.capacity)
-    assert quorums.to_frame()["node_utilisation_percent"][0] / 100 == utilisation
+    assert quorums.to_frame()["node_utilisation_percent"][0] == pytest.approx(100 * utilisation.expected)
     assert plan.load_balance().busiest_utilisation == utilisation
     assert plan.tail_latency().busiest_utilisation == utilisation
     losses = plan.data_loss().now.per_year[DISKS]
