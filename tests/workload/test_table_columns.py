@@ -207,3 +207,46 @@ def test_uuids_keep_their_sizes_and_stay_off_a_ring():
     for keys in (Trace(UUIDS).popularity(), Empirical.from_trace(UUIDS)):
         with pytest.raises(InputTypeError, match="UUID"):
             balance_report(HashRing(3), keys, seeds=2)
+
+
+def test_a_guess_among_possible_key_columns_is_shown(tmp_path):
+    log = pd.DataFrame({"timestamp": SECONDS, "api_key": KEYS % 2, "url": KEYS})
+    for path in files_of(log, tmp_path):
+        with pytest.warns(UserWarning, match="'api_key'"):
+            assert Trace.read(path).objects == 2
+        assert Trace.read(path, key="url").objects == 8
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    "columns",
+    [
+        {"timestamp": SECONDS, "redis_key": KEYS, "op": "get", "size": 1},
+        {"timestamp": SECONDS, "object_key": KEYS},
+        {"id": range(ROWS), "cache_key": KEYS},
+        {"id": KEYS, "api_key": KEYS % 2},
+    ],
+    ids=",".join,
+)
+def test_a_clear_key_column_draws_no_warning(columns, tmp_path):
+    for route in routes_of(pd.DataFrame(columns), tmp_path):
+        assert route().at(8) == pytest.approx(8 / ROWS)
+
+
+@pytest.mark.parametrize(
+    ("labels", "miss_ratio"),
+    [
+        ("hdel lrem set_remove SortedSetRemove hash_delete hashDelete list_remove listRemove HashDeleteAsync", 0),
+        ("key_delete KeyDelete cache.remove redis_del wishlist.remove wishList.remove StringDelete", 0.5),
+        ("product_list.remove user_list_delete password_hash.delete", 0.5),
+    ],
+)
+def test_removing_a_field_or_an_element_keeps_the_key(labels, miss_ratio):
+    for label in labels.split():
+        log = pd.DataFrame({"op": ["set", "get", label, "get"], "key": "a"})
+        assert miss_ratio_curve(log).at(1) == miss_ratio, label
+
+
+def test_the_commands_of_a_hash_can_be_spelled_out():
+    log = pd.DataFrame({"op": ["HashSet", "HashGet", "HashDelete", "HashGet"], "key": "a"})
+    assert miss_ratio_curve(Trace(log, count="reads")).at(1) == 0

@@ -119,6 +119,9 @@ _MODULE_COMMAND = re.compile(r"(?i)(?:json|ft|ts|bf|cf|cms|topk|tdigest)\.[a-z]+
 _NOUNS = ("keys", "type", "ttl", "ms", "md")
 """Commands that can also be the object of an unknown verb, as in ``refresh_ttl``."""
 
+_REMOVAL_WITHIN_KEY = re.compile(r"(?i)(?:(?P<hash>hash)|list)_?(?:del|(?:delete|remove)\w*)")
+"""HDEL and LREM, spelled out. A longer prefix, as in ``user_list_delete``, is a namespace."""
+
 _PREFIXED_GET = re.compile(r"([\w.:-]+)(?:(?<=[_.:-])(?i:get)|Get)")
 
 
@@ -151,6 +154,8 @@ def _verb_before_get(label: str) -> str:
 
 def _split_namespace(label: str) -> tuple[str, str]:
     """Split a label before its first verb, or before a command that ends it."""
+    if removal := _REMOVAL_WITHIN_KEY.fullmatch(label):
+        return "", "hdel" if removal["hash"] else "lrem"
     owner = re.match(r"(\w+)[.:]", label)  # in query_cache.put, the query is no operation
     is_owned = owner and not _OPERATION.fullmatch(owner[1]) and not _MODULE_COMMAND.fullmatch(label)
     for word in _WORD.finditer(label, owner.end() if owner and is_owned else 0):
