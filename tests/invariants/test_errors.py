@@ -39,6 +39,12 @@ def test_a_repeated_region_is_named(system):
         Plan.of(system=system, workload={"rate": 100}, cluster=cluster)
 
 
+def test_an_unknown_key_of_the_placement_leads_to_the_replicas():
+    with pytest.raises(InputError, match=r"\breplicas\b") as error:
+        Plan.of(system="cassandra", workload={"rate": 100}, cluster={"nodes": 3}, placement={"replica_count": 3})
+    assert len(str(error.value)) < 240
+
+
 def test_an_option_of_another_scheme_asks_for_its_system(run):
     result = run("evaluate", OVERLOADED + "[placement]\nnum_tokens = 8\n")
     assert result.exit_code == 2

@@ -124,3 +124,21 @@ def test_a_suggested_line_with_a_hot_key_is_valid_toml(name):
 
 def test_the_advice_adds_one_broker_per_zone():
     assert log({}, targets={"utilisation": 0.395}).evaluate().recommended.change == {"cluster.nodes": 9}
+
+
+@pytest.mark.parametrize(
+    "name", ["orders: 60 of 1,200 partitions", "orders:60 of 1_200 Partitions", "orders : 60  OF 1 200 partitions "]
+)
+def test_a_busy_topic_can_have_separators_spaces_and_capitals(name):
+    design = log({name: 0.54}, partitions=1200).design
+    assert not design.hot_keys
+    assert design.tables.shards.share.max() == pytest.approx(0.54 / 60)
+
+
+def test_a_zone_failure_loads_an_observed_log_at_least_as_in_its_best_placement():
+    """Six brokers may have led a sixth each, and one of the four that remain must lead a quarter."""
+    observed = {"rate": 60_000, "nodes": 6, "replicas": 3, "cpu": 0.25}
+    plan = log({"orders: 1 of 120 partitions": 0.09}, observed=observed)
+    model = Model(plan.design, plan.workload)
+    uses = [model.under(plan.workload.load.mean(), lost).utilisation.median for lost in (None, "zone")]
+    assert uses == pytest.approx([0.25, 0.32], abs=0.005)

@@ -5,7 +5,7 @@ from collections import Counter
 from dataclasses import asdict, dataclass
 from fractions import Fraction
 from itertools import compress, product
-from numbers import Real
+from numbers import Integral, Real
 from typing import TYPE_CHECKING, Literal
 
 import numpy as np
@@ -90,7 +90,7 @@ class CopysetLoss(Shown):
 def copyset_loss(
     nodes: "int | Copysets",
     failed: int,
-    code: Replicas | ReedSolomon = DEFAULT_CODE,
+    code: Replicas | ReedSolomon | int | None = DEFAULT_CODE,
     scatter_width: int = DEFAULT_SCATTER_WIDTH,
     method: Method = "permutation",
     sets: int | None = None,
@@ -108,6 +108,7 @@ def copyset_loss(
         The number of nodes that fail at once.
     code : Replicas or ReedSolomon
         The redundancy scheme of a copyset. Data is lost if more of the set's nodes fail than the code tolerates.
+        A placement also takes its number of replicas, or None.
     scatter_width : int
         The number of other nodes with which a node shares data.
     method : {"permutation", "random", "disjoint", "tiered"}
@@ -145,6 +146,8 @@ def copyset_loss(
     Cidon et al., "Copysets: reducing the frequency of data loss in cloud storage", USENIX ATC 2013. Cidon et al.,
     "Tiered replication: a cost-effective alternative to full cluster geo-replication", USENIX ATC 2015.
     """
+    if not isinstance(nodes, Real) and (code is None or isinstance(code, Integral)):
+        code = DEFAULT_CODE if code is None else Replicas(whole(code, "code", 1))
     if not isinstance(code, (Replicas, ReedSolomon)):
         raise InputTypeError(f"code must be Replicas(n) or ReedSolomon(k, m) (got {quoted(code)})")
     if not isinstance(nodes, Real):

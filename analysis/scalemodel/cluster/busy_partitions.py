@@ -17,7 +17,9 @@ from .._base.arrays import Floats, Ints
 from ..errors import InputError
 from .tables import Shards
 
-PARTITIONS_NAME = re.compile(r".+: ([1-9]\d*) of ([1-9]\d*) partitions")
+_COUNT = r"([1-9]\d*(?:[,_\s]\d{3})*)"
+
+PARTITIONS_NAME = re.compile(rf".+:\s*{_COUNT}\s+of\s+{_COUNT}\s+partitions\s*", re.IGNORECASE)
 """The name of a hot key that stands for a topic, such as "orders: 6 of 120 partitions"."""
 
 MAX_SEARCHED_CELLS = 2**21
@@ -45,8 +47,12 @@ def split_hot_keys(hot_keys: Mapping[str, float]) -> tuple[tuple[BusyPartitions,
     ((BusyPartitions(partitions=6, total=120, share=0.5),), {'user-42': 0.1})
     """
     matches = {name: match for name in hot_keys if (match := PARTITIONS_NAME.fullmatch(name))}
-    busy = tuple(BusyPartitions(int(match[1]), int(match[2]), hot_keys[name]) for name, match in matches.items())
+    busy = tuple(BusyPartitions(_count(match[1]), _count(match[2]), hot_keys[name]) for name, match in matches.items())
     return busy, {name: share for name, share in hot_keys.items() if name not in matches}
+
+
+def _count(text: str) -> int:
+    return int(re.sub(r"\D", "", text))
 
 
 def check_busy_partitions(busy: Sequence[BusyPartitions], partitions: int | None) -> None:

@@ -169,8 +169,9 @@ def unknown_key_message(
 def unknown_option_message(
     key: str, fields: list[str], options: list[str], tables: type[BaseModel] | None = None
 ) -> str:
-    """Say that a key of [placement] is unknown. Its fields are too many to list, so name the scheme's options."""
-    advice = f"remove it, or set a system or scheme that has it (this scheme's options: {', '.join(options) or 'none'})"
+    """Say that a key of [placement] is unknown. Its fields are too many to list, so name only the common ones."""
+    usual_keys = ", ".join(dict.fromkeys(["replicas", "scheme", *options]))
+    advice = f"remove it, or set a system or scheme that has it (usual keys here: {usual_keys})"
     return f"placement.{unknown_key_message(key, [*fields, *options], tables, advice=advice)}"
 
 
