@@ -73,6 +73,11 @@ def test_an_event_below_the_daily_peak_is_reported(plan_with):
     assert not any("no effect" in note for note in plan_with(sale=2.0, drill={"times": 1.2, "tolerate": "node"}).notes)
 
 
+def test_several_events_below_the_daily_peak_share_one_warning():
+    (warning,) = (note for note in cassandra(a=1.2, b=1.3, high=2.0, c=1.4).notes if "daily peak" in note)
+    assert warning.split('"')[1::2] == ["a", "b", "c"]
+
+
 @pytest.mark.parametrize(("replicas", "notes"), [(1, 1), (2, 0)])
 def test_one_replica_of_elasticsearch_is_explained(replicas, notes):
     cluster = {"nodes": 3, "machine": "r5.xlarge"}
