@@ -84,6 +84,56 @@ def test_a_monthly_run_has_ended_even_if_a_partial_first_month_lacks_it():
     assert plan.forecast().to_frame()["nodes"].max() == NODES
 
 
+def daily(factor, end, days=730):
+    dates = pd.date_range(end=end, periods=days)
+    return cluster(pd.Series(PEAK * factor(dates), dates, name="peak rps"))
+
+
+def most_nodes(plan):
+    return plan.forecast().to_frame()["nodes"].max()
+
+
+@pytest.mark.parametrize(
+    ("factor", "end", "need"),
+    [
+        (lambda days: 1.5 ** (days.month == 12), "2027-01-15", 29),
+        (lambda days: 2 ** ((days.month == 11) & (days.day > 20)), "2026-12-15", 38),
+    ],
+)
+def test_a_season_that_was_seen_twice_and_is_over_is_no_growth(factor, end, need):
+    plan = daily(factor, end)
+    assert plan._timeline.load.next_peak == pytest.approx(PEAK, rel=0.05)
+    assert plan.value("growth") == pytest.approx(0, abs=0.02)
+    assert need <= most_nodes(plan) <= 1.15 * need
+
+
+@pytest.mark.parametrize(("growth", "length", "need"), [(1.5, 450, 28), (1.5, 550, 28), (1.5, 640, 28), (2, 550, 37)])
+def test_a_quiet_august_hides_no_growth(growth, length, need):
+    plan = daily(lambda days: 0.6 ** (days.month == 8) * growth ** ((days - days[-1]).days / 365), "2026-08-15", length)
+    assert 0.97 * need <= most_nodes(plan) <= 1.2 * need
+
+
+@pytest.mark.parametrize(
+    ("periods", "returns"),
+    [
+        ([("2024-10", "2025-03")], False),
+        ([("2024-09", "2025-11")], False),
+        ([("2025-10", "2026-03")], True),
+        ([("2025-07", "2025-12")], True),
+        ([("2024-10", "2025-03"), ("2025-10", "2026-03")], True),
+    ],
+    ids=["skipped a winter", "lasted over a year", "last winter", "due next month", "every winter"],
+)
+def test_busy_days_are_a_season_unless_they_failed_to_return(periods, returns):
+    def factor(days):
+        in_season = np.any([(days >= start) & (days < end) for start, end in periods], axis=0)
+        return 2 ** (in_season & (days.day_of_week == 5))
+
+    plan = daily(factor, "2026-06-30")
+    assert plan.evaluate().holds
+    assert most_nodes(plan) in (range(38, 45) if returns else [NODES])
+
+
 # ---- the day of the export
 
 
@@ -182,6 +232,16 @@ def test_the_sale_stays_a_multiple_of_the_mean_through_further_changes(change, h
     plan = cluster(with_sale("2026-06-30"))
     for changed in (plan.replace(growth=0).replace(**change), plan.replace(**change).replace(growth=0)):
         assert changed.forecast().paths.max() == pytest.approx(highest_peak, rel=0.01)
+
+
+@pytest.mark.parametrize("build", [cluster, system])
+def test_a_verdict_that_is_sized_for_a_kept_sale_names_it(build):
+    plan = build(with_sale("2026-06-30")).replace(rate=60_000, peak=1, growth=0)
+    evaluation = plan.evaluate()
+    assert list(evaluation.recommended.change.values()) == pytest.approx([3 * 60_000 / PER_NODE], abs=1)
+    for text in (*short_answers(plan), str(evaluation.to_dict()), str(plan.forecast().to_dict())):
+        assert text.count("every year in November") == 1
+    assert "November" not in str(plan.replace(history=None).evaluate())
 
 
 def test_a_sale_that_is_todays_peak_is_kept_once():

@@ -5,7 +5,7 @@ from typing import Any
 
 from ..._base.terminal import table_text
 from ..forecasting.step_wording import key_steps, left_out, shown_step_columns
-from ..forecasting.wording import short_trend
+from ..forecasting.wording import deciding_spikes, short_trend
 from .decision import Decision
 from .display import wording
 from .display.summary_wording import outcome_clauses
@@ -29,6 +29,13 @@ def until_event_text(decision: Decision[Any]) -> str:
     if outlook is None or outlook.fails_today or (month := outlook.runs_out()) is None:
         return ""
     return f"Today's load meets all targets, and a change is needed {outlook.calendar.when(month)}."
+
+
+def past_spikes_text(decision: Decision[Any]) -> str:
+    """Name the past spikes that decide the advice. They play no part in a fix that is sized only for today."""
+    if decision.outlook is None or not (decision.horizon or decision.schedule):
+        return ""
+    return deciding_spikes(decision.outlook)
 
 
 def summary_text(decision: Decision[Any], *, has_targets: bool, uses_medians: bool) -> str:

@@ -190,7 +190,7 @@ def _forecast_assumptions(outlook: Outlook) -> list[str]:
     """Say what the forecast assumes."""
     timeline = outlook.timeline
     calendar = outlook.calendar
-    assumptions = [wording.basis(outlook)]
+    assumptions = [wording.basis(outlook), wording.deciding_spikes(outlook, with_keys=False)]
     if timeline.events:
         demand = outlook.model.demand
         events = [
