@@ -5,6 +5,7 @@
 It also follows the provisional steps.
 `tuning FOLDER` prints the same for the other series. Use only these to choose the constants of the forecast.
 `steps FOLDER` prints for each series the range of the last step of a year, as a multiple of the peak that came.
+`spreadsheet FOLDER` compares the orders for all series of a folder with those of a straight line and a margin.
 """
 
 import sys
@@ -41,6 +42,8 @@ COARSE_WEEKS = (52,)
 ORDER_MONTHS = (3, 12)
 CONFIDENCES = (0.5, 0.8, 0.9, 0.95, 0.99)
 DEFAULT_CONFIDENCE = 0.95
+
+SPREADSHEET_MARGINS = (1.3, 1.7)
 
 
 def histories(folder: Path) -> Iterator[tuple[str, History]]:
@@ -128,6 +131,12 @@ def order_outcomes(series: Iterable[tuple[str, History]], lengths: Sequence[int]
     )
 
 
+def print_order_heading(first_column: str) -> None:
+    heading = " | ".join(f"shortages in {months} months | surplus" for months in ORDER_MONTHS)
+    rule = "|" + "---:|" * (1 + 2 * len(ORDER_MONTHS))
+    print(f"\n| {first_column} | {heading} |\n{rule}")
+
+
 def order_cells(outcomes: pd.DataFrame) -> Iterator[str]:
     """Yield the shortages, pooled and as a mean over the series, and the surplus, for each period."""
     for _, period in outcomes.groupby("months"):
@@ -178,19 +187,46 @@ def orders(folder: Path, *, held_out: bool) -> None:
     series = [(name, history) for name, history in histories(folder) if name.startswith(HELD_OUT_FAMILIES) == held_out]
     outcomes = order_outcomes(series, HISTORY_WEEKS)
     print(f"{outcomes.groupby(['series', 'origin']).ngroups} origins in {outcomes['series'].nunique()} series")
-    heading = " | ".join(f"shortages in {months} months | surplus" for months in ORDER_MONTHS)
-    rule = "|" + "---:|" * (1 + 2 * len(ORDER_MONTHS))
-    print(f"\n| weeks of history | {heading} |\n{rule}")
+    print_order_heading("weeks of history")
     for weeks, group in outcomes[outcomes["confidence"] == DEFAULT_CONFIDENCE].groupby("weeks"):
         print(f"| {weeks} | {' | '.join(order_cells(group))} |")
     for label, row_days in (("weekly", 7), ("monthly", 31)):
         coarse_outcomes = order_outcomes([(name, coarse(history, row_days)) for name, history in series], COARSE_WEEKS)
         for weeks, group in coarse_outcomes[coarse_outcomes["confidence"] == DEFAULT_CONFIDENCE].groupby("weeks"):
             print(f"| {weeks}, {label} peaks | {' | '.join(order_cells(group))} |")
-    print(f"\n| confidence | {heading} |\n{rule}")
+    print_order_heading("confidence")
     for confidence, group in outcomes.groupby("confidence"):
         print(f"| {confidence:.0%} | {' | '.join(order_cells(group))} |")
     print_last_steps(series)
+
+
+def spreadsheet_peak(history: History, origin: int, months: int) -> float:
+    """Return the highest day of the last 30, times the rise of a straight line through a year's weekly peaks."""
+    past = recent(history, origin, 52).before(origin)
+    weekly = coarse(past, 7)
+    line = np.polynomial.Polynomial.fit(weekly.days, weekly.peaks, 1)
+    today, end = (line((first_day(month) - EPOCH).days) for month in (origin, origin + months))
+    rise = end / today if end > today > 0 else 1.0
+    return float(past.peaks[past.days > past.days[-1] - 30].max() * rise)
+
+
+def print_beside_spreadsheet(folder: Path) -> None:
+    """Print the outcomes of the orders from the longest history, and those of a spreadsheet in the same months."""
+    series = dict(histories(folder))
+    outcomes = order_outcomes(series.items(), HISTORY_WEEKS[-1:])
+    outcomes = outcomes[outcomes["confidence"] == DEFAULT_CONFIDENCE]
+    ratios = []
+    for name, origin, months in outcomes[["series", "origin", "months"]].itertuples(index=False):
+        history = series[name]
+        known_months = np.intersect1d(history.usable_months, range(origin, origin + months))
+        peak = history.peaks[np.isin(history.months, known_months)].max()
+        ratios.append(spreadsheet_peak(history, origin, months) / peak)
+    print(f"{outcomes.groupby(['series', 'origin']).ngroups} origins in {len(series)} series")
+    print_order_heading("method")
+    print(f"| scalemodel | {' | '.join(order_cells(outcomes))} |")
+    for margin in SPREADSHEET_MARGINS:
+        cells = order_cells(outcomes.assign(ratio=margin * np.array(ratios)))
+        print(f"| spreadsheet, margin {margin} | {' | '.join(cells)} |")
 
 
 if __name__ == "__main__":
@@ -201,5 +237,7 @@ if __name__ == "__main__":
             orders(Path(folder), held_out=command == "orders")
         case ["steps", folder]:
             print_step_ranges(Path(folder))
+        case ["spreadsheet", folder]:
+            print_beside_spreadsheet(Path(folder))
         case _:
             sys.exit(__doc__)

@@ -72,6 +72,14 @@ def test_orders_for_the_held_out_series_fall_short_as_the_manual_says(capsys):
     assert f"fell short in {worst_percent['99%']}% of" in cluster(steady(60, 0.5), confidence="99%").evaluate().finding
 
 
+@pytest.mark.slow
+def test_orders_for_the_root_name_servers_fall_short_as_the_manual_says(capsys):
+    BACKTEST["print_beside_spreadsheet"](unpublished_file("root_dns/dns_a_daily.csv.gz").parent)
+    counts, table = capsys.readouterr().out.split("\n\n")
+    assert counts == "351 origins in 12 series"
+    assert table in (ROOT / "docs/accuracy/forecasts.md").read_text(encoding="utf-8")
+
+
 def steady(weeks, growth, seed=None):
     """Return daily values that grow steadily to 10,000, with a weekly cycle, and with noise if there is a seed."""
     times = pd.date_range(end="2026-12-21", periods=7 * weeks, freq="D")
