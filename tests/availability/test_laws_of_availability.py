@@ -8,6 +8,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from support.laws import (
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -46,11 +47,13 @@ def backwards(topology):
 
 
 def test_every_model_has_a_law():
-    """Other calls return ClusterLoss, CopysetLoss, Durability, ErrorBudget, KeyDowntimes, PartitionUnavailability,
-    ReplicaCounts, SimulatedDurability, SimulatedLoss and SystemUnavailability. Code is abstract. Sla and read_slas
-    compute nothing.
-    """
-    assert not names_without_law(av, __file__)
+    """The laws read a result through the call that returns it."""
+    results = ["ClusterLoss", "CopysetLoss", "Durability", "ErrorBudget", "KeyDowntimes"]
+    results += ["PartitionUnavailability", "ReplicaCounts", "SimulatedDurability", "SimulatedLoss"]
+    results += ["SystemUnavailability"]
+    abstract = ["Code"]
+    without_figures = ["Sla", "read_slas"]
+    assert names_without_law(av, __file__) == sorted(results + abstract + without_figures)
 
 
 # --- units ------------------------------------------------------------------------------------------------------------
@@ -293,7 +296,8 @@ def loss_probability(**arguments):
     return av.copyset_loss(**arguments).probability
 
 
-COPYSET_OPTIONS = {"failed": 5, "code": STRIPE, "scatter_width": 20, "sets": 3, "chunks": 2, "backup_down": 0.5}
+COPYSET_OPTIONS = {"failed": 5, "code": STRIPE, "scatter_width": 20, "sets": 3, "chunks": 2}
+COPYSET_OPTIONS |= {"backup_down": Refused(0.5, "method='tiered'")}
 
 # Exception: an exact result needs neither `samples` nor `seed`.
 ARGUMENTS = {
@@ -304,10 +308,14 @@ ARGUMENTS = {
             ("random", {"method": "random"}, {"code": ReedSolomon(3, 3)}),
             ("random stripes", {"method": "random", "code": ReedSolomon(3, 3)}, {}),
             ("disjoint", {"method": "disjoint"}, {}),
-            ("tiered", {"method": "tiered", "backup_down": 0.1}, {}),
+            ("tiered", {"method": "tiered", "backup_down": 0.1}, {"backup_down": 0.5, "code": Replicas(4)}),
             ("sets", {"sets": 10}, {"method": "random"}),
-            ("placement", {"nodes": Copysets(12)}, {"method": "random"}),
-            ("placement of pairs", {"nodes": Copysets(12, 2, 1)}, {"code": Replicas(3)}),
+            (
+                "placement",
+                {"nodes": Copysets(12)},
+                {"method": "random", "backup_down": 0.5, "code": Refused(STRIPE, "replicas=6")},
+            ),
+            ("placement of pairs", {"nodes": Copysets(12, 2, 1)}, {"code": Replicas(3), "backup_down": 0.5}),
         ]
     },
     "cluster_loss": (
@@ -354,7 +362,7 @@ ARGUMENTS = {
             "node": 0.1,
             "beta": 0.1,
             "zone": 0.1,
-            "rack": 0.1,
+            "rack": Refused(0.1, "no level 'rack'"),
             "maintenance": Maintenance(1, 10),
             "shared": [Dependency("feed", 0.1, ["a-1"])],
         },
@@ -367,7 +375,12 @@ ARGUMENTS = {
     "partition_unavailability": (
         lambda **arguments: av.partition_unavailability(QUORUMS, SIX, **arguments).to_frame().iloc[:, 1:],
         {"links": 0.01},
-        {"links": 0.1, "failures": Failures(0.001, zone=0.0001, beta=0.1), "level": "region", "leader": "a-1"},
+        {"links": 0.1, "failures": Failures(0.01), "level": Refused("region", "region"), "leader": "a-1"},
+    ),
+    "partition_unavailability, common cause": (
+        lambda **arguments: av.partition_unavailability(QUORUMS, SIX, **arguments).to_frame().iloc[:, 1:],
+        {"links": 0.01},
+        {"failures": Refused(Failures(0.001, zone=0.0001, beta=0.1), "common cause")},
     ),
     "key_downtimes": (
         lambda **arguments: av.key_downtimes(neighbours(HashRing(SIX), 3), SIX, **arguments).page,

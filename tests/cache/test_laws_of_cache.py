@@ -7,6 +7,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from laws import (
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -37,12 +38,11 @@ def figures(result):
 
 
 def test_every_model_has_a_law():
-    """These are results, which the laws read through their functions, and lists of what exists:
-
-    CacheCost, CacheNetwork, CacheResult, CheResult, DelayedHits, ExpiringResult, FreshnessResult, MissRatioCurve,
-    ModelError, PolicyCurves, Stampede, TTLResult, WarmUp; Admission, Policy.
-    """
-    assert names_without_law(cache, __file__) == []
+    """The laws read a result through the call that returns it."""
+    results = ["CacheCost", "CacheNetwork", "CacheResult", "CheResult", "DelayedHits", "ExpiringResult"]
+    results += ["FreshnessResult", "MissRatioCurve", "ModelError", "PolicyCurves", "Stampede", "TTLResult", "WarmUp"]
+    catalogues = ["Admission", "Policy"]
+    assert names_without_law(cache, __file__) == sorted(results + catalogues)
 
 
 # Units
@@ -216,7 +216,7 @@ ADMISSIONS = [
 ]
 ARGUMENTS = [  # a value and another one, or a value that only selects the mode
     (cache.che, CACHE | {"policy": ("lru", "fifo"), "object_size": (None, 2), "burstiness": (1, 5)}),
-    (cache.che, CACHE | {"policy": "qlru", "q": (0.1, 0.5), "burstiness": (1, 5)}),
+    (cache.che, CACHE | {"policy": "qlru", "q": (0.1, 0.5), "burstiness": (1, Refused(5, "for qlru"))}),
     (cache.che, CACHE | {"policy": "klru", "k": (2, 3), "object_sizes": (None, np.arange(1, 201))}),
     (cache.che_curve, {"popularity": KEYS, "policy": ("lru", "lfu"), "object_size": (1, 2), "sizes": ([5], [10])}),
     (cache.observed_curve, {"size": (100, 200), "hit_ratio": (0.5, 0.9), "ttl": (10, 20), "rate": (10, 20)}),
@@ -226,7 +226,10 @@ ARGUMENTS = [  # a value and another one, or a value that only selects the mode
     ),
     *(
         (cache.ttl_cache, {"popularity": KEYS, "rate": (10, 20), "ttl": (2, 5), "update_rate": (1, 2)} | mode)
-        for mode in ({"reset": (True, False), "invalidate": (False, True)}, {"invalidate": (True, False)})
+        for mode in (
+            {"reset": (True, False), "invalidate": (False, Refused(True, "combined"))},
+            {"invalidate": (True, False)},
+        )
     ),
     (cache.cache_tree, {"popularity": KEYS, "leaf_sizes": [5, 10], "root_size": (20, 30), "shares": (None, [1, 2])}),
     (cache.tandem, {"popularity": (KEYS, OTHER_KEYS), "sizes": ([5, 20], [5, 30])}),

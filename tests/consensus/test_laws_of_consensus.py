@@ -5,7 +5,7 @@ import itertools
 import numpy as np
 import pandas as pd
 import pytest
-from laws import assert_arguments_count, assert_displays, assert_same, assert_units_agree, round_draws, seeds
+from laws import Refused, assert_arguments_count, assert_displays, assert_same, assert_units_agree, round_draws, seeds
 
 from scalemodel import consensus
 from scalemodel.errors import InputError
@@ -183,7 +183,12 @@ ARGUMENTS = {
         {"network": Exponential(0.02), "logs": [1, 1, 1, 2, 2]},
         GROUP_VALUES
         | {"timeout": (0.2, 0.3), "timer_slack": 0.2, "pre_vote": True, "check_quorum": True, "reset": "term"}
-        | {"priorities": [1, 2, 3, 4, 5], "logs": None, "leader": "n4"},
+        | {"priorities": [1, 2, 3, 4, 5], "logs": None, "leader": "n4", "members": Refused(3, "logs")},
+    ),
+    "RaftElection without logs": (
+        lambda **arguments: mean_downtime(consensus.RaftElection(**arguments)),
+        {},
+        {"members": 3},
     ),
     "LeaseElection": (
         lambda **arguments: mean_downtime(consensus.LeaseElection(**arguments)),
@@ -194,7 +199,7 @@ ARGUMENTS = {
         lambda **arguments: consensus.tune_election(consensus.RaftElection(3), 12, [0.1], [0.3], **arguments).rows,
         {"loss": 0.01, "trials": 100},
         {"loss": 0.1, "trials": 200, "delay": Exponential(0.1), "spread": 3, "seed": 1, "disruption": 1}
-        | {"stall": Constant(1), "stalls_per_day": 1},
+        | {"stall": Constant(1), "stalls_per_day": Refused(1, "need a duration")},
     ),
 }
 

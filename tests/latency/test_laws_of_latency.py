@@ -8,6 +8,7 @@ import pytest
 from scipy import stats
 from support.laws import (
     UNITS,
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -54,9 +55,6 @@ from scalemodel.latency import (
     timeout,
     truncated,
 )
-
-# Latency is abstract. The calls below return Affine, Capped, Correlated, Discrete, Fit, HedgeCurve, Hedged, KthOf,
-# Retried, Shared, Sum, Tabulated and Truncated, whose constructors take checked values.
 
 SHARES = [0.1, 0.5, 0.9, 0.99]
 COUNTS = np.arange(60)
@@ -151,7 +149,11 @@ def assert_describes(law, samples, unit):
 
 
 def test_every_public_name_has_a_law():
-    assert names_without_law(latency, __file__) == []
+    """The laws read a result through the call that returns it."""
+    results = ["Affine", "Capped", "Correlated", "Discrete", "Fit", "HedgeCurve", "Hedged", "KthOf", "Retried"]
+    results += ["Shared", "Sum", "Tabulated", "Truncated"]
+    abstract = ["Latency"]
+    assert names_without_law(latency, __file__) == sorted(results + abstract)
 
 
 @seeds(1, 5)
@@ -258,7 +260,11 @@ ARGUMENTS = {
     PhaseType: {"start": ([1], [0.5]), "generator": ([[-100]], [[-200]])},
     Mixture: {"parts": ({LOG: 1, SLOW: 1}, {LOG: 9, SLOW: 1}), "weights": (None, [9, 1])},
     Empirical: {"samples": (TIMES, LOG.times), "weights": (None, [9, 1])},
-    from_histogram: {"edges": (TIMES, [0.001, 0.1]), "counts": ([1, 2], [1, 3]), "cumulative": (True, False)},
+    from_histogram: {
+        "edges": (TIMES, [0.001, 0.1]),
+        "counts": ([1, 2], [1, 3]),
+        "cumulative": (True, Refused(False, "3 edges")),
+    },
     fit: {"samples": (LOG.times, 2 * LOG.times), "family": ("gamma", "pareto")},
     kth_of: {"k": (1, 2), "parts": TWO_PARTS},
     fan_out: {"part": (LOG, SLOW), "n": (2, 3)},

@@ -11,6 +11,7 @@ import pandas as pd
 import pytest
 from reference import tablets as exact_tablets
 from support.laws import (
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -62,8 +63,11 @@ SCHEMES = {  # how to build each, and other values of its arguments
         WEIGHTED | {"pg_num": None, "levels": [], "ids": [("node", "a", 9)], "reweights": [("a", 0.5)]},
     ),
     "redis": (pl.RedisSlots, WEIGHTED),
-    "copysets": (partial(pl.Copysets, replicas=1), {"backup": "x"}),
-    "tablets": (partial(TabletPlacement, tablets=TABLETS), WEIGHTED | {"replicas": 2, "by": "bytes"}),
+    "copysets": (partial(pl.Copysets, replicas=1), {"backup": Refused("x", "tiered")}),
+    "tablets": (
+        partial(TabletPlacement, tablets=TABLETS),
+        WEIGHTED | {"replicas": 2, "by": "bytes", "seed": Refused(1, "seed of the tablets")},
+    ),
 }
 for_every_scheme = pytest.mark.parametrize("scheme", [row[0] for row in SCHEMES.values()], ids=list(SCHEMES))
 
@@ -84,11 +88,12 @@ def assert_all_agree(call, seed, rel=1e-9):
 
 
 def test_every_model_has_a_law():
-    """Other calls return Balance, BalanceOverSeeds, BalanceReport, BoundedAssignment, Comparison, DiskUse, FanOut,
-    HotKeyRelief, HotTablets, Isolation, JoinCost, Movement, Neighbours, RebalanceTime and ShardLoads. Placement is
-    abstract.
-    """
-    assert not names_without_law(pl, __file__)
+    """The laws read a result through the call that returns it."""
+    results = ["Balance", "BalanceOverSeeds", "BalanceReport", "BoundedAssignment", "Comparison", "DiskUse"]
+    results += ["FanOut", "HotKeyRelief", "HotTablets", "Isolation", "JoinCost", "Movement", "Neighbours"]
+    results += ["RebalanceTime", "ShardLoads"]
+    abstract = ["Placement"]
+    assert names_without_law(pl, __file__) == sorted(results + abstract)
     for name in pl.SCHEMES:
         assert set(SCHEMES[name][1]) <= {*pl.scheme_options(name), "scheme"}
 
@@ -401,7 +406,7 @@ def test_two_routes(name, seed):
 @pytest.mark.parametrize("name", SCHEMES)
 def test_arguments_of_schemes_count(name):
     scheme, other_values = SCHEMES[name]
-    assert_arguments_count(lambda **options: scheme(SIX, **options).lookup(KEYS), {}, other_values | {"seed": 1})
+    assert_arguments_count(lambda **options: scheme(SIX, **options).lookup(KEYS), {}, {"seed": 1} | other_values)
 
 
 BALANCE_OPTIONS = {"replicas": 3, "spread": "zone", "sizes": range(100), "capacity": WEIGHTS}
@@ -411,7 +416,12 @@ ARGUMENTS = {
     "balance of the key space": (
         lambda **arguments: pl.balance(RING, **arguments).relative,
         {"replicas": 2},
-        BALANCE_OPTIONS | {"by": "bytes", "workload": POPULARITY},
+        BALANCE_OPTIONS
+        | {
+            "by": Refused("bytes", "needs a workload"),
+            "sizes": Refused(range(100), "needs a workload"),
+            "workload": POPULARITY,
+        },
     ),
     "balance": (
         lambda **arguments: pl.balance(RING, POPULARITY, **arguments).relative,
@@ -430,7 +440,7 @@ ARGUMENTS = {
     ),
     "rebalance_time": (
         lambda **arguments: pl.rebalance_time(pl.movement(RING, RING.remove("a")), **arguments).longest,
-        {"bytes": 1000, "bandwidth_per_node": 100},
+        {"bytes": 1000, "bandwidth_per_node": 100, "streams": 2, "stream_bandwidth": 50},
         {"bytes": 1, "bandwidth_per_node": 1, "receive": 1, "competing": 1, "streams": 1, "network": 1, "dead": ["a"]},
     ),
     "disk_use": (
@@ -476,7 +486,7 @@ ARGUMENTS = {
     "a table of tablets": (
         lambda **arguments: TabletPlacement(SIX, TABLETS, table=[[0, 1]] * 20, **arguments).table,
         {"replicas": 2},
-        {"replicas": 3, "spread": "zone"},
+        {"replicas": 3, "spread": Refused("zone", "same zone")},
     ),
 }
 

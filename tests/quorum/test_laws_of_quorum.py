@@ -7,6 +7,7 @@ import pandas as pd
 import pytest
 from support.laws import (
     UNITS,
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -39,9 +40,6 @@ from scalemodel.quorum import (
     weighted,
 )
 from scalemodel.topology import Topology
-
-# Expression is abstract. The calls below return Found, ParetoFront, SearchResult, Strategy, Thresholds, Unavailability
-# and Way.
 
 LATENCIES = {
     "number": lambda n, time: time(n + 8),
@@ -84,7 +82,10 @@ def figures(system):
 
 
 def test_every_public_name_has_a_law():
-    assert names_without_law(quorum, __file__) == []
+    """The laws read a result through the call that returns it."""
+    results = ["Found", "ParetoFront", "SearchResult", "Strategy", "Thresholds", "Unavailability", "Way"]
+    abstract = ["Expression"]
+    assert names_without_law(quorum, __file__) == sorted(results + abstract)
 
 
 @seeds(1, 5)
@@ -169,8 +170,8 @@ def numbers(result):
 LIMITS = {
     "read_fraction": 0.5,
     "optimize": "cost",
-    "load_limit": 0.01,
-    "network_limit": 0.5,
+    "load_limit": Refused(0.01, "optimize is 'load'"),
+    "network_limit": Refused(0.5, "limited to 0.5"),
     "latency_limit": 0.002,
     "cost_limit": 1.5,
     "percentile": (0.9, 0.002),
@@ -178,11 +179,11 @@ LIMITS = {
 }
 # `progress` changes only the display, and `time_limit` only a search that reaches it.
 ARGUMENTS = {
-    "strategy": (read_one_write_all(THREE).strategy, {"read_fraction": 1}, LIMITS),
+    "strategy": (read_one_write_all(THREE).strategy, {"read_fraction": 1}, LIMITS | {"f": Refused(1, "resilience")}),
     "search": (
         search,
         {"nodes": THREE, "read_fraction": 1},
-        LIMITS | {"resilience": 1, "unavailability_limit": 0.1, "topology": ZONES, "ranked": 2},
+        LIMITS | {"resilience": 1, "unavailability_limit": Refused(0.1, "needs p"), "topology": ZONES, "ranked": 2},
     ),
     # `p` and `percentile` belong to a limit or an objective, so that a loop over these can always pass them.
     "available search": (
@@ -195,7 +196,11 @@ ARGUMENTS = {
         {"nodes": THREE, "read_fraction": 0.9, "objectives": ["load", "percentile", "unavailability"], "p": 0.01},
         {"read_fraction": 0.5, "objectives": ["load", "cost"], "percentile": 0.5, "p": 0.1, "resilience": 1},
     ),
-    "thresholds": (thresholds, {"nodes": THREE, "p": {"zone": 0.01}, "topology": ZONES}, {"p": 0.01, "topology": None}),
+    "thresholds": (
+        thresholds,
+        {"nodes": THREE, "p": {"zone": 0.01}, "topology": ZONES},
+        {"p": 0.01, "topology": Refused(None, "the key 'zone'")},
+    ),
     "ways": (
         QuorumWays,
         {"capacities": [1, 2, 3], "read_fraction": 0.9, "rate": 1},

@@ -5,6 +5,7 @@ import pandas as pd
 import pytest
 from support.laws import (
     UNITS,
+    Refused,
     assert_arguments_count,
     assert_displays,
     assert_same,
@@ -26,8 +27,6 @@ from scalemodel.replication import (
     replication_table,
 )
 from scalemodel.topology import RoundTrips, Topology
-
-# Replicated and Store are abstract. The calls below return Simulated and StalenessCurve.
 
 SAMPLES = 40_000
 NEAR = Exponential(0.001)
@@ -64,7 +63,10 @@ def figures(store, time=UNITS["1/1000 s"][0], unit=0.001):
 
 
 def test_every_public_name_has_a_law():
-    assert names_without_law(replication, __file__) == []
+    """The laws read a result through the call that returns it."""
+    results = ["Simulated", "StalenessCurve"]
+    abstract = ["Replicated", "Store"]
+    assert names_without_law(replication, __file__) == sorted(results + abstract)
 
 
 STORES = {
@@ -244,14 +246,14 @@ ARGUMENTS = {
             "local": "eu",
             "reads": "ONE",
             "writes": "ONE",
-            "place": "zone",
+            "place": Refused("zone", "a level of the topology"),
             "speculative_retry": "50p",
         }
         | OTHER_LEGS,
     ),
     ReplicationMixture: (
         {"parts": [Replication(n, 1, 1, write=LOG) for n in (2, 3)]},
-        {"parts": {Replication(n, 1, 1, write=LOG): n for n in (2, 3)}, "weights": [1, 2]},
+        {"parts": [Replication(n, 1, 1, write=LOG) for n in (2, 5)], "weights": [1, 2]},
     ),
 }
 

@@ -1,10 +1,11 @@
 """What the files ``test_laws_of_*.py`` share. tests/README.md states the five laws."""
 
+import ast
 import datetime
 import random
-import re
 import warnings
 from pathlib import Path
+from typing import NamedTuple
 
 import numpy as np
 import pandas as pd
@@ -58,19 +59,35 @@ def assert_units_agree(call, seed, rel=1e-9, margin=1e-15, units=tuple(UNITS)):
         assert_same(call(round_draws(seed), *UNITS[name]), expected, rel, margin, label=f"in {name}")
 
 
+class Refused(NamedTuple):
+    """A value that is valid by itself, but not beside the other arguments, and a pattern for that error."""
+
+    value: object
+    message: str
+
+
 def assert_arguments_count(call, arguments, other_values):
-    """Check that each other value alone changes the figures of ``call(**arguments)``, or warns, or is refused."""
+    """Check that each other value alone changes the figures of ``call(**arguments)``, or warns, or is `Refused`."""
     expected = flat(call(**arguments))
     dropped = []
+    errors = {}
     for name, value in other_values.items():
+        if isinstance(value, Refused):
+            with pytest.raises((InputError, InputTypeError), match=value.message):
+                call(**arguments | {name: value.value})
+            continue
         with warnings.catch_warnings():
             warnings.simplefilter("error", UserWarning)
             try:
                 figures = flat(call(**arguments | {name: value}))
-            except (UserWarning, InputError, InputTypeError):
+            except UserWarning:
+                continue
+            except (InputError, InputTypeError) as error:
+                errors[name] = str(error)
                 continue
         if figures.shape == expected.shape and np.allclose(figures, expected, rtol=1e-9, atol=0, equal_nan=True):
             dropped.append(name)
+    assert not errors, f"an invalid value shows nothing: {errors}"
     assert not dropped, f"silently dropped: {dropped}"
 
 
@@ -83,8 +100,10 @@ def assert_displays(result):
 
 
 def names_without_law(package, test_file):
-    """Return the package's own public functions and classes that a file of laws does not name, under any alias."""
-    words = set(re.findall(r"\w+", Path(test_file).read_text(encoding="utf-8")))
+    """Return the package's own public functions and classes that a file of laws does not use, under any alias."""
+    nodes = list(ast.walk(ast.parse(Path(test_file).read_text(encoding="utf-8"))))
+    words = {node.id for node in nodes if isinstance(node, ast.Name)}
+    words |= {node.attr for node in nodes if isinstance(node, ast.Attribute)}
     members = {name: getattr(package, name) for name in package.__all__}
     named = {id(member) for name, member in members.items() if name in words}
     return sorted(

@@ -252,6 +252,7 @@ def test_retries_are_a_risk_unless_a_target_covers_them():
     evaluation = evaluate(plan.design, plan.workload)
     (risk,) = evaluation.to_dict()["warnings"]
     assert "retries" in risk
+    assert [note.text for note in evaluation._caveats.risks] == [risk]
     assert plain(evaluation).count(risk) == 1
 
 

@@ -114,3 +114,19 @@ def test_a_loss_that_another_zone_prevents_is_not_certain():
     design = search.smallest(layout)
     assert search.propose(design)._write_safety_lost
     assert search._certain_write_loss(layout) == search.propose_safely(design)._write_safety_lost == 0
+
+
+def test_a_loss_that_further_copies_prevent_is_not_certain():
+    """With one node in each region, a local quorum is one copy. With three, it is two."""
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 100},
+        cluster={"nodes": 3, "zones": 3, "regions": ["us-east-1", "us-east-2", "us-west-2"], "machine": "i4i.xlarge"},
+        consistency={"writes": "QUORUM"},
+        explore={"consistency": ["LOCAL_QUORUM"]},
+    )
+    search = ClusterSearch.of(plan.space, plan.workload, plan.targets, {}, safe_options)
+    layout = search.designs()[0]
+    models = map(search.model(layout).with_nodes, (3, 9))
+    loss_today, later_loss = (model._write_safety_lost(search.current.planned) for model in models)
+    assert search._certain_write_loss(layout) <= later_loss < loss_today
