@@ -121,7 +121,7 @@ def test_a_loss_that_further_copies_prevent_is_not_certain():
     plan = Plan.of(
         system="postgresql",
         workload={"rate": 100},
-        cluster={"nodes": 3, "zones": 3, "regions": ["us-east-1", "us-east-2", "us-west-2"], "machine": "i4i.xlarge"},
+        cluster={"nodes": 3, "zones": 1, "regions": ["us-east-1", "us-east-2", "us-west-2"], "machine": "i4i.xlarge"},
         consistency={"writes": "QUORUM"},
         explore={"consistency": ["LOCAL_QUORUM"]},
     )
