@@ -45,6 +45,7 @@ def test_each_form_of_an_answer_names_the_spike_once(nodes):
     for text in map(plain, [*verdicts, forecast, forecast.full_text(), forecast.to_dict()]):
         assert text.count(DAY) == 1
         assert says(text, snapshot("If they will not recur, like an attack or a faulty export, delete their rows"))
+        assert "[events]" in text
 
 
 @pytest.fixture
@@ -71,7 +72,7 @@ def test_the_report_names_the_spike(path, monkeypatch):
 def test_the_factor_is_what_deleting_the_day_saves(times):
     plans = [simple({"history": history}, 20) for history in (load(times), load(times).drop(DAY))]
     nodes, calm_nodes = (plan.forecast().to_frame()["nodes"] for plan in plans)
-    assert plans[0].evaluate().outlook.spike_factor == pytest.approx((nodes / calm_nodes).max(), rel=0.05)
+    assert plans[0].evaluate().outlook.spike_factor() == pytest.approx((nodes / calm_nodes).max(), rel=0.05)
 
 
 @pytest.mark.slow
@@ -113,3 +114,24 @@ def test_a_later_event_does_not_hide_the_reason_for_the_first_order():
 
 def test_a_fix_for_today_does_not_rest_on_the_spike():
     assert DAY not in simple({"history": load()}, 10, explore={"horizon": 0}).evaluate().verdict
+
+
+def test_an_order_beyond_the_first_year_names_the_spike():
+    plan = simple({"history": load()}, 160, explore={"horizon": "3 years"})
+    evaluation = plan.evaluate()
+    assert evaluation.recommended.change["cluster.nodes"] > 160
+    assert DAY in evaluation.verdict
+
+
+def test_a_spike_for_which_no_order_is_enough_is_named():
+    plan = Plan.of(
+        system="postgresql",
+        workload={"history": load(30), "read_fraction": 0.5},
+        cluster={"nodes": 2, "capacity": 80_000},
+        targets={"utilisation": 0.7, "lead_time": "3 months"},
+    )
+    evaluation = plan.evaluate()
+    assert not evaluation.holds
+    assert not evaluation.outlook.steps
+    for answer in (evaluation, plan.forecast()):
+        assert says(plain(answer), snapshot("the high days around {}"), DAY)

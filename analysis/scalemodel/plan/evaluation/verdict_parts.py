@@ -35,7 +35,7 @@ def past_spikes_text(decision: Decision[Any]) -> str:
     """Name the past spikes that decide the advice. They play no part in a fix that is sized only for today."""
     if decision.outlook is None or not (decision.horizon or decision.schedule):
         return ""
-    return deciding_spikes(decision.outlook)
+    return deciding_spikes(decision.outlook, decision.horizon)
 
 
 def summary_text(decision: Decision[Any], *, has_targets: bool, uses_medians: bool) -> str:
