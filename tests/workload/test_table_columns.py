@@ -12,6 +12,7 @@ from scalemodel.errors import InputError, InputTypeError
 from scalemodel.placement import HashRing, balance_report
 from scalemodel.workload import Empirical, Trace, count_keys, formats
 from scalemodel.workload.operations import without_namespaces
+from scalemodel.workload.popularity import as_popularity
 from scalemodel.workload.trace import workload_and_sizes
 
 ROWS = 150
@@ -215,6 +216,20 @@ def test_a_guess_among_possible_key_columns_is_shown(tmp_path):
         with pytest.warns(UserWarning, match="'api_key'"):
             assert Trace.read(path).objects == 2
         assert Trace.read(path, key="url").objects == 8
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    ("read", "columns"),
+    [(lambda log: Trace(log).popularity(), {}), (as_popularity, {}), (as_popularity, {"count": 3})],
+    ids=["trace", "popularity", "counts"],
+)
+def test_a_guess_in_a_frame_is_shown_too(read, columns):
+    log = pd.DataFrame({"timestamp": SECONDS, "api_key": KEYS % 2, "url": KEYS} | columns)
+    with pytest.warns(UserWarning, match="'api_key'.*rename"):
+        assert len(read(log).counts) == 2
+    assert len(read(log.rename(columns={"url": "key"})).counts) == 8
+    assert len(read(log.drop(columns="url")).counts) == 2
 
 
 @pytest.mark.filterwarnings("error")
