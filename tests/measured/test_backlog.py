@@ -84,3 +84,11 @@ HEALTHY = {
 @pytest.mark.parametrize("name", HEALTHY)
 def test_a_server_without_a_queue_keeps_its_rate(fit, name):
     assert fit((50, HEALTHY[name])).load.rate.value == pytest.approx(50, rel=0.01)
+
+
+def test_a_slow_server_keeps_its_rate_in_a_report_without_a_minimum(tmp_path):
+    report = json.loads(as_json(40, np.full(400, 2.0)))
+    del report["latencies"]["min"]
+    path = tmp_path / "attack.json"
+    path.write_text(json.dumps(report) + "\n", encoding="utf-8")
+    assert fit_plan(read_files([path])).load.rate.value == pytest.approx(40, rel=0.01)
