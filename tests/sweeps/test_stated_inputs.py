@@ -15,11 +15,13 @@ import numpy as np
 import pandas as pd
 import pytest
 from inline_snapshot import snapshot
+from scipy import stats
 from wording import says
 
 from scalemodel._sweeps import manifest, stated
 from scalemodel._sweeps.printed_values import is_shown_by
 from scalemodel._sweeps.store import BlockStore
+from scalemodel.errors import InputError
 from scalemodel.latency import Empirical, Exponential
 from scalemodel.measured import fit_cpu
 from scalemodel.plan import Plan, explore, optimize, read_plan
@@ -407,3 +409,18 @@ def test_an_origin_ends_with_its_object():
 )
 def test_a_pickle_finds_a_class_in_its_former_module(module, name):
     assert pickle.loads(f"cscalemodel.{module}\n{name}\n.".encode()).__name__ == name
+
+
+def highest_draw(law, n):
+    return {"highest": law.rvs(n).max()}
+
+
+def test_the_global_seed_is_an_input_of_a_bound_scipy_distribution(tmp_path):
+    def run(seed):
+        law = stats.gamma(2)
+        law.random_state.seed(seed)  # numpy's global state
+        return sweep(partial(highest_draw, law), {"n": [3, 5]}, None, store=tmp_path / "runs")
+
+    assert run(0).equals(run(0))
+    with pytest.raises(InputError, match="different sweep"):
+        run(1)

@@ -134,6 +134,22 @@ def test_busy_days_are_a_season_unless_they_failed_to_return(periods, returns):
     assert most_nodes(plan) in (range(38, 45) if returns else [NODES])
 
 
+def test_the_month_before_two_quiet_ones_is_no_season():
+    trend = daily(lambda days: 0.6 ** days.month.isin([8, 9]), "2026-08-15", 550)._timeline.load
+    assert trend.measured_growth == pytest.approx(0, abs=0.02)
+    assert np.exp(trend._levels[-1]) == pytest.approx(PEAK)
+
+
+def test_busy_days_that_are_due_later_this_month_return():
+    plan = daily(lambda days: 2 ** ((days > "2025-06-15") & (days < "2025-12") & (days.day_of_week == 5)), "2026-06-12")
+    assert most_nodes(plan) in range(38, 45)
+
+
+def test_a_holiday_after_a_launch_is_no_fall():
+    plan = daily(lambda days: 1.6 ** (days >= "2026-12-10") * 0.5 ** (days >= "2027-01-02"), "2027-01-15")
+    assert plan._timeline.load.next_peak == pytest.approx(1.6 * PEAK, rel=0.05)
+
+
 # ---- the day of the export
 
 
