@@ -12,9 +12,10 @@ import pytest
 import write_commands
 import write_guesses
 import write_keys
+import write_policies
 from jsonschema import Draft202012Validator
 from paths import ROOT
-from website.api import ROW, with_described_names
+from website.api import ROW, TASK, with_described_names
 from website.pages import OUTSIDE_DOCS
 from write_outputs import API_PAGES, FENCE, GUIDES, README, TUTORIAL, written
 
@@ -44,7 +45,7 @@ def keys_of(tables):
 
 def linked(page):
     """Return the pages that a page links to."""
-    found = (page.parent / link for link in re.findall(r"\]\(([^)#\s]+\.md)", page.read_text(encoding="utf-8")))
+    found = (page.parent / link for link in re.findall(r"\]\(([^):#\s]+\.md)", page.read_text(encoding="utf-8")))
     return {path.resolve() for path in found}
 
 
@@ -90,7 +91,9 @@ def test_every_page_that_a_source_file_names_exists():
     assert [name for name in sorted(names) if not (ROOT / name).exists()] == []
 
 
-@pytest.mark.parametrize("writer", [write_commands, write_guesses, write_keys], ids=lambda writer: writer.PAGE.stem)
+@pytest.mark.parametrize(
+    "writer", [write_commands, write_guesses, write_keys, write_policies], ids=lambda writer: writer.PAGE.stem
+)
 def test_the_generated_parts_of_a_page_are_up_to_date(writer):
     assert writer.PAGE.read_text(encoding="utf-8") == writer.written(), (
         f"run: python analysis/tools/{writer.__name__}.py"
@@ -157,7 +160,7 @@ def test_an_api_page_shows_what_its_example_prints_and_draws(page, tmp_path):
 @pytest.mark.parametrize("page", API_PAGES, ids=lambda page: page.stem)
 def test_an_api_page_describes_each_name(page):
     text = page.read_text(encoding="utf-8")
-    purposes = dict(ROW.findall(text))
+    purposes = {name: purpose for _, rows in TASK.findall(text) for name, purpose in ROW.findall(rows)}
     assert purposes
     assert [name for name, purpose in purposes.items() if not purpose.endswith(".")] == []
     assert text == with_described_names(text, page), "run: python analysis/tools/write_outputs.py"
