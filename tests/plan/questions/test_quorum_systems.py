@@ -1,6 +1,8 @@
 """Which quorum carries most: against loads worked by hand, and the plan's own evaluation."""
 
 import pytest
+from inline_snapshot import snapshot
+from wording import says
 
 from scalemodel.plan import Plan
 
@@ -37,6 +39,12 @@ def test_throughput_with_older_nodes_matches_a_hand_calculation():
     x = 0.4 / 1.75
     answer = plan().quorum_systems(older=0.5)
     assert answer.numbers["older_zone_per_s"] == pytest.approx(200_000 / (1 - 0.35 * x), rel=0.01)
+
+
+def test_the_decision_says_if_writes_tolerate_fewer_failures():
+    """Writes wait for 4 of 5 replicas instead of 3. Of 4 replicas, they wait for 3 with either choice."""
+    assert says(plan(5).quorum_systems().decision, snapshot("but writes tolerate {} failure instead of {}"), 1, 2)
+    assert "tolerate" not in plan(4).quorum_systems().decision
 
 
 def test_four_replicas_get_a_read_quorum_of_two():
