@@ -47,7 +47,8 @@ range of the runs.
 OBSERVED_LIMITS = """
 On these servers, a request costs less CPU at a higher load, probably because of batching and fewer wake-ups.
 On large MySQL servers with hyperthreads it costs more, and a store can saturate below its CPU target. These are the
-sizes for 70% CPU from one reading, in published and own series of CPU against load:
+sizes for 70% CPU from one reading. The counts come from 41 published series of CPU against load, and three of our own.
+The published ones are not in this repository.
 
 | observed CPU | readings | within 10% | too few nodes | too many |
 |---|---|---|---|---|

@@ -14,7 +14,8 @@ from scalemodel.display import format_time
 from scalemodel.plan.file import PlanTables, models_in
 from scalemodel.plan.file.schema import key_comments
 from scalemodel.plan.file.tables.latency import DistributionTable
-from scalemodel.plan.file.tables.values import Amount
+from scalemodel.plan.file.tables.timeline import DateOrHorizon
+from scalemodel.plan.file.tables.values import Amount, Bandwidth, Throughput
 from scalemodel.plan.values.names import KEY_ALIASES, TABLE_ALIASES
 from scalemodel.stores import STORES
 
@@ -32,9 +33,15 @@ UNITS = {
 }
 """What an amount is, by its kind."""
 
+UNITS_BY_CLASS = {Bandwidth: "bytes per second", Throughput: "bytes per second", DateOrHorizon: "time or date"}
+"""The amounts that their kind does not describe."""
+
+UNITS_BY_KEY = {"observed.iops": "operations per second"}
+"""The rates that do not count requests."""
+
 EVENTS = {
     "events.times": "load as a multiple of the mean load at that time (default: the peak)",
-    "events.in": "time until the event",
+    "events.in": "time until the event, or its date",
     "events.tolerate": "failure to tolerate during the event, with all targets met",
     "events.lasting": "whether times multiplies the mean, the peak and later events from that date on",
 }
@@ -98,15 +105,20 @@ def _table(model: type[BaseModel], name: str, comments: dict[str, str], only: tu
         if not only or key in only:
             path = f"{name}.{key.rstrip('_')}".lstrip(".")
             shown = newer.get(key, key.rstrip("_"))
-            cells = [f"`{shown}`", _value(field), _default(path, field), comments.get(path, "")]
+            value = UNITS_BY_KEY.get(path, _value(field))
+            cells = [f"`{shown}`", value, _default(path, field), comments.get(path, "")]
             rows.append(f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |")
     return "\n".join(rows) + "\n"
 
 
 def _value(field: FieldInfo) -> str:
     """Return what a key may have: units, words, or what a table or a list holds."""
-    amounts = [UNITS[each.kind] for each in field.metadata if isinstance(each, Amount)]
+    amounts = [_unit(each) for each in field.metadata if isinstance(each, Amount)]
     return amounts[0] if amounts else " or ".join(dict.fromkeys(_kinds(field.annotation)))
+
+
+def _unit(amount: Amount) -> str:
+    return UNITS_BY_CLASS.get(type(amount), UNITS[amount.kind])
 
 
 def _kinds(annotation: Any) -> Iterator[str]:
@@ -117,7 +129,7 @@ def _kinds(annotation: Any) -> Iterator[str]:
     elif origin is Literal:
         yield ", ".join(f"`{each}`" for each in inner)
     elif amounts := [each for each in getattr(annotation, "__metadata__", ()) if isinstance(each, Amount)]:
-        yield UNITS[amounts[0].kind]
+        yield _unit(amounts[0])
     elif hasattr(annotation, "__metadata__"):
         yield from _kinds(inner[0])
     elif origin in (list, tuple):

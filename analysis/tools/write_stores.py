@@ -41,6 +41,9 @@ IN_OVERVIEW = {"reads_from", "fresh", "consistency", "elects"}
 
 URL = re.compile(r"https://\S+")
 
+UNLISTED_NAMES = {"a store that the plan describes"}
+"""Descriptions that a plan accepts as the name of a store."""
+
 DESCRIBED_WITH = {
     "scylladb": "cassandra",
     "redis-sentinel": "redis",
@@ -196,7 +199,8 @@ TABLES: dict[str, Callable[[], str]] = {
 def _store_section(store: Store) -> str:
     """Return the names and the rules of a store, without what it has in common with its parent."""
     parent = store.base or STORES.get(DESCRIBED_WITH.get(store.name, ""))
-    sentences = [f"Names: {', '.join(f'`{name}`' for name in (store.name, *store.also))}."]
+    names = (f"`{name}`" for name in (store.name, *store.also) if name not in UNLISTED_NAMES)
+    sentences = [f"Names: {', '.join(names)}."]
     if store.priced_by != (parent.priced_by if parent else "machines"):
         sentences.append(f"Priced by {store.priced_by}.")
     if parent is None or store.fresh_reads != parent.fresh_reads:

@@ -31,6 +31,7 @@ def test_completion_shows_the_taught_names_and_the_others_still_work():
     assert public_names(evaluation) == {
         *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
         *("checks", "resources", "explain", "plot", "plot_samples", "to_frame", "to_dict"),
+        *("full_text", "files_read", "file_warnings"),
     }
     assert {question.method for question in QUESTIONS.values()} < public_names(plan)
     assert public_names(plan).isdisjoint({"ask", "sweep", "explore", "recommend", "with_values"})

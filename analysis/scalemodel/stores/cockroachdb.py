@@ -4,7 +4,7 @@
 - Requests: the leaseholder of a range serves reads alone. It acknowledges a write once a majority of replicas has it.
 - Failover: another replica acquires the lease within seconds, provided that a majority is up.
 - Limits: CPU. All requests for one row go to its leaseholder.
-- Growth: one node at a time.
+- Growth: one node at a time. In equal zones, advice adds one per zone.
 """
 
 from .machine_classes import MinMachine

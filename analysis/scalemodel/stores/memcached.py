@@ -4,7 +4,7 @@
 - Requests: the key's server handles all reads and writes.
 - Failover: clients skip a failed server. Other servers take over its keys without their data, so those reads miss.
 - Limits: memory and CPU. All requests for one key go to one server.
-- Growth: one server at a time. A new server starts empty.
+- Growth: one server at a time. In equal zones, advice adds one per zone. A new server starts empty.
 """
 
 from .exporter import Exporter, client_histogram
