@@ -1,0 +1,78 @@
+"""The shortcuts for long files give the results of the plain computation."""
+
+import pickle
+import re
+
+import numpy as np
+import pyarrow as pa
+import pytest
+
+from scalemodel._sweeps.value_digest import library_digest
+from scalemodel.placement import CassandraRing, HashRing, Ketama, RedisSlots, Rendezvous, balance
+from scalemodel.workload import Empirical, Trace
+from scalemodel.workload.logs import _cut_entries
+from scalemodel.workload.trace import _with_ttls_of_writes
+
+QUOTED = r'"((?:[^"\\]|\\.)*)"'
+ENTRY = re.compile(rf'\+?(\d+\.\d+) \[(\d+) [^"]*\] {QUOTED}(?: {QUOTED}(.*))?')
+KEYS = [f"käse:{key}" for key in np.random.default_rng(0).zipf(1.3, 500)]
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_monitor_entries_are_cut_as_a_pattern_would(seed):
+    random = np.random.default_rng(seed)
+    pieces = ["a", "ä", " ", r"\"", r"\\", r"\x00", "]"]
+
+    def entry():
+        arguments = [f'"{"".join(random.choice(pieces, random.integers(5)))}"' for _ in range(random.integers(1, 5))]
+        client = random.choice(["0 lua", "15 [::1]:6379", "3 unix:/a b"])
+        ending = random.choice(["", "", " ", ' "cut', "\\", 'x"y"'])
+        return f"{random.choice(['', '+'])}{random.uniform(0, 1e9):.6f} [{client}] {' '.join(arguments)}{ending}"
+
+    lines = [entry() for _ in range(300)]
+    fields = [column.to_pylist() for column in _cut_entries(pa.array(lines)[seed:]).values()]
+    assert list(zip(*fields, strict=True)) == [ENTRY.match(line).groups("") for line in lines[seed:]]
+
+
+@pytest.mark.parametrize("endings", [["\n"], ["\r\n"], ["\n", "\r\n"]])
+def test_line_endings_are_no_part_of_a_key(tmp_path, endings):
+    path = tmp_path / "keys.txt"
+    path.write_bytes("".join(key + endings[i % len(endings)] for i, key in enumerate(KEYS)).encode())
+    assert Trace.read(path).to_frame()["key"].tolist() == KEYS
+
+
+def test_a_read_gets_the_ttl_of_the_next_write_or_else_of_the_last():
+    random = np.random.default_rng(0)
+    keys = random.integers(0, 60, 400)
+    writes = random.random(400) < 0.3
+    ttls = np.where(writes, random.choice([10, 20, 30, np.inf], 400), np.inf)
+    expected = ttls.copy()
+    for row in np.flatnonzero(~writes):
+        rows = np.flatnonzero((keys == keys[row]) & np.isfinite(ttls))
+        expected[row] = ttls[[*rows[rows > row], *rows[::-1], row][0]]
+    trace = Trace(keys, writes=writes, count="requests")._with_columns(ttls=ttls)
+    assert np.array_equal(_with_ttls_of_writes(trace).ttls, expected)
+
+
+def popularities():
+    """Return the same popularity with its keys in Arrow and in numpy."""
+    plain_trace = Trace(KEYS)
+    return Trace(pa.array(KEYS)).popularity(), Empirical(plain_trace.counts, plain_trace.names)
+
+
+def test_keys_that_stay_in_arrow_look_like_any_others():
+    lazy, plain = popularities()
+    assert isinstance(vars(lazy)["keys"], pa.Array)
+    assert pickle.loads(pickle.dumps(lazy)).keys.tolist() == plain.keys.tolist()
+    assert library_digest(lazy) == library_digest(plain)
+    assert lazy.keys.dtype == plain.keys.dtype
+    assert not lazy.keys.flags.writeable
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize(
+    "placement", [HashRing(5), CassandraRing(5), Ketama(5), RedisSlots(5), Rendezvous(5, variant="murmur3")]
+)
+def test_keys_that_stay_in_arrow_reach_the_same_nodes(placement):
+    lazy, plain = (balance(placement, popularity).to_frame() for popularity in popularities())
+    assert lazy.equals(plain)

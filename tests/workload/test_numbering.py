@@ -1,0 +1,89 @@
+"""Keys get the numbers that pandas gives them, however they are divided into blocks."""
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+import pytest
+
+from scalemodel.errors import InputError
+from scalemodel.hashing import hash_keys
+from scalemodel.workload import Trace
+from scalemodel.workload import numbering as module
+from scalemodel.workload.numbering import Numbering
+
+TEXTS = [f"käse:{key}" if key else "" for key in np.random.default_rng(0).integers(0, 500, 1000)]
+BLOCK = 20
+
+
+@pytest.mark.parametrize("capacity", [2**11, 2**13, 2**15, 2**17, 2**19, pytest.param(2**21, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("excess", [-1, 0, 1])
+@pytest.mark.parametrize("next_keys", [[7, 1000, 9], [1000, 7, 9]], ids=["new key first", "known key first"])
+def test_a_block_can_end_where_the_hash_table_is_full(capacity, excess, next_keys):
+    blocks = [np.arange(capacity + excess) * 1000, np.array(next_keys)]
+    numbering = Numbering()
+    ids, names = pd.factorize(np.concatenate(blocks))
+    assert np.array_equal(np.concatenate([numbering.number(block) for block in blocks]), ids)
+    assert np.array_equal(numbering.names(), names)
+
+
+def test_no_size_of_the_hash_table_stops_single_keys():
+    numbering = Numbering()
+    assert [numbering.number(np.array([key * 10**6])).item() for key in range(9000)] == list(range(9000))
+
+
+@pytest.mark.slow
+def test_a_file_can_begin_with_two_blocks_of_distinct_sparse_ids(tmp_path):
+    pd.DataFrame({"key": np.arange(2**21 + 1) * 1000}).to_parquet(tmp_path / "scan.parquet")
+    assert Trace.read(tmp_path / "scan.parquet").objects == 2**21 + 1
+
+
+@pytest.fixture
+def early_hashing(monkeypatch):
+    monkeypatch.setattr(module, "MIN_REQUESTS_TO_HASH", BLOCK)
+    monkeypatch.setattr(module, "MIN_TEXTS_TO_HASH", 1)
+    monkeypatch.setattr(module, "CHUNK_KEYS", 7)
+
+
+def check_numbers(keys, column_of=lambda block, start: pa.array(block)):
+    """Return whether the last block was numbered by its hashes."""
+    numbering = Numbering()
+    starts = range(0, len(keys), BLOCK)
+    ids = [numbering.number(column_of(keys[start : start + BLOCK], start), start) for start in starts]
+    assert np.array_equal(np.concatenate(ids), pd.factorize(np.array(keys, object))[0])
+    assert np.asarray(numbering.names()).tolist() == list(dict.fromkeys(keys))
+    return numbering.hashed_texts is not None
+
+
+@pytest.mark.parametrize("keys", [TEXTS, [text.encode("latin-1") for text in TEXTS]], ids=["str", "bytes"])
+@pytest.mark.parametrize(
+    ("requests", "texts", "is_hashed"), [(20, 1, True), (500, 100, True), (1000, 1, False), (20, 500, False)]
+)
+def test_only_many_requests_for_many_texts_are_hashed(monkeypatch, keys, requests, texts, is_hashed):
+    monkeypatch.setattr(module, "MIN_REQUESTS_TO_HASH", requests)
+    monkeypatch.setattr(module, "MIN_TEXTS_TO_HASH", texts)
+    assert check_numbers(keys) == is_hashed
+
+
+@pytest.mark.parametrize("hash_bits", [4, 12, 64])
+def test_texts_that_share_a_hash_keep_their_own_numbers(early_hashing, monkeypatch, hash_bits):
+    monkeypatch.setattr(module, "hash_keys", lambda keys: hash_keys(keys) >> np.uint64(64 - hash_bits))
+    assert check_numbers(TEXTS) == (hash_bits == 64)
+
+
+@pytest.mark.parametrize("odd_start", [0, 20, 500])
+@pytest.mark.parametrize("odd_form", [list, pd.Categorical])
+def test_one_block_can_have_another_form(early_hashing, odd_start, odd_form):
+    is_hashed = check_numbers(TEXTS, lambda block, start: odd_form(block) if start == odd_start else pa.array(block))
+    assert is_hashed == (odd_start < 500)
+
+
+@pytest.mark.parametrize("start", [1, BLOCK])
+def test_a_text_that_is_not_utf_8_is_refused(early_hashing, start):
+    def read_names():
+        numbering = Numbering()
+        numbering.number(pa.array(["a"]))
+        numbering.number(pa.array([b"\xff"]).view(pa.string()), start)
+        return numbering.names()
+
+    with pytest.raises(InputError, match="UTF-8"):
+        read_names()
