@@ -76,3 +76,11 @@ def pytest_collection_finish():
 def pytest_collectstart(collector):
     if hasattr(collector, "skip_compare"):  # a notebook; nbval itself skips png and jpeg
         collector.skip_compare += ("image/svg+xml", "application/pdf")
+
+
+@pytest.fixture
+def set_cores(monkeypatch, tmp_path):
+    """A function that gives the process a number of cores, whatever the limits of this machine are."""
+    monkeypatch.delenv("NUMBA_NUM_THREADS", raising=False)
+    monkeypatch.setattr("scalemodel._base.threads.CGROUP_FOLDER", tmp_path)
+    return lambda count: monkeypatch.setattr(os, "sched_getaffinity", lambda _: range(count), raising=False)

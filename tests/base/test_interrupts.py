@@ -22,7 +22,8 @@ CALLS = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", CALLS)
-def test_ctrl_c_stops_the_kernel_itself(model, monkeypatch):
+def test_ctrl_c_stops_the_kernel_itself(model, monkeypatch, set_cores):
+    set_cores(1)  # one call then takes all items
     controls = []
     submit = ThreadPoolExecutor.submit
 

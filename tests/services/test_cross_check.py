@@ -2,7 +2,6 @@
 
 import json
 import math
-import os
 import threading
 from functools import partial
 
@@ -112,8 +111,8 @@ def test_numbers_are_the_same_for_any_number_of_workers():
 
 
 @pytest.fixture
-def four_cores(monkeypatch):
-    monkeypatch.setattr(os, "sched_getaffinity", lambda _: range(4), raising=False)
+def four_cores(set_cores):
+    set_cores(4)
 
 
 @pytest.mark.slow

@@ -1,7 +1,6 @@
 """One simulation run of a system, and an executor that spreads several runs over all cores."""
 
 import math
-import os
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from dataclasses import dataclass, replace
@@ -11,6 +10,7 @@ import numpy as np
 from .. import streams
 from .._base.arrays import Floats, Ints
 from .._base.progress import Stage
+from .._base.threads import thread_count
 from ..capacity._kernels.simulator import count
 from ..capacity.arrivals import Source
 from ..capacity.simulated import SLICES, Tally
@@ -131,8 +131,7 @@ class AllCores(Executor):
 
     def map(self, run: SystemRun, seeds: Sequence[int]) -> Iterator[tuple[Tally, Floats]]:  # type: ignore[override]
         """Yield the result of each seed, in order."""
-        cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-        workers = min(cores, len(seeds))
+        workers = min(thread_count(), len(seeds))
         limited_run = replace(run, max_jobs=run.max_jobs // workers)
         runs = [replace(limited_run, progress=True), *[limited_run] * (len(seeds) - 1)]  # one bar is enough
         finished_runs = 0

@@ -1,5 +1,6 @@
 """Rendezvous (highest random weight) hashing: exact weights and minimal movement, with one score per node and key."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, Literal, NamedTuple
@@ -9,6 +10,7 @@ from numpy.typing import NDArray
 
 from ..._base.arrays import Floats, Ints, Words
 from ..._base.lazy import pa
+from ..._base.threads import in_threads, thread_count
 from ...errors import InputError
 from ...hashing import _integers_or_bytes, hash_keys, key_bytes
 from ...topology import Nodes, Weights
@@ -16,6 +18,9 @@ from ..flows import Flows, random_flows
 from ..placement import Placement, Positions
 from ._kernels import rendezvous as kernels
 from ._kernels import rendezvous_murmur3 as murmur3
+
+SCORES_PER_BATCH = 2**23
+"""A thread takes the keys for this many scores at a time, which is at least 10 ms of work."""
 
 
 class Prefixes(NamedTuple):
@@ -112,17 +117,35 @@ class Rendezvous(Placement):
         return super()._hashes_like(other) and isinstance(other, Rendezvous) and self.variant == other.variant
 
     def _lookup(self, hashes: Any) -> Positions:
+        return self._in_batches(self._lookup_batch, hashes)
+
+    def _replicas(self, hashes: Any, n: int, domains: Ints) -> Positions:
+        return self._in_batches(lambda batch: self._replicas_of_batch(batch, n, domains), hashes)
+
+    def _in_batches(self, place: Callable[[Any], Positions], hashes: Any) -> Positions:
+        """Place many keys on several cores."""
+        size = max(SCORES_PER_BATCH // len(self.nodes), kernels.BLOCK)
+        if self.variant == "murmur3":
+            data, offsets = hashes
+            batches = [(data, offsets[start : start + size + 1]) for start in range(0, len(offsets) - 1, size)]
+        else:
+            batches = [hashes[start : start + size] for start in range(0, len(hashes), size)]
+        if len(batches) < 2 or thread_count() == 1:
+            return place(hashes)
+        return np.concatenate(in_threads(place, batches))
+
+    def _lookup_batch(self, hashes: Any) -> Positions:
         equal_weights = bool((self._weights == self._weights[0]).all())
         if self.variant == "murmur3":
             if not equal_weights:
-                return self._replicas(hashes, 1, np.arange(len(self.nodes)))[:, 0]
+                return self._replicas_of_batch(hashes, 1, np.arange(len(self.nodes)))[:, 0]
             data, offsets = hashes
             return self._nodes_in_name_order[murmur3.lookup_equal(data, offsets, *self._prefixes)]
         if equal_weights:
             return kernels.lookup_equal(hashes, self._node_hashes)
         return kernels.lookup_weighted(hashes, self._node_hashes, self._weights)
 
-    def _replicas(self, hashes: Any, n: int, domains: Ints) -> Positions:
+    def _replicas_of_batch(self, hashes: Any, n: int, domains: Ints) -> Positions:
         if self.variant == "fmix64":
             if domains.max() < kernels.MAX_DOMAIN_BITS and (self._weights == self._weights[0]).all():
                 return kernels.replicas_equal(hashes, self._node_hashes, domains, n)

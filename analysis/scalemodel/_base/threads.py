@@ -1,0 +1,69 @@
+"""Independent calls of kernels on several cores. No thread outlives a call, so a later fork is safe."""
+
+import os
+import sys
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from pathlib import Path
+from threading import current_thread, main_thread
+from typing import TypeVar
+
+import numpy as np
+
+from .jit import STOP, share_control
+from .progress import REFRESH_SECONDS, Stage
+
+T = TypeVar("T")
+R = TypeVar("R")
+
+MAX_CONCURRENT_CALLS = 4
+"""Each call needs its own memory, such as that of a simulated cache."""
+
+CGROUP_FOLDER = Path("/sys/fs/cgroup")
+QUOTA_FILES = (["cpu.max"], ["cpu/cpu.cfs_quota_us", "cpu/cpu.cfs_period_us"])
+"""A container's CPU time and its period, with cgroups 2 and 1."""
+
+_CONTROL_WIDTH = 32  # so that no two threads write to one cache line
+
+
+def thread_count() -> int:
+    """Return the threads that a call may use: one in the worker of any pool, which already uses the cores."""
+    processes = sys.modules.get("multiprocessing.process")
+    if (processes and processes.parent_process()) or current_thread() is not main_thread():
+        return 1
+    limits = [len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1]
+    with suppress(KeyError, ValueError):
+        limits.append(int(os.environ["NUMBA_NUM_THREADS"]))
+    for names in QUOTA_FILES:
+        with suppress(OSError, ValueError):  # without a quota, the file is missing or says "max" or -1
+            quota, period = (int(word) for name in names for word in (CGROUP_FOLDER / name).read_bytes().split())
+            if quota > 0:
+                limits.append(quota // period)
+    return max(min(limits), 1)
+
+
+def in_threads(function: Callable[[T], R], items: Sequence[T]) -> list[R]:
+    """Return the result of each item, in order. Ctrl-C or an error stops the interruptible kernels of all threads.
+
+    The first item runs alone in this thread, where Ctrl-C can also stop a compilation.
+    """
+    workers = min(thread_count(), MAX_CONCURRENT_CALLS, len(items) - 1)
+    if workers < 2:
+        return [function(item) for item in items]
+    from concurrent.futures import ThreadPoolExecutor, wait  # imported on use: most answers need no thread
+
+    controls = np.zeros((workers, _CONTROL_WIDTH), np.int64)
+    unused_controls = list(controls)
+    with Stage("Computing", len(items)) as stage:
+        results = [function(items[0])]
+        pool = ThreadPoolExecutor(workers, initializer=lambda: share_control(unused_controls.pop()))
+        try:
+            for future in [pool.submit(function, item) for item in items[1:]]:
+                stage.advance()
+                while not future.done():
+                    wait([future], REFRESH_SECONDS)  # on Windows, a wait without a timeout ignores Ctrl-C
+                results.append(future.result())
+        finally:
+            controls[:, STOP] = 1
+            pool.shutdown(cancel_futures=True)
+    return results
