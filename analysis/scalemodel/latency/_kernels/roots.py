@@ -14,6 +14,9 @@ _FAR = 800.0
 
 _SMALLEST_STEP = math.ulp(0.0)
 
+MAX_TIME = 1e300
+"""No search goes beyond this time."""
+
 TIME_TOLERANCE = 1e-14
 """The width of a finished bracket, as a share of its late time."""
 
@@ -41,6 +44,25 @@ def new_brackets(early: Floats, early_gaps: Floats, late: Floats, late_gaps: Flo
     """Return a row for each target."""
     unknown = np.full(len(early), np.nan)
     return np.column_stack([early, early_gaps, late, late_gaps, unknown, unknown, late - early, np.zeros(len(early))])
+
+
+def unbounded_brackets(count: int) -> Floats:
+    """Return brackets that span all times."""
+    return np.array([[0.0, _FAR, MAX_TIME, -_FAR, math.nan, math.nan, MAX_TIME, 0.0]] * count)
+
+
+@formula
+def widen_brackets(brackets: Floats, trials: Floats) -> bool:
+    """Double or halve the trial of each bracket that is still unbounded at one end. Return whether there is any."""
+    is_any_unbounded = False
+    for i in range(len(trials)):
+        early = brackets[i, EARLY]
+        late = brackets[i, LATE]
+        trial = 2 * early if late == MAX_TIME else late / 2
+        is_unbounded = early < trial < late
+        trials[i] = trial if is_unbounded else late
+        is_any_unbounded = is_any_unbounded or is_unbounded
+    return is_any_unbounded
 
 
 @compiled_late

@@ -1,0 +1,125 @@
+"""Each shortcut to a quantile or a tail agrees with the plain search or sum, on both sides of its condition."""
+
+from unittest.mock import Mock
+
+import numpy as np
+import pytest
+
+from scalemodel.latency import (
+    Constant,
+    Empirical,
+    Exponential,
+    Gamma,
+    LogNormal,
+    Mixture,
+    Pareto,
+    Uniform,
+    Weibull,
+    base,
+    from_percentiles,
+    kth_of,
+    order,
+    shared,
+)
+from scalemodel.latency.base import invert
+
+SHARES = np.array([1e-6, 0.028, 0.25, 0.5, 0.75, 0.81, 0.9, 0.99, 0.999999])
+NETWORK = LogNormal(0.0005, 0.5)
+DISK = from_percentiles({0.5: 0.002, 0.99: 0.020})
+SMOOTH = [NETWORK, Exponential(0.002), Pareto(0.001, 0.5), Weibull(0.003, 0.7), Gamma(3.5, 0.002), NETWORK + 0.2]
+
+
+def check_quantiles(latency):
+    for p in (SHARES, *SHARES[:, None], np.array([0.0, 0.5]), np.array([0.5, 1.0])):
+        np.testing.assert_allclose(latency.quantile(p), invert(latency, p, 1 - p), rtol=1e-10)
+    q = np.array([1e-13])
+    np.testing.assert_allclose(latency.isf(q), invert(latency, 1 - q, q), rtol=1e-10)
+
+
+@pytest.mark.parametrize(("k", "n"), [(1, 2), (2, 2), (2, 3), (51, 101)])
+@pytest.mark.parametrize(
+    "part",
+    [
+        pytest.param(DISK, id="fitted"),
+        pytest.param(DISK + NETWORK, id="sum"),
+        pytest.param(Empirical(DISK.sample(1000)), id="sample"),
+        pytest.param(Empirical(np.arange(1, 11) / 1000), id="ties"),
+        pytest.param(Mixture([Uniform(0.001, 0.002), DISK + 0.1], [0.9, 0.1]), id="gap"),
+        pytest.param(kth_of(1, [DISK, Constant(0.005)]), id="timeout"),
+        pytest.param(NETWORK, id="closed form"),
+    ],
+)
+def test_equal_parts(part, k, n):
+    check_quantiles(kth_of(k, [part] * n))
+
+
+def test_equal_parts_that_share_a_latency():
+    check_quantiles(kth_of(2, [shared(Empirical([0.001, 0.004])) + NETWORK] * 3))
+
+
+def test_the_upper_tail_alone_has_the_same_bits():
+    latency = from_percentiles({0.5: 0.002, 0.9: 0.002, 0.99: 0.020})
+    times = np.array([0.0, 0.001, 0.002 * (1 - 1e-15), 0.002, 0.01, 1.0, np.inf])
+    assert np.array_equal(latency.sf(times), base.tails_at(latency, times)[1])
+
+
+@pytest.mark.parametrize("factor", [1 - 1e-6, 1, 1 + 1e-6])
+def test_the_quantile_of_a_part_is_used_only_if_it_is_exact(monkeypatch, factor):
+    latency = kth_of(2, [DISK] * 3)
+    exact_quantile = type(DISK)._quantile
+    monkeypatch.setattr(type(DISK), "_quantile", lambda *arguments: factor * exact_quantile(*arguments))
+    monkeypatch.setattr(base, "invert", searches := Mock(side_effect=invert))
+    np.testing.assert_allclose(latency.cdf(latency.quantile(SHARES)), SHARES, rtol=1e-10)
+    assert searches.called == (factor != 1)
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_unequal_parts_with_closed_forms(seed):
+    random = np.random.default_rng(seed)
+    parts = [SMOOTH[i] * random.uniform(0.1, 10) for i in random.integers(0, len(SMOOTH), 2 + seed)]
+    latency = kth_of(int(random.integers(1, len(parts) + 2)), [*parts, parts[0]])
+    assert latency._rises_steadily
+    check_quantiles(latency)
+
+
+@pytest.mark.parametrize("k", [1, 2])
+@pytest.mark.parametrize(
+    "part", [Constant(0.001), Uniform(0.0, 0.001), Mixture([NETWORK, NETWORK + 5], [0.9, 0.1]), DISK, shared(NETWORK)]
+)
+def test_other_unequal_parts_keep_the_plain_search(part, k):
+    latency = kth_of(k, [part, NETWORK * 2])
+    assert np.array_equal(latency.quantile(SHARES), invert(latency, SHARES, 1 - SHARES))
+
+
+@pytest.mark.slow
+def test_compiling_the_search_changes_no_bit(monkeypatch):
+    results = []
+    for search in (order.kth_quantiles.few, order.kth_quantiles._compiled):
+        monkeypatch.setattr(order, "kth_quantiles", search)
+        results.append([kth_of(k, SMOOTH).quantile(SHARES) for k in range(1, len(SMOOTH) + 1)])
+    assert np.array_equal(*results)
+
+
+@pytest.mark.parametrize("size", [4096, 4097, 10_000, 20_011])
+@pytest.mark.parametrize(
+    "rest",
+    [NETWORK, NETWORK / 100, Pareto(0.001, 1.5), Uniform(0.001, 0.003), Mixture([NETWORK, Constant(0.2)], [0.9, 0.1])],
+)
+def test_a_sample_plus_a_smooth_latency_is_the_mean_over_the_sample(size, rest):
+    sample = DISK.sample(size, seed=size)
+    total = Empirical(sample) + rest
+    times = np.append(np.geomspace(2e-4, 1, 25), 0.202)
+    remainders = times[:, None] - sample
+    np.testing.assert_allclose(total.sf(times), rest.sf(remainders).mean(axis=1), rtol=1e-9, atol=1e-24)
+    np.testing.assert_allclose(total.cdf(times), rest.cdf(remainders).mean(axis=1), rtol=1e-9, atol=1e-14)
+
+
+@pytest.mark.parametrize("rest", [NETWORK, Empirical(NETWORK.sample(2000))], ids=["fitted", "sample"])
+def test_a_sum_over_a_sample_solves_each_quantile_once(monkeypatch, rest):
+    sample = Empirical(DISK.sample(5000, seed=1))
+    monkeypatch.setattr(base, "invert", searches := Mock(side_effect=invert))
+    for p in np.array([[0.5, 0.9], [0.5, 0.99]] * 2):
+        times = (sample + rest).quantile(p)
+        np.testing.assert_allclose(times, invert(sample + rest, p, 1 - p), rtol=1e-12)
+        times[:] = 0
+    assert searches.call_count == 2
