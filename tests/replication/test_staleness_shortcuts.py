@@ -1,0 +1,106 @@
+"""Tables, coarse grids and shared simulations agree with the plain integral or simulation."""
+
+import math
+
+import numpy as np
+import pytest
+
+from scalemodel.latency import (
+    Constant,
+    Empirical,
+    Exponential,
+    LogNormal,
+    Mixture,
+    Pareto,
+    Uniform,
+    fastest,
+    from_percentiles,
+)
+from scalemodel.replication import Replication, replication_table
+from scalemodel.replication.quadrature import GAUSS_NODES
+
+NETWORK = LogNormal(0.0005, 0.5)
+DISK = from_percentiles({0.5: 0.002, 0.99: 0.020})
+WRITES = {
+    "fitted": DISK,
+    "stalls": Mixture([NETWORK, Constant(0.2)], [0.99, 0.01]),
+    "three percentiles": from_percentiles({0.5: 0.002, 0.99: 0.020, 0.999: 0.120}),
+    "timeout": fastest([DISK, Constant(0.015)]),
+    "uniform": Uniform(0.001, 0.010),
+    "gap": Mixture([Uniform(0.001, 0.004), Uniform(0.050, 0.060)], [0.98, 0.02]),
+    "heavy tail": Pareto(0.001, 1.5),
+    "memoryless": Exponential(0.010),
+}
+MEMORYLESS = {"write": Exponential(0.010), "ack": Exponential(0.002)}
+
+
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize("write", WRITES)
+def test_tabulated_responses_agree_with_the_integral_over_each_replica(write):
+    for sizes in ((3, 1, 1), (5, 2, 2)):
+        store = Replication(*sizes, write=WRITES[write], ack=NETWORK)
+        ((_, setting),) = store._settings
+        for t in (0.0, 0.005, 0.1, 1.0):
+            integral = setting._agreement_probability(setting._events(t, GAUSS_NODES), fresh=False)
+            assert store.staleness(t) == pytest.approx(integral, rel=1e-8, abs=0)
+
+
+@pytest.mark.slow(after=2)
+@pytest.mark.parametrize("write", WRITES)
+@pytest.mark.parametrize("p", [0.999, 0.9])
+def test_the_table_has_the_t_visibility_of_each_setting(write, p):
+    legs = {"write": WRITES[write], "ack": NETWORK}
+    table = replication_table(3, p=p, **legs)
+    times = [1e3 * Replication(3, r, w, **legs).t_visibility(p) for r, w in zip(table.r, table.w, strict=True)]
+    assert table[f"t_visibility_{100 * p:g}_ms"].tolist() == pytest.approx(times, rel=1e-3, abs=1e-4)
+
+
+def test_one_stall_in_a_hundred_delays_one_read_in_a_thousand():
+    table = replication_table(3, 1, 1, write=WRITES["stalls"], ack=NETWORK)
+    assert table["t_visibility_99.9_ms"].item() == pytest.approx(199, abs=0.5)
+
+
+def test_the_share_of_stalls_can_equal_the_share_of_stale_reads():
+    store = Replication(3, 1, 1, write=WRITES["stalls"], ack=NETWORK)
+    time = store.t_visibility(0.99)
+    assert store.staleness(time) == pytest.approx(0.01, rel=1e-8)
+    assert 0.001 < time < 0.010
+
+
+def test_many_replicas_need_time_only_if_too_many_reads_are_stale():
+    store = Replication(101, 1, 1, **MEMORYLESS)
+    assert store.staleness(0) == pytest.approx(0.930, abs=5e-4)
+    assert store.t_visibility(0.9) == pytest.approx(0.0223, abs=5e-5)
+    assert store.t_visibility(0.071) > store.t_visibility(0.069) == 0
+
+
+@pytest.mark.parametrize(
+    ("n", "r", "w"), [(7, 1, 1), (8, 1, 1), (31, 1, 1), (31, 3, 15), (101, 2, 90), (1001, 1, 1), (1001, 3, 500)]
+)
+def test_with_instant_acks_and_requests_a_read_must_miss_the_write_quorum(n, r, w):
+    legs = {"write": Exponential(0.010), "ack": Constant(0.0), "read": Constant(0.0), "response": NETWORK}
+    p_stale = math.comb(n - w, r) / math.comb(n, r)
+    assert Replication(n, r, w, **legs).staleness(0) == pytest.approx(p_stale, rel=1e-4)
+    assert replication_table(n, r, w, **legs)["stale_at_0ms"].item() == pytest.approx(p_stale, rel=1e-3)
+
+
+def test_large_quorums_do_not_overflow_the_table():
+    assert 0 <= replication_table(1001, 300, 300, **MEMORYLESS)["stale_at_0ms"].item() < 1e-50
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("changes", [{}, {"write": [Exponential(0.010), Exponential(0.012)] * 25}])
+def test_many_replicas_agree_with_their_simulation(changes):
+    store = Replication(50, 1, 1, **MEMORYLESS | changes)
+    assert store.staleness(0) == pytest.approx(store.simulate(400_000).staleness(0), abs=0.002)
+
+
+@pytest.mark.parametrize("n", [3, 16, 17])
+@pytest.mark.parametrize("options", [{}, {"send_to": "closest"}, {"send_to": "r"}, {"down": [0]}])
+def test_settings_that_share_a_simulation_keep_their_own_results(n, options):
+    write = Empirical(DISK.sample(5000))
+    times = [0.0, 0.002]
+    for r, w, seed in ((1, 1, 0), (2, 1, 0), (1, 2, 0), (1, 1, 1)):
+        store = Replication(n, r, w, write=write, ack=NETWORK, **options)
+        own_result = store.simulate(2000, seed).staleness(times)
+        assert np.array_equal(store.staleness(times, samples=2000, seed=seed), own_result)
