@@ -5,6 +5,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
+from scalemodel._base.jit import Compiled
 from scalemodel.errors import InputError
 from scalemodel.hashing import hash_keys
 from scalemodel.workload import Trace
@@ -39,7 +40,8 @@ def test_a_file_can_begin_with_two_blocks_of_distinct_sparse_ids(tmp_path):
 
 @pytest.fixture
 def early_hashing(monkeypatch):
-    monkeypatch.setattr(module, "MIN_REQUESTS_TO_HASH", BLOCK)
+    monkeypatch.setattr(Compiled, "has_saved_code", lambda _: False)
+    monkeypatch.setattr(module, "MIN_REQUESTS_TO_COMPILE", BLOCK)
     monkeypatch.setattr(module, "MIN_TEXTS_TO_HASH", 1)
     monkeypatch.setattr(module, "CHUNK_KEYS", 7)
 
@@ -56,10 +58,12 @@ def check_numbers(keys, column_of=lambda block, start: pa.array(block)):
 
 @pytest.mark.parametrize("keys", [TEXTS, [text.encode("latin-1") for text in TEXTS]], ids=["str", "bytes"])
 @pytest.mark.parametrize(
-    ("requests", "texts", "is_hashed"), [(20, 1, True), (500, 100, True), (1000, 1, False), (20, 500, False)]
+    ("requests", "texts", "is_saved", "is_hashed"),
+    [(500, 100, False, True), (1000, 1, False, False), (1000, 1, True, True), (20, 500, True, False)],
 )
-def test_only_many_requests_for_many_texts_are_hashed(monkeypatch, keys, requests, texts, is_hashed):
-    monkeypatch.setattr(module, "MIN_REQUESTS_TO_HASH", requests)
+def test_texts_are_hashed_only_where_it_pays(monkeypatch, keys, requests, texts, is_saved, is_hashed):
+    monkeypatch.setattr(Compiled, "has_saved_code", lambda _: is_saved)
+    monkeypatch.setattr(module, "MIN_REQUESTS_TO_COMPILE", requests)
     monkeypatch.setattr(module, "MIN_TEXTS_TO_HASH", texts)
     assert check_numbers(keys) == is_hashed
 
