@@ -27,8 +27,8 @@ def eight_cores(set_cores):
 
 @pytest.fixture
 def new_workers(monkeypatch):
-    starts = Mock(side_effect=jit.share_control)
-    monkeypatch.setattr(threads, "share_control", starts)
+    starts = Mock(side_effect=threads._begin_work)
+    monkeypatch.setattr(threads, "_begin_work", starts)
     return starts
 
 
@@ -74,13 +74,15 @@ def test_an_error_reaches_the_caller():
 
 
 @pytest.mark.slow
-def test_ctrl_c_stops_the_kernels_of_all_threads(monkeypatch, new_workers):
+def test_ctrl_c_stops_the_kernels_of_all_threads(monkeypatch):
     placement = Rendezvous(5000)
     keys = np.arange(5_000_000, dtype=np.uint64)
     finished = []
+    kernel = Mock(side_effect=rendezvous.kernels.lookup_equal._compiled)
+    monkeypatch.setitem(vars(rendezvous.kernels.lookup_equal), "_compiled", kernel)
 
     def positions():
-        return [call.args[0][jit.POSITION] for call in new_workers.call_args_list]
+        return [call.args[-1][jit.POSITION] for call in kernel.call_args_list]
 
     def interrupt_when_running(*_):
         if any(positions()):

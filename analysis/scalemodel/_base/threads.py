@@ -5,13 +5,13 @@ import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from threading import current_thread, main_thread
-from typing import TypeVar
+from threading import current_thread, local, main_thread
+from typing import TYPE_CHECKING, TypeVar
 
-import numpy as np
-
-from .jit import STOP, share_control
 from .progress import REFRESH_SECONDS, Stage
+
+if TYPE_CHECKING:
+    from concurrent.futures import Future
 
 T = TypeVar("T")
 R = TypeVar("R")
@@ -23,7 +23,13 @@ CGROUP_FOLDER = Path("/sys/fs/cgroup")
 QUOTA_FILES = (["cpu.max"], ["cpu/cpu.cfs_quota_us", "cpu/cpu.cfs_period_us"])
 """A container's CPU time and its period, with cgroups 2 and 1."""
 
-_CONTROL_WIDTH = 32  # so that no two threads write to one cache line
+
+class _Worker(local):
+    stop_signal: "Future[None] | None" = None
+    """In a thread of `in_threads`, a future that is done when its kernels must stop."""
+
+
+worker = _Worker()
 
 
 def thread_count() -> int:
@@ -50,13 +56,12 @@ def in_threads(function: Callable[[T], R], items: Sequence[T]) -> list[R]:
     workers = min(thread_count(), MAX_CONCURRENT_CALLS, len(items) - 1)
     if workers < 2:
         return [function(item) for item in items]
-    from concurrent.futures import ThreadPoolExecutor, wait  # imported on use: most answers need no thread
+    from concurrent.futures import Future, ThreadPoolExecutor, wait  # imported on use: most answers need no thread
 
-    controls = np.zeros((workers, _CONTROL_WIDTH), np.int64)
-    unused_controls = list(controls)
+    stop_signal: Future[None] = Future()
     with Stage("Computing", len(items)) as stage:
         results = [function(items[0])]
-        pool = ThreadPoolExecutor(workers, initializer=lambda: share_control(unused_controls.pop()))
+        pool = ThreadPoolExecutor(workers, initializer=_begin_work, initargs=(stop_signal,))
         try:
             for future in [pool.submit(function, item) for item in items[1:]]:
                 stage.advance()
@@ -64,6 +69,10 @@ def in_threads(function: Callable[[T], R], items: Sequence[T]) -> list[R]:
                     wait([future], REFRESH_SECONDS)  # on Windows, a wait without a timeout ignores Ctrl-C
                 results.append(future.result())
         finally:
-            controls[:, STOP] = 1
+            stop_signal.set_result(None)
             pool.shutdown(cancel_futures=True)
     return results
+
+
+def _begin_work(stop_signal: "Future[None]") -> None:
+    worker.stop_signal = stop_signal
