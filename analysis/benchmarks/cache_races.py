@@ -15,6 +15,7 @@ import pandas as pd
 from cache_peers import clock_misses, fifo_misses, lru_curve, lru_misses, sieve_misses
 from hashing_peers import Array
 from race import Race, timing
+from trace_files import RECORD
 
 from scalemodel.cache import MissRatioCurve, Trace, irm_trace, miss_ratio_curve, simulate
 from scalemodel.streams import random_keys
@@ -27,7 +28,6 @@ CACHE_SIZE = 10_000
 HASH_POWER = 18
 """libcachesim is faster with a hash table that suits the cache than with its default."""
 
-RECORD = np.dtype([("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])
 POLICIES = {
     "lru": ("LRU", libcachesim.LRU),
     "fifo": ("FIFO", libcachesim.FIFO),
@@ -94,20 +94,19 @@ def kernel_timing(trace: Trace, policy: str) -> Race:
     return timing(name, lambda: simulate(trace, policy, CACHE_SIZE), trace.requests)
 
 
+def library_miss_ratio(path: Path, policy: str, size: int, hash_power: int) -> float:
+    trace_type = libcachesim.TraceType.ORACLE_GENERAL_TRACE
+    reader = libcachesim.TraceReader(str(path), trace_type, libcachesim.ReaderInitParam())
+    miss_ratio, _ = POLICIES[policy][1](size, hashpower=hash_power).process_trace(reader)
+    return float(miss_ratio)
+
+
 def file_replay(path: Path, policy: str) -> Race:
-    label, library_cache = POLICIES[policy]
-
-    def library() -> int:
-        trace_type = libcachesim.TraceType.ORACLE_GENERAL_TRACE
-        reader = libcachesim.TraceReader(str(path), trace_type, libcachesim.ReaderInitParam())
-        miss_ratio, _ = library_cache(CACHE_SIZE, hashpower=HASH_POWER).process_trace(reader)
-        return round(miss_ratio * FILE_REQUESTS)
-
     return Race(
-        name=f"{label} cache, from a file",
+        name=f"{POLICIES[policy][0]} cache, from a file",
         peer_name="libcachesim",
         ours=lambda: simulate(Trace.read(path, keys_only=True), policy, CACHE_SIZE).misses,
-        peer=library,
+        peer=lambda: round(library_miss_ratio(path, policy, CACHE_SIZE, HASH_POWER) * FILE_REQUESTS),
         agree=lambda ours, peers: abs(ours - peers) <= MISS_RATIO_TOLERANCES.get(policy, 0) * FILE_REQUESTS,
         our_items=FILE_REQUESTS,
         peer_items=FILE_REQUESTS,

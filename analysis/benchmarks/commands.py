@@ -81,10 +81,15 @@ def generated(write: Writer, size: int, file_name: str = "plan.toml") -> Iterato
 
 def measure(command: str, path: Path, timeout: int, *, empty_cache: bool = False) -> Usage:
     """Run a command on a file for at most `timeout` CPU seconds, optionally with an empty numba cache."""
-    arguments = [*command.split(), *OPTIONS.get(command, ()), str(path)]
+    arguments = ["-m", "scalemodel", *command.split(), *OPTIONS.get(command, ()), str(path)]
+    return measure_python(arguments, timeout, empty_cache=empty_cache)
+
+
+def measure_python(arguments: Sequence[str], timeout: int, *, empty_cache: bool = False) -> Usage:
+    """Run a new interpreter with some arguments."""
     with tempfile.TemporaryDirectory() as cache, tempfile.TemporaryFile("w+", encoding="utf-8") as errors:
         process = subprocess.Popen(
-            [sys.executable, "-m", "scalemodel", *arguments],
+            [sys.executable, *arguments],
             stdout=subprocess.DEVNULL,
             stderr=errors,
             env=os.environ | ({"NUMBA_CACHE_DIR": cache} if empty_cache else {}),
@@ -103,7 +108,7 @@ def measure(command: str, path: Path, timeout: int, *, empty_cache: bool = False
     timed_out = process.returncode < 0 and seconds > 0.9 * timeout
     missed_targets = process.returncode == 1 and "Traceback" not in message
     if process.returncode and not (timed_out or missed_targets):
-        raise SystemExit(f"scalemodel {' '.join(arguments)} exited with status {process.returncode}\n{message}")
+        raise SystemExit(f"python {' '.join(arguments)} exited with status {process.returncode}\n{message}")
     return Usage(seconds, usage.ru_maxrss * (1 if sys.platform == "darwin" else 1024) / 1e6, timed_out)
 
 

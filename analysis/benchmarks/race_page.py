@@ -23,8 +23,8 @@ CHART_RACES = {
         "time until 99.9% of reads are fresh",
     ],
     "Caches": [
-        "LRU cache, from a file",
-        "S3-FIFO cache, from a file",
+        "LRU cache, 3 million requests",
+        "sweep of 16 caches, 3 million requests",
         "LRU miss ratio curve",
         "LRU miss ratio curve of a cache's log",
     ],

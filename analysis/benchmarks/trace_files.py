@@ -1,0 +1,68 @@
+"""The same requests in several formats of files. They follow Zipf(0.9), and a text key has about 25 bytes."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import numpy as np
+
+from scalemodel._base.arrays import Ints
+from scalemodel._base.lazy import pd
+from scalemodel.streams import random_keys
+
+EXPONENT = 0.9
+REQUESTS_PER_OBJECT = 5
+REQUESTS_PER_SECOND = 10_000
+START_TIME = 1_700_000_000
+
+RECORD = np.dtype([("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])
+"""A request in the format oracleGeneral."""
+
+
+def write_binary(path: Path, requests: int) -> None:
+    """Write an oracleGeneral trace with sparse ids."""
+    ranks = _ranks(requests)
+    records = np.zeros(requests, RECORD)
+    records["time"] = np.arange(requests) // REQUESTS_PER_SECOND
+    records["id"] = random_keys(int(ranks.max()) + 1)[ranks]
+    records["size"] = 1
+    records["next"] = -1
+    records.tofile(path)
+
+
+def write_csv(path: Path, requests: int) -> None:
+    """Write a time and a key per row."""
+    _write_lines(path, requests, "{time:.4f},{key}\n", header="time,key\n")
+
+
+def write_parquet(path: Path, requests: int) -> None:
+    """Write a time and a key per row."""
+    times = START_TIME + np.arange(requests) / REQUESTS_PER_SECOND
+    pd.DataFrame({"time": times, "key": list(_keys(requests))}).to_parquet(path)
+
+
+def write_monitor(path: Path, requests: int) -> None:
+    """Write reads as Redis's MONITOR shows them."""
+    _write_lines(path, requests, '{time:.6f} [0 10.0.0.7:51234] "GET" "{key}"\n')
+
+
+def write_text_keys(path: Path, requests: int) -> None:
+    """Write a key per line."""
+    _write_lines(path, requests, "{key}\n")
+
+
+def _write_lines(path: Path, requests: int, line: str, header: str = "") -> None:
+    with path.open("w", encoding="utf-8") as file:
+        file.write(header)
+        for index, key in enumerate(_keys(requests)):
+            file.write(line.format(time=START_TIME + index / REQUESTS_PER_SECOND, key=key))
+
+
+def _keys(requests: int) -> Iterator[str]:
+    return map("user:{:012d}:profile".format, _ranks(requests).tolist())
+
+
+def _ranks(requests: int) -> Ints:
+    generator = np.random.default_rng(1)
+    weights = np.arange(1, requests // REQUESTS_PER_OBJECT + 1) ** -EXPONENT
+    counts = generator.multinomial(requests, weights / weights.sum())
+    return generator.permutation(np.repeat(np.arange(len(counts)), counts))
