@@ -33,7 +33,7 @@ def races() -> Iterator[Race]:
                 f"scalemodel {job.command}, {job.input} file", partial(run_command, job.command, path), REQUESTS
             )
     with file_on_use(write_binary, "trace.oracleGeneral.bin") as path:
-        yield replays("LRU cache, 3 million requests", path, ["lru"], [30_000])
+        yield replays("one LRU cache, 3 million requests", path, ["lru"], [30_000])
         yield replays("sweep of 16 caches, 3 million requests", path, SWEEP_POLICIES, SWEEP_SIZES)
 
 

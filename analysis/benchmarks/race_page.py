@@ -23,7 +23,7 @@ CHART_RACES = {
         "time until 99.9% of reads are fresh",
     ],
     "Caches": [
-        "LRU cache, 3 million requests",
+        "one LRU cache, 3 million requests",
         "sweep of 16 caches, 3 million requests",
         "LRU miss ratio curve",
         "LRU miss ratio curve of a cache's log",

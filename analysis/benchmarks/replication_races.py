@@ -173,7 +173,7 @@ def lattice_table() -> Floats:
     middles, p_response = merged_cells(responses, 600)
     cells = np.rint(middles).astype(int)
     p_stale = (stale_responses.cumsum(axis=1)[:, cells] - stale_responses[:, cells] / 2) / (1 - later(responses)[cells])
-    middles, p_commit = merged_cells(acks, 800)
+    middles, p_commit = merged_cells(acks, 900)
     waits = np.append(0, np.geomspace(0.02 * ms, 100 * ms, 40))
     read_starts = (middles[:, None] + 1) * STEP + waits
     response_ranks = {count: rank_masses(p_response, count) for count in range(2, MAX_REPLICAS + 1)}
