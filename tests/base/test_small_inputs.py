@@ -76,6 +76,7 @@ def use_models():
         measured.on_grid(),
         (measured + wide).on_grid(),
         kth_of(2, [wide, Exponential(0.003), Pareto(0.001, 2.5)]),
+        kth_of(2, [wide, measured, measured]),
     ):
         law.quantile([0.01, 0.5, 0.999])
         law.sf([0.0, 0.001, 0.01, 10.0])
