@@ -33,6 +33,15 @@ class ThroughCache(Smooth):
     def _late(self, t: Floats) -> Floats:
         return self.hit_ratio * self.hit.sf(t) + (1 - self.hit_ratio) * self.nodes.sf(t - self.hit.mean())
 
+    def _solved_quantile(self, late_share: float) -> float:
+        """Until the first miss completes, use the quantile of the hits, which is exact at a point mass or an end."""
+        late_hits = late_share - (1 - self.hit_ratio)
+        if 0 <= late_hits < self.hit_ratio:
+            time = self.hit.isf(late_hits / self.hit_ratio)
+            if math.isfinite(time) and math.isclose(self.nodes.sf(time - self.hit.mean()), 1, rel_tol=1e-12):
+                return time
+        return super()._solved_quantile(late_share)
+
     @cached_property
     def _moments(self) -> tuple[float, float]:
         lookup_time, lookup_variance = self.hit._moments
