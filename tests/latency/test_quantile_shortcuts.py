@@ -123,3 +123,15 @@ def test_a_sum_over_a_sample_solves_each_quantile_once(monkeypatch, rest):
         np.testing.assert_allclose(times, invert(sample + rest, p, 1 - p), rtol=1e-12)
         times[:] = 0
     assert searches.call_count == 2
+
+
+def test_kept_quantiles_distinguish_tails_whose_complements_round_to_one():
+    total = Empirical(DISK.sample(5000)) + Exponential(0.010)
+    assert total.isf(1e-18) - total.isf(1e-17) == pytest.approx(0.010 * np.log(10), rel=1e-3)
+
+
+def test_a_share_that_a_step_misses_only_by_rounding_belongs_to_that_step():
+    steps = Empirical([0.001, 0.002, 0.003, 0.004])
+    p = np.nextafter([0.25], 1)
+    assert base.are_quantiles(steps, np.array([0.001]), steps._knots, p, 1 - p)
+    assert not base.are_quantiles(steps, np.array([0.002]), steps._knots, p, 1 - p)
