@@ -39,6 +39,7 @@ def test_a_local_read_of_riak_stays_in_its_region():
     plan = ring(TWO_REGIONS, system="riak")
     assert utilisation(plan) == pytest.approx((8_000 * 3 + 2_000 * 6) / 180_000, rel=1e-4)
     assert crossed(plan.design.tables)[0].regions == 0
+    assert plan.evaluate().availability == pytest.approx(plan.replace(system="custom").evaluate().availability, 1e-12)
 
 
 def test_only_the_awaited_responses_of_riak_prevent_a_stale_read():
@@ -127,6 +128,11 @@ def test_azure_selects_its_product(text, name):
         Plan.of(system=text, workload={"rate": 100}, cluster={"nodes": 6, "capacity": 1000}).design.placing.system
         == name
     )
+
+
+@pytest.mark.parametrize(("system", "holds"), [("Azure Redis", True), ("redis", False)])
+def test_azure_promotes_the_replica_of_a_pair(system, holds):
+    assert ring(system=system, rate=100, nodes=2, zones=2, tolerate="node").evaluate().holds == holds
 
 
 @pytest.mark.parametrize(("system", "count"), [("riak", 1), ("voldemort", 1), ("custom", 0)])

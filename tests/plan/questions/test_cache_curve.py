@@ -29,3 +29,9 @@ def test_a_cache_within_the_budget_beats_a_tiny_one_above_it():
     assert "cache.objects" in answer.change
     assert answer.cost < 35_900
     assert plan.with_values(answer.change).evaluate().holds
+
+
+def test_a_cache_that_saves_nothing_is_not_called_the_best():
+    """Equally popular keys hit as often as they are cached."""
+    decision = ring(DATA | {"workload.alpha": 0}, rate=100, nodes=3, read_fraction=1).cache_size().decision
+    assert decision.endswith("1% of the objects has a hit ratio of about 1%")

@@ -1,5 +1,7 @@
 """A figure that two answers show is the same in both, and a different quantity has a different label."""
 
+from dataclasses import replace
+
 import pytest
 from ring_plans import SLOW, at_peak, reported, ring
 
@@ -14,6 +16,9 @@ from scalemodel.availability.loss_causes import DISKS
     [
         ({"system": "elasticsearch", "placement.partitions": 60}, 3 * 4 * 4),
         ({"system": "elasticsearch", "placement.partitions": 2}, 2),
+        ({"system": "elasticsearch"}, 6),
+        ({"system": "elasticsearch", "retention": "7 days", "object_bytes": 1000}, 3 * 4 * 4),
+        ({"system": "elasticsearch", "retention": "7 days", "object_bytes": 1000, "placement.partitions": 12}, 12),
         ({"system": "kafka", "nodes": 30, "placement.partitions": 30}, 30),
         ({"system": "redis"}, 6),
         ({"system": "mongodb", "replicas": 3}, 4),
@@ -61,6 +66,18 @@ def test_the_layouts_of_an_overloaded_ring_leave_out_timeouts_and_say_so():
         assert {"timeouts" in text for text in [answer.decision, *texts]} == {answer is timed}
 
 
+@pytest.mark.slow
+def test_an_advised_layout_in_busy_regions_has_the_availability_of_its_row():
+    regions = {"cluster.regions": ["us-east-1", "us-west-2"], "risks.down": {"node": 0.01, "region": 0.0005}}
+    plan = ring(regions, rate=20_000, read_fraction=0.5, replicas=6, nodes=18, capacity=7_500, availability="99.99%")
+    answer = plan.replicas_and_zones()
+    changed = plan.with_values(answer.change).evaluate()
+    assert changed.holds
+    assert 1 - changed.availability == pytest.approx(answer._analysis.best.down, rel=0.05)
+    assert "more nodes than shown" in " ".join(answer.reasons)
+    assert "more nodes than shown" not in " ".join(ring().replicas_and_zones().reasons)
+
+
 @pytest.mark.parametrize("replicas", [2, 7])
 def test_only_the_plans_own_layout_may_exceed_the_replicas_that_the_store_allows(replicas):
     own, *others = ring(system="elasticache", nodes=3 * replicas, replicas=replicas).replicas_and_zones().layouts
@@ -84,6 +101,29 @@ def test_other_quorums_change_only_the_tables_that_inherit_them():
 def test_a_write_quorum_that_a_table_cannot_have_is_not_offered():
     plan = ring(system="custom", replicas=5, zones=1, tables={"logs": {"share": "40%", "replicas": 2}})
     assert not plan.quorum_systems().to_frame()["quorums"].str.contains("writes for 4").any()
+
+
+@pytest.mark.parametrize(("table_replicas", "is_advised"), [(3, True), (4, True), (5, False)])
+def test_advised_quorums_overlap_in_each_table_that_inherits_them(table_replicas, is_advised):
+    plan = ring(system="custom", replicas=4, zones=1, tables={"users": {"share": "10%", "replicas": table_replicas}})
+    assert plan.quorum_systems().change == ({"consistency": {"reads": 2, "writes": 3}} if is_advised else {})
+
+
+@pytest.mark.parametrize(("replicas", "failures"), [(3, 1), (4, 1), (6, 2)])
+def test_a_majority_tolerates_the_failures_that_the_verdict_states(replicas, failures):
+    plan = ring(replicas=replicas, zones=1)
+    assert reported(plan, "replicas that may fail for writes") == failures
+    assert plan.quorum_systems().to_frame()["by writes"][0] == failures
+
+
+def test_the_ways_of_an_answer_follow_a_replaced_field():
+    ways = ring().quorum_systems().ways
+    assert replace(ways, read_fraction=0.5).best.capacity == pytest.approx(180_000 / 2.5, rel=1e-4)
+    assert replace(ways, sets=2 * ways.sets).best.capacity == pytest.approx(2 * 180_000 / 2.2, rel=1e-4)
+
+
+def test_quorums_do_not_matter_if_the_cache_serves_every_request():
+    assert not ring({"workload.objects": 1000}, read_fraction=1, cache={"objects": 1000}).quorum_systems().applies
 
 
 def test_hedges_grow_with_the_load_until_the_quorums_saturate():
@@ -144,7 +184,17 @@ def test_more_tokens_are_optional_and_name_their_price():
     answer = ring(nodes=48, zones=2).load_balance()
     assert answer.change["placement.num_tokens"] == 256
     assert not answer.recommended.change
+    assert answer.decision.startswith("No change is needed")
     assert all(phrase in " ".join(answer.tradeoffs) for phrase in ("restart", "data loss"))
+
+
+def test_a_failing_ring_is_told_to_allocate_its_tokens():
+    plan = ring(rate=50_000, utilisation="70%", placement={"num_tokens": 4, "allocation": "random"})
+    answer = plan.load_balance()
+    assert not plan.evaluate().holds
+    assert answer.decision.startswith("Use")
+    assert "allocated" in answer.decision
+    assert plan.with_values(answer.change).evaluate().holds
 
 
 @pytest.mark.parametrize(
@@ -158,9 +208,10 @@ def test_tokens_without_more_replica_sets_or_another_count_only_move_data(keys):
     assert ring(keys).load_balance().tradeoffs == ["new tokens move data between all nodes"]
 
 
-@pytest.mark.parametrize("tested", [1, 12])
-def test_a_load_test_of_several_nodes_says_how_they_share_the_requests(tested):
-    assert ("one replica" in " ".join(ring().load_tests(tested=tested)._short_reasons)) == (tested > 1)
+@pytest.mark.parametrize(("system", "tested"), [("cassandra", 1), ("cassandra", 12), ("postgresql", 3)])
+def test_a_load_test_of_several_nodes_says_how_they_share_the_requests(system, tested):
+    answer = ring(system=system, nodes=max(tested, 3)).load_tests(tested=tested)
+    assert ("one replica" in " ".join(answer._short_reasons)) == (tested > 1)
 
 
 @pytest.mark.slow
@@ -201,3 +252,14 @@ def test_unexplained_connections_beyond_the_reserve_reach_the_questions(is_syste
         plan = Plan.of(**store, workload={"rate": 4000}, cluster=cluster, clients={"processes": 4, "pool": 10})
     texts = (" ".join(str(answer).split()) for answer in (plan.evaluate(), plan.ask("tail-latency")))
     assert [text.count("connections were observed") for text in texts] == counts
+
+
+def test_only_a_confidence_makes_the_verdict_judge_an_unlucky_placement():
+    plan = Plan.of(
+        system="memcached",
+        workload={"rate": 116_000, "objects": 1e6, "alpha": 0.9},
+        cluster={"nodes": 12, "capacity": 20_000},
+        targets={"utilisation": "70%"},
+    )
+    assert plan.evaluate().holds
+    assert not plan.with_values({"targets.confidence": "95%"}).evaluate().holds

@@ -1,6 +1,7 @@
 """The quorum systems of a plan, with the figures of its model."""
 
 import math
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
@@ -31,14 +32,24 @@ class PlannedWays(QuorumWays):
     """The quorum systems of the plan whose model with majorities is `majority_model`. `capacities` are relative.
 
     Quorums that a plan can state have the figures of that plan. No key states unequal nodes or a custom client, so
-    these are scaled from the plan with the same read quorum.
+    these are scaled from the plan with the same read quorum. So is a `read_fraction` other than the planned one.
     """
 
     majority_model: Model = field(kw_only=True, repr=False)
+    planned_read_fraction: float = field(kw_only=True, repr=False)
 
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        object.__setattr__(self, "sets", self._sets_with(self._majority))
+    @classmethod
+    def of(cls, model: Model, capacities: Sequence[float], read_fraction: float, resilience: int) -> "PlannedWays":
+        """Return the quorum systems at the peak of a model with majorities."""
+        one_set = cls(
+            capacities,
+            read_fraction,
+            rate=model.workload.load.peak(),
+            resilience=resilience,
+            majority_model=model,
+            planned_read_fraction=read_fraction,
+        )
+        return replace(one_set, sets=one_set._sets_with(one_set._majority))
 
     @property
     def _majority(self) -> int:
@@ -46,13 +57,13 @@ class PlannedWays(QuorumWays):
 
     @cached_property
     def _model_by_read_quorum(self) -> dict[int, Model]:
-        """The plan with each read quorum whose write quorum fits all the tables that inherit it."""
+        """The plan with each pair of quorums that fits all the tables that inherit it, and overlaps in them."""
         design = self.majority_model.design
-        inheriting_tables = [table for table in design.others if not table.consistency]
-        max_writes = min((table.replicas or design.replicas for table in inheriting_tables), default=design.replicas)
+        table_replicas = [table.replicas for table in design.others if table.replicas and not table.consistency]
         models = {self._majority: self.majority_model}
         for reads in range(self.resilience + 1, self._majority):
-            if (writes := len(self.nodes) - reads + 1) <= max_writes:
+            writes = len(self.nodes) - reads + 1
+            if all(writes <= replicas <= design.replicas for replicas in (design.replicas, *table_replicas)):
                 models[reads] = with_quorums(self.majority_model, Consistency(reads, writes))
         return models
 
@@ -64,7 +75,7 @@ class PlannedWays(QuorumWays):
     def _sets_with(self, read_quorum: int) -> float:
         """Return how many replica sets of unit capacity serve as much as the plan does with a read quorum."""
         share_asked = self._replicas_asked(read_quorum) / len(self.nodes)
-        load_per_replica = self.read_fraction * share_asked + 1 - self.read_fraction
+        load_per_replica = self.planned_read_fraction * share_asked + 1 - self.planned_read_fraction
         return maximum_rate(self._model_by_read_quorum[read_quorum]) * load_per_replica
 
     def _stores_with(self, quorum_sizes: set[int]) -> str:
@@ -77,7 +88,8 @@ class PlannedWays(QuorumWays):
         return len(self.nodes) if reads_ask_all(self.majority_model.design.placing) else read_quorum
 
     def _way(self, name: str, offered_by: str, system: QuorumSystem, strategy: Strategy) -> Way:
-        capacity = self._sets_with(self._read_quorum(system)) * strategy.capacity(self.read_fraction)
+        correction = self._sets_with(self._read_quorum(system)) / self._sets_with(self._majority)
+        capacity = self.sets * correction * strategy.capacity(self.read_fraction)
         return Way(name=name, who=offered_by, system=system, strategy=strategy, capacity=capacity)
 
     def _busy_percent(self, way: Way) -> float:
