@@ -5,6 +5,7 @@ from ring_plans import SLOW, at_peak, ring
 
 from scalemodel import Plan
 from scalemodel.cluster.traffic import crossed
+from scalemodel.plan.cluster_model.design.reads import replicas_read
 from scalemodel.plan.values.names import system_name
 
 TWO_REGIONS = {"cluster.regions": ["us-east-1", "us-west-2"], "placement.replicas": 6, "consistency": "LOCAL_QUORUM"}
@@ -40,6 +41,15 @@ def test_a_local_read_of_riak_stays_in_its_region():
     assert utilisation(plan) == pytest.approx((8_000 * 3 + 2_000 * 6) / 180_000, rel=1e-4)
     assert crossed(plan.design.tables)[0].regions == 0
     assert plan.evaluate().availability == pytest.approx(plan.replace(system="custom").evaluate().availability, 1e-12)
+
+
+@pytest.mark.parametrize(
+    ("keys", "replicas"), [({}, 3), (TWO_REGIONS, 3), ({"placement.reads_from": "primary", "consistency": "ONE"}, 1)]
+)
+def test_the_replicas_that_a_read_of_riak_asks_are_those_that_it_loads(keys, replicas):
+    plan = ring(keys, system="riak", read_fraction=1)
+    assert replicas_read(plan.design) == replicas
+    assert utilisation(plan) == pytest.approx(10_000 * replicas / 180_000, rel=1e-4)
 
 
 def test_only_the_awaited_responses_of_riak_prevent_a_stale_read():
@@ -128,6 +138,15 @@ def test_azure_selects_its_product(text, name):
         Plan.of(system=text, workload={"rate": 100}, cluster={"nodes": 6, "capacity": 1000}).design.placing.system
         == name
     )
+
+
+@pytest.mark.parametrize(
+    ("system", "nodes", "zones", "availability"),
+    [("Azure PostgreSQL", 2, 2, 0.999906), ("PostgreSQL", 2, 2, 0.999954), ("Memorystore for Valkey", 20, 3, 0.999951)],
+)
+def test_the_availability_follows_the_failover_of_the_product(system, nodes, zones, availability):
+    plan = ring(system=system, rate=100, nodes=nodes, zones=zones)
+    assert plan.evaluate().availability == pytest.approx(availability, abs=1e-6)
 
 
 @pytest.mark.parametrize(("system", "holds"), [("Azure Redis", True), ("redis", False)])

@@ -7,6 +7,8 @@ from ring_plans import SLOW, at_peak, reported, ring
 
 from scalemodel import Plan
 from scalemodel.availability.loss_causes import DISKS
+from scalemodel.plan.cluster_model.state.consistency import quorums_overlap
+from scalemodel.plan.report.actions import answer_action
 
 # ---- data loss
 
@@ -118,6 +120,7 @@ def test_a_majority_tolerates_the_failures_that_the_verdict_states(replicas, fai
 
 def test_the_ways_of_an_answer_follow_a_replaced_field():
     ways = ring().quorum_systems().ways
+    assert ways == ring().quorum_systems().ways
     assert replace(ways, read_fraction=0.5).best.capacity == pytest.approx(180_000 / 2.5, rel=1e-4)
     assert replace(ways, sets=2 * ways.sets).best.capacity == pytest.approx(2 * 180_000 / 2.2, rel=1e-4)
 
@@ -147,6 +150,13 @@ def test_reads_of_all_replicas_are_fresh_and_stay_so():
     plan = ring(system="custom", consistency={"reads": 3, "writes": "IN_SYNC"})
     assert sum(plan.consistency().change["consistency"].values()) > 3
     assert "stale" in plan.replace(consistency={"reads": 1, "writes": "IN_SYNC"}).quorum_systems().decision
+
+
+def test_a_single_replica_gains_no_overlap_that_a_second_would_give_up():
+    for replicas in (1, 2):
+        design = ring(system="custom", replicas=replicas, consistency={"reads": 1, "writes": "IN_SYNC"}).design
+        (region,) = design.held
+        assert not quorums_overlap(design, region, region)
 
 
 # ---- caches
@@ -185,6 +195,7 @@ def test_more_tokens_are_optional_and_name_their_price():
     assert answer.change["placement.num_tokens"] == 256
     assert not answer.recommended.change
     assert answer.decision.startswith("No change is needed")
+    assert answer_action("load-balance", answer, answer.evaluation, of_system=False) is None
     assert all(phrase in " ".join(answer.tradeoffs) for phrase in ("restart", "data loss"))
 
 
@@ -193,7 +204,7 @@ def test_a_failing_ring_is_told_to_allocate_its_tokens():
     answer = plan.load_balance()
     assert not plan.evaluate().holds
     assert answer.decision.startswith("Use")
-    assert "allocated" in answer.decision
+    assert "allocated" in answer_action("load-balance", answer, answer.evaluation, of_system=False).text
     assert plan.with_values(answer.change).evaluate().holds
 
 

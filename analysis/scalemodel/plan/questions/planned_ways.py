@@ -35,7 +35,7 @@ class PlannedWays(QuorumWays):
     these are scaled from the plan with the same read quorum. So is a `read_fraction` other than the planned one.
     """
 
-    majority_model: Model = field(kw_only=True, repr=False)
+    majority_model: Model = field(kw_only=True, repr=False, compare=False)
     planned_read_fraction: float = field(kw_only=True, repr=False)
 
     @classmethod

@@ -26,6 +26,7 @@ from ..questions.failover.wording import retry_advice
 from ..questions.headroom.analysis import HeadroomAnalysis
 from ..questions.headroom.wording import beyond_clause
 from ..questions.hot_keys.analysis import HotKeyAnalysis
+from ..questions.load_balance.analysis import BalanceAnalysis
 from ..questions.moving_data.analysis import CopyingAnalysis
 from ..questions.recovery.analysis import RecoveryAnalysis
 from ..questions.recovery.wording import no_recovery_clause
@@ -236,6 +237,10 @@ def _headroom(analysis: HeadroomAnalysis, _: str) -> Action | None:
     return Action(Urgency.OPERATIONS, text, f"At that load, {beyond_clause(limit)}.")
 
 
+def _load_balance(analysis: BalanceAnalysis, decision: str) -> Action | None:
+    return _as_decided(Urgency.TUNING, analysis, decision) if analysis.needs_balancing else None
+
+
 def _tail_latency(analysis: TailAnalysis, decision: str) -> Action | None:
     return _as_decided(Urgency.TUNING, analysis, decision) if analysis.recommends_hedge else None
 
@@ -249,6 +254,7 @@ CLUSTER_RULES: Mapping[str, Rule] = {
     "replicas-and-zones": _proposal(Urgency.UPTIME),
     "failover": _failover,
     "headroom": _headroom,
+    "load-balance": _load_balance,
     "tail-latency": _tail_latency,
     "load-tests": partial(_as_decided, Urgency.EVIDENCE),
 }

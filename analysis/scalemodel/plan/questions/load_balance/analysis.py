@@ -166,6 +166,11 @@ class BalanceAnalysis(SubjectAnalysis):
         """Whether the fix changes tokens or partitions. That moves keys, a needless risk if all targets are met."""
         return self.balancing_change is not None and self.balancing_change.move.name in (TOKENS.name, PARTITIONS.name)
 
+    @property
+    def needs_balancing(self) -> bool:
+        """Whether there is a fix, and the recommendation is not to leave the plan as it is."""
+        return self.proposed_fix is not None and bool(self.ranked_fixes[0].change)
+
 
 def excess_of(utilisations: Floats) -> float:
     """Return the share by which the busiest node exceeds the mean, given utilisations in descending order."""

@@ -24,7 +24,7 @@ def headline(balance: BalanceAnalysis) -> str:
     if balance.balancing_change is not None and (peak_after_fix := balance.peak_after_fix) is not None:
         before, after = (format_share(state.utilisation.median) for state in (balance.peak, peak_after_fix))
         effect = f"peak utilisation of the busiest node drops from {before} to {after}"
-        if not balance.ranked_fixes[0].change:
+        if not balance.needs_balancing:
             return f"No change is needed. If you use {balance.balancing_change.label}{resize_clause(balance)}, {effect}"
         return f"Use {balance.balancing_change.label}{resize_clause(balance)}: {effect}"
     excess = _excess_clause(balance)
