@@ -11,7 +11,7 @@ LEVELS = ("node", "zone", "region")
 HOSTED = ("dynamodb", "keyspaces", "spanner")
 NEEDS_MAJORITY = ("etcd", "consul", "zookeeper", "mongodb", "cockroachdb", "tidb", "redpanda", *HOSTED)
 HAS_COORDINATOR = ("postgresql", "mysql", "sharded-sql", "kafka", "msk")
-NEEDS_TWO_OF_THREE_ZONES = ("aurora", "documentdb", "memorydb", "opensearch-service")
+NEEDS_TWO_OF_THREE_ZONES = ("aurora", "documentdb", "memorydb")
 
 
 def sites(design, level):
@@ -72,7 +72,10 @@ def survives(design, lost):
     system = design.placing.system
     zones, regions = (len(sites(design, level)) for level in ("zone", "region"))
     lost_zones = lost.count("zone") + lost.count("region") * zones // regions
-    if system in HAS_COORDINATOR and len(lost) - lost.count("node") > 1 and 2 * lost_zones >= zones:
+    if design.placing.coordinator is not None:
+        if not _keeps_majority(design.placing.coordinator, lost):
+            return False
+    elif system in HAS_COORDINATOR and len(lost) - lost.count("node") > 1 and 2 * lost_zones >= zones:
         return False  # a lock service or the controllers have a member in each zone
     if system in NEEDS_TWO_OF_THREE_ZONES and lost.count("zone") >= 2 * (regions - lost.count("region")):
         return False
@@ -82,6 +85,13 @@ def survives(design, lost):
         for region, has_clients in enumerate(_regions_with_clients(design, zone_is_up))
         for _, table, _ in design.parts
     )
+
+
+def _keeps_majority(coordinator, lost):
+    """Return whether most members of a stated coordinator are left. They take turns over its regions and zones."""
+    turn, region = np.divmod(np.arange(coordinator.members), coordinator.regions)
+    zone = (region * coordinator.zones + turn % coordinator.zones)[region >= lost.count("region")]
+    return 2 * sum(sorted(np.bincount(zone), reverse=True)[lost.count("zone") :]) > coordinator.members
 
 
 def _regions_with_clients(design, zone_is_up):
