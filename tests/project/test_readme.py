@@ -55,11 +55,20 @@ def test_a_command_answers_for_its_plan(command, tmp_path, monkeypatch):
     assert run.exit_code == (1 if name == "check" else 0)
 
 
-def test_its_speed_figure_holds_against_the_fastest_peer():
-    ((ratio, peer),) = re.findall(r"replays an LRU cache (\S+) times as fast as\s+(\w+)", TEXT)
+@pytest.mark.parametrize(
+    ("work", "race"),
+    [
+        ("text keys on a ring", "ring look-up, text keys"),
+        ("the 5th of 9 replicas", "latency of the 5th of 9 replicas"),
+        ("replays an LRU cache", "LRU cache, from a file"),
+    ],
+)
+def test_its_speed_figure_holds_against_the_fastest_peer(work, race):
+    ((ratio, peer),) = re.findall(rf"{work} (\S+) times as fast as ([\w ]+)", TEXT)
     rows = csv.DictReader((ROOT / "analysis" / "benchmarks" / "races.csv").read_text(encoding="utf-8").splitlines())
-    ratios = {row["peer"]: float(row["ratio"]) for row in rows if row["race"].startswith("LRU cache")}
-    assert ratios[peer] == min(ratios.values()) == pytest.approx(float(ratio), abs=0.05)
+    fastest = min((row for row in rows if row["race"] == race), key=lambda row: float(row["ratio"]))
+    assert fastest["peer"].endswith(peer)
+    assert float(fastest["ratio"]) == pytest.approx(float(ratio), abs=0.05)
 
 
 @pytest.mark.parametrize(
