@@ -32,7 +32,9 @@ def test_hits_of_a_fixed_time_meet_a_limit_of_that_time(seconds, hit_ratio):
 
 
 def test_the_percentile_at_the_hit_ratio_waits_for_the_slowest_hit_or_the_first_miss():
-    assert ThroughCache(Uniform(0.0, 0.001), 0.99, nodes(0.060)).quantile(0.99) == 0.001
+    assert ThroughCache(Uniform(0.0, 0.001), 0.99, nodes(0.060)).quantile(0.99) == pytest.approx(
+        0.001, rel=1e-12, abs=0
+    )
     assert ThroughCache(Exponential(0.0001), 0.99, nodes(0.060)).quantile(0.99) == pytest.approx(0.0601, rel=1e-4)
     assert ThroughCache(Exponential(0.0001), 0.99, nodes(served_share=0.0)).quantile(0.99) == math.inf
 

@@ -44,9 +44,8 @@ def test_the_key_with_the_most_replicas_in_one_zone_decides(spread, downtime):
     assert model.yearly_unavailability == pytest.approx(downtime)
 
 
-@pytest.mark.parametrize(("zones", "downtime"), [(2, 0.19), (3, 0.01)])
-def test_many_voters_lose_their_majority_with_a_zone_that_has_half_of_them(zones, downtime):
-    """Above 15 voters, the model leaves out the loss of a majority in several smaller zones."""
+@pytest.mark.parametrize(("zones", "downtime"), [(2, 0.19), (3, 3 * 0.1**2 * 0.9 + 0.1**3)])
+def test_many_voters_lose_their_majority_with_zones_that_have_half_of_them(zones, downtime):
     placement = {"replicas": 2, "majority_failover": "nodes"}
     levels = {"reads": 1, "writes": 1}
     model = round_model(

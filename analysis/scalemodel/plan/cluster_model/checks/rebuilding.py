@@ -35,7 +35,7 @@ def rebuild_growth(design: Design, tolerated: tuple[Lost, ...] = ()) -> float | 
     shares_after: list[float] = []
     for region, copies in enumerate(design.held.values()):
         zone_sizes = np.unique(tables.nodes.zone[tables.nodes.region == region], return_counts=True)[1].tolist()
-        if design.replicas > 1 and sum(zone_sizes) > copies:  # a copy is left to read, and a node to write it to
+        if design.replicas > 1 and 0 < copies < sum(zone_sizes):  # a copy is left to read, and a node to write it to
             for lost in (("node",), *tolerated):
                 shares_after += _rebuilt_shares(placing, sorted(zone_sizes), copies, lost)
     if not shares_after:

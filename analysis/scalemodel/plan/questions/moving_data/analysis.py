@@ -274,9 +274,9 @@ class CopyingAnalysis(SubjectAnalysis):
         def held_without(failed_node: int | None) -> Floats:
             is_up = np.arange(len(zone)) != failed_node
             _, live_zone, sizes = np.unique(zone[is_up], return_inverse=True, return_counts=True)
-            held = np.zeros(len(zone))
-            held[is_up] = self.data * node_shares(region.placing, sizes, region.replicas)[live_zone]
-            return held
+            node_bytes = np.zeros(len(zone))
+            node_bytes[is_up] = self.data * node_shares(region.placing, sizes, region.replicas)[live_zone]
+            return node_bytes
 
         after = np.array([held_without(node) for node in range(len(zone))])
         return DiskUse(nodes=region.topology.nodes, held=held_without(None), after=after, disk=disk_bytes)
