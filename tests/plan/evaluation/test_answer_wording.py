@@ -268,6 +268,9 @@ def test_a_forecast_names_no_guess_about_a_smaller_size():
         cluster={"nodes": 9, "zones": 3, "machine": "i3en.2xlarge", "compression": 2.0},
         targets=ZONE,
     )
+    # Eight nodes do not last: after the loss of a zone, two of them hold a whole copy.
+    assert "the cheaper option" not in " ".join(str(plan.evaluate()).split())
+    plan = plan.replace(ingest="700 GB per day")
     assert "the cheaper option" in " ".join(str(plan.evaluate()).split())
     assert "the cheaper option" not in " ".join(str(plan.forecast()).split())
 

@@ -212,27 +212,38 @@ def test_a_synchronous_standby_is_not_given_up_for_latency():
     assert (answer.change, answer.today.stored) == ({}, 2)
 
 
+growing_indices = pytest.mark.parametrize(
+    ("nodes", "logs", "targets", "sizes"),
+    [
+        (3, LOGS | {"ingest": "0.9 MB/s"}, {}, [5, 4]),  # 2 + 1 + 1 nodes lose their majority with a zone
+        (6, LOGS, {"tolerate": "node"}, [7]),  # 3 + 2 + 2 keep it, and a copy of every shard
+    ],
+)
+
+
 @pytest.mark.slow
-def test_growth_keeps_the_zone_failure_that_the_plan_survives():
+@growing_indices
+def test_growth_keeps_the_zone_failure_that_the_plan_survives(nodes, logs, targets, sizes):
     plan = Plan.of(
         system="elasticsearch",
-        workload={"rate": 5, "peak": 1.5, "growth": "35%", **LOGS},
-        cluster={"nodes": 6, "zones": 3, "machine": "i3en.xlarge"},
-        targets={"utilisation": "70%", "tolerate": "node"},
+        workload={"rate": 5, "peak": 1.5, "growth": "35%", **logs},
+        cluster={"nodes": nodes, "zones": 3, "machine": "i3en.xlarge"},
+        targets={"utilisation": "70%", **targets},
     )
-    assert [option.nodes for option in plan.evaluate().options] == [8, 7]
-    assert plan.compare(sized=True).options[0].nodes == 8
+    assert [option.nodes for option in plan.evaluate().options] == sizes
+    assert plan.compare(sized=True).options[0].nodes == sizes[0]
 
 
 @pytest.mark.slow
-def test_a_store_in_a_system_keeps_that_zone_failure_too():
+@growing_indices
+def test_a_store_in_a_system_keeps_that_zone_failure_too(nodes, logs, targets, sizes):
     plan = Plan.of(
         workload={"peak": 1.5, "growth": "35%"},
         requests={"search": {"rate": 5, "service": "logs"}},
-        stores={"logs": {"system": "elasticsearch", "nodes": 6, "zones": 3, "machine": "i3en.xlarge", **LOGS}},
-        targets={"utilisation": "70%", "tolerate": "node"},
+        stores={"logs": {"system": "elasticsearch", "nodes": nodes, "zones": 3, "machine": "i3en.xlarge", **logs}},
+        targets={"utilisation": "70%", **targets},
     )
-    assert [option.nodes for option in plan.evaluate().options] == [8, 7]
+    assert [option.nodes for option in plan.evaluate().options] == sizes
 
 
 @pytest.mark.parametrize(("min_in_sync", "lost_with"), [(2, "2–4 nodes or a zone"), (3, "3–4 nodes")])
