@@ -34,7 +34,7 @@ def test_a_key_beyond_the_limit_is_split_however_many_nodes_there_are():
     for nodes in (12, 48):
         answer = with_a_hot_key(0.4, nodes=nodes).hot_keys()
         assert answer.pieces == 3
-        assert starts_with(answer.decision, snapshot("Split the hottest key into {}"), 3)
+        assert starts_with(answer.decision, snapshot("Split the hottest key into at least {}"), 3)
 
 
 def test_an_item_has_the_limits_of_one_partition():
