@@ -209,3 +209,19 @@ def test_reassigned_replicas_are_even_in_equal_racks_that_outnumber_them(racks, 
         members = reassigned((racks,), (copies,), partitions, 1, sum(racks)).members
         assert np.bincount(members.ravel()).max() == math.ceil(members.size / sum(racks))
         assert np.diff(np.sort(members // racks[0])).all()  # each replica is in another rack
+
+
+@pytest.mark.parametrize(("rule", "operations"), [({}, 1), ({"asks_all": True}, 2), ({"every": True}, 3)])
+def test_a_route_does_the_same_for_reads_and_for_writes(rule, operations):
+    """A shard has two members in the region of the clients, and one in another."""
+    route = Route(((Need(1, 0),), (Need(1, 1),)), **rule)
+    cluster = Cluster(
+        Nodes(np.arange(3), np.array([0, 0, 1]), np.ones(3)),
+        Shards(np.array([[0, 1, 2]]), np.ones(1)),
+        reads=route,
+        writes=replace(route),
+        trips=np.array([[0, 0.1], [0.1, 0]]),
+        clients=np.array([1.0, 0.0]),
+    )
+    assert [profile(cluster, Keys.of(None, reading)).total for reading in (0, 1)] == approx([operations] * 2)
+    assert [copies.regions for copies in crossed(cluster)] == approx([float(route.every)] * 2)

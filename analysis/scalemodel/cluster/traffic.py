@@ -48,7 +48,7 @@ def crossed(cluster: Cluster) -> tuple[Crossed, Crossed]:
                 serving_zones = sum((zone == own_zone).any(axis=1).mean() for own_zone in np.unique(zone[is_local]))
             client_crossings = (1 - is_remote.mean()) * (1 - serving_zones / zones_per_region[client])
             crossings += share * np.array([client_crossings, is_remote.mean(), 0.0])
-            if route.every and route is cluster.writes:
+            if route.every:
                 senders = entry_member[:, None]
                 if route.to != "leader":
                     first_in_region = (region[:, :, None] == region[:, None]).argmax(axis=2)
