@@ -34,7 +34,7 @@ T = TypeVar("T")
 MAX_EXACT_VOTERS = 15
 """More voters are counted by zone, because the exact sum takes seconds for hundreds of them."""
 
-MAX_VOTING_ZONES = 6
+MAX_VOTING_ZONES = 9
 """The zones that count separately. With more of them, a majority is lost mainly with whole regions."""
 
 MAX_NODES_PER_BLOCK = 8
@@ -286,7 +286,7 @@ def _quorum_loss(
     for count, blocks in _voters(cluster, shard_members, live_members):
         votes: list[Expression] = []
         for block in blocks:
-            sample = block[:: math.ceil(len(block) / MAX_NODES_PER_BLOCK)]
+            sample = _sample_across_zones(block, table.zone)
             votes += len(block) * [choose(1, [Node(names[i], place=str(table.zone[i])) for i in sample])]
         for side in sides:
             side.append((count, votes))
@@ -463,6 +463,12 @@ def _by_site(cluster: Cluster, voters: Ints) -> list[Ints]:
     largest_zones = np.argsort(-np.bincount(zone), kind="stable")[:MAX_VOTING_ZONES]
     site = np.where(np.isin(zone, largest_zones), zone, -1 - cluster.nodes.region[voters])
     return [voters[site == label] for label in np.unique(site)]
+
+
+def _sample_across_zones(block: Ints, zone: Ints) -> list[int]:
+    """Return the nodes that stand for a block, from as many of its zones as possible."""
+    first_of_each_zone = block[np.unique(zone[block], return_index=True)[1]]
+    return list(dict.fromkeys([*first_of_each_zone, *block]))[:MAX_NODES_PER_BLOCK]
 
 
 def _has_enough_nodes(quorums: "list[tuple[int, list[Expression]]]") -> bool:
