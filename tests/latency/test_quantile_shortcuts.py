@@ -135,3 +135,14 @@ def test_a_share_that_a_step_misses_only_by_rounding_belongs_to_that_step():
     p = np.nextafter([0.25], 1)
     assert base.are_quantiles(steps, np.array([0.001]), steps._knots, p, 1 - p)
     assert not base.are_quantiles(steps, np.array([0.002]), steps._knots, p, 1 - p)
+
+
+@pytest.mark.parametrize("count", [base.MAX_SEARCHED_QUANTILES, base.MAX_SEARCHED_QUANTILES + 1])
+@pytest.mark.parametrize(
+    "latency",
+    [kth_of(2, [DISK] * 3), kth_of(2, SMOOTH[:3]), Empirical(DISK.sample(50)) + NETWORK],
+    ids=["equal parts", "unequal parts", "sum"],
+)
+def test_many_quantiles_at_once(latency, count):
+    p = np.linspace(0.001, 0.999, count)
+    np.testing.assert_allclose(latency.quantile(p), invert(latency, p, 1 - p), rtol=1e-6)

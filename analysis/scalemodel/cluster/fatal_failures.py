@@ -78,7 +78,7 @@ def _weakest_failure(
 
 
 def _largest_regions(cluster: Cluster, group: _QuorumGroup, regions: int, zones: int) -> Iterator[tuple[int, ...]]:
-    """Yield the regions whose loss can be the worst. A larger one is spared only if a failed zone lies in it."""
+    """Yield the regions whose loss can be the worst. A larger one is spared only if it has a failed zone."""
     if not regions:
         return
     region_of = cluster.nodes.region[group.members]
