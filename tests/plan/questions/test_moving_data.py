@@ -255,3 +255,18 @@ def test_the_disks_are_drawn_with_their_target_and_only_the_fullest_are_listed()
     (limit,) = ax.lines
     assert limit.get_ydata() == pytest.approx([70, 70])
     assert [node in repr(disks).split() for node in disks.to_frame()["node"]] == [True] * 5 + [False] * 6
+
+
+@pytest.mark.parametrize(("nodes", "zones", "share_after"), [(12, 4, 1 / 2), (9, 3, 5 / 8)])
+def test_a_rebuild_in_shared_zones_takes_as_long_as_the_fullest_disk_grows(nodes, zones, share_after):
+    """Each zone keeps at least one of five replicas, so its last two nodes each hold half the data or more."""
+    answer = Plan.of(
+        system="cockroachdb",
+        workload={"rate": 3_000, "read_fraction": 0.9, "data": "1 TB"},
+        cluster={"nodes": nodes, "zones": zones, "capacity": 10_000, "disk": "1 TB"},
+        placement={"replicas": 5},
+    ).moving_data()
+    assert answer.disk_after == pytest.approx(share_after)
+    assert answer.failure.longest == pytest.approx((share_after - 5 / nodes) * 1e12 / answer.bandwidth)
+    assert answer.failure.moved == pytest.approx(5e12 / nodes)
+    assert len(answer.failure.seconds) == nodes - 1

@@ -117,6 +117,10 @@ class CopyingAnalysis(SubjectAnalysis):
             receivers = self._receiver_count
             copying_nodes = max(receivers, 2)  # a single receiver keeps one sender busy for as long
             return Copying(node_bytes, np.full(copying_nodes, node_bytes / receivers) / self.bandwidth)
+        if self._rebuilds_in_shared_zones:
+            received_bytes = _received_by_survivors(self.disks)
+            sent_bytes = received_bytes.mean()
+            return Copying(float(received_bytes.sum()), np.maximum(received_bytes, sent_bytes) / self.bandwidth)
         failed_node = self.disks.worst_failure
         transfer = self._removal(failed_node)
         return Copying(float(transfer.received.sum()), transfer.seconds[np.array(transfer.nodes) != failed_node])
@@ -156,8 +160,8 @@ class CopyingAnalysis(SubjectAnalysis):
         if self.disks is None or self.advises_replacement:
             received_bytes = np.array([self._fullest_node_bytes])
         elif self._rebuilds_in_shared_zones:
-            after = self.disks.after[self.disks.nodes.index(self.disks.worst_failure)]
-            received_bytes = np.maximum(after - self.disks.held, 0.0)
+            received_bytes = _received_by_survivors(self.disks)
+            node_count -= 1
         else:
             received_bytes = self._removal(self.disks.worst_failure).received
             node_count -= 1  # no replacement joins
@@ -351,3 +355,9 @@ class CopyingAnalysis(SubjectAnalysis):
         if index == len(sizes):
             return None
         return self.checked_fix(KeyChange(NODES, "", cluster.with_nodes(sizes[index]).resized(cluster)))
+
+
+def _received_by_survivors(disks: DiskUse) -> Floats:
+    """Return the bytes that each of the other nodes gains in the worst failure."""
+    failed = disks.nodes.index(disks.worst_failure)
+    return np.delete(np.maximum(disks.after[failed] - disks.held, 0.0), failed)
