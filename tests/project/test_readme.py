@@ -59,7 +59,7 @@ def test_a_command_answers_for_its_plan(command, tmp_path, monkeypatch):
     ("work", "race"),
     [
         ("text keys on a ring", "ring look-up, text keys"),
-        ("the 5th of 9 replicas", "latency of the 5th of 9 replicas"),
+        ("the 5th of 9 unequal replicas", "latency of the 5th of 9 replicas"),
         ("replays an LRU cache", "LRU cache, from a file"),
     ],
 )
