@@ -17,8 +17,10 @@ def test_the_storage_has_six_copies_whatever_the_instances():
     assert ask("aurora", 100, 0.5, 2, 2, targets={"tolerate": "zone"}).holds
 
 
-@pytest.mark.parametrize(("lost", "lost_at_home"), [(("region",), None), (("region", "zone"), "zone")])
-def test_a_lost_region_takes_no_copies_from_the_storage_of_another(lost, lost_at_home):
+@pytest.mark.parametrize(
+    ("lost", "lost_at_home"), [(("region",), None), (("zone",), "zone"), (("region", "zone"), "zone")]
+)
+def test_the_storage_of_a_region_loses_only_its_own_zones(lost, lost_at_home):
     plan = Plan.of(
         system="aurora",
         workload={"rate": 100, "read_fraction": 0.5},

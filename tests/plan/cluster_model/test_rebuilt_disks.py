@@ -9,7 +9,7 @@ from scipy.optimize import linprog
 from wording import says, starts_with
 
 from scalemodel.plan import Plan
-from scalemodel.plan.cluster_model.checks.rebuilding import rebuild_growth
+from scalemodel.plan.cluster_model.checks.rebuilding import node_shares, rebuild_growth
 from scalemodel.plan.cluster_model.wording.transient_warnings import rebuild_note
 
 
@@ -197,3 +197,8 @@ def test_no_choice_of_zones_and_nodes_fills_a_disk_more(seed):
     ).design
     before = design.tables.held.max()
     assert rebuild_growth(design, (lost,)) * before == pytest.approx(max(min(worst, 1), before))
+
+
+@pytest.mark.parametrize("system", ["cockroachdb", "elasticsearch"])
+def test_a_small_zone_is_full_before_the_others_exceed_their_share(system):
+    assert node_shares(plan(system).design.placing, [1, 5, 5], 6) == pytest.approx([1, 0.5, 0.5])

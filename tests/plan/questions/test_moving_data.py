@@ -257,16 +257,45 @@ def test_the_disks_are_drawn_with_their_target_and_only_the_fullest_are_listed()
     assert [node in repr(disks).split() for node in disks.to_frame()["node"]] == [True] * 5 + [False] * 6
 
 
-@pytest.mark.parametrize(("nodes", "zones", "share_after"), [(12, 4, 1 / 2), (9, 3, 5 / 8)])
-def test_a_rebuild_in_shared_zones_takes_as_long_as_the_fullest_disk_grows(nodes, zones, share_after):
-    """Each zone keeps at least one of five replicas, so its last two nodes each hold half the data or more."""
-    answer = Plan.of(
-        system="cockroachdb",
-        workload={"rate": 3_000, "read_fraction": 0.9, "data": "1 TB"},
-        cluster={"nodes": nodes, "zones": zones, "capacity": 10_000, "disk": "1 TB"},
-        placement={"replicas": 5},
+def rebuilding(zone_sizes, system="cockroachdb", **placement):
+    return Plan.of(
+        system=system,
+        workload={"rate": 300, "data": "1 TB"},
+        cluster={"zones": dict(zip("abcd", zone_sizes, strict=False)), "capacity": 10_000, "disk": "2 TB"},
+        placement=placement,
     ).moving_data()
-    assert answer.disk_after == pytest.approx(share_after)
-    assert answer.failure.longest == pytest.approx((share_after - 5 / nodes) * 1e12 / answer.bandwidth)
-    assert answer.failure.moved == pytest.approx(5e12 / nodes)
-    assert len(answer.failure.seconds) == nodes - 1
+
+
+@pytest.mark.parametrize(
+    ("zone_sizes", "replicas", "lost", "gain"),
+    [
+        ((3, 3, 3, 3), 5, 5 / 12, 1 / 2 - 5 / 12),  # each zone keeps a copy
+        ((3, 3, 3), 5, 5 / 9, 5 / 8 - 5 / 9),
+        ((3, 3, 2, 2), 5, 1 / 2, 1 / 2),
+        ((3, 2, 2, 1), 5, 4 / 7, 3 / 7),  # one node is full before any failure
+    ],
+)
+def test_a_rebuild_in_shared_zones_lasts_until_the_largest_gain_is_copied(zone_sizes, replicas, lost, gain):
+    for sizes in (zone_sizes, zone_sizes[::-1]):
+        answer = rebuilding(sizes, replicas=replicas)
+        copied = answer.failure.seconds * answer.bandwidth / answer.data
+        assert answer.failure.moved == pytest.approx(lost * answer.data)
+        assert len(copied) == sum(sizes) - 1
+        assert (copied.min(), copied.max()) == pytest.approx((lost / len(copied), gain))
+
+
+@pytest.mark.parametrize(("zone_sizes", "replicas"), [((2, 3), 4), ((2, 3, 3), 6), ((2, 1, 4), 5)])
+def test_a_copy_that_no_longer_fits_its_zone_goes_to_the_others(zone_sizes, replicas):
+    answer = rebuilding(zone_sizes, replicas=replicas)
+    assert answer.disks.after.sum(axis=1) == pytest.approx(replicas * answer.data)
+    assert answer.failure.moved >= answer.disks.held.min() * (1 - 1e-9)
+
+
+@pytest.mark.parametrize("system", ["cockroachdb", "elasticsearch"])
+@pytest.mark.parametrize(
+    ("zone_sizes", "replicas", "partitions", "gain"),
+    [((6, 6), 3, 4, 1 / 4), ((6, 6), 3, 12, 1 / 12), ((4, 4), 4, 12, 1 / 6)],
+)
+def test_whole_shards_are_rebuilt_in_the_zones_that_may_take_them(system, zone_sizes, replicas, partitions, gain):
+    answer = rebuilding(zone_sizes, system, replicas=replicas, partitions=partitions)
+    assert answer.failure.longest == pytest.approx(gain * answer.data / answer.bandwidth)

@@ -69,6 +69,7 @@ def node_shares(placing: Placing, zone_sizes: Sequence[int] | Ints, copies: int)
     """Return the share of the keys on a node of each zone, if the nodes are as even as their zones allow.
 
     A zone holds the copies divided by the zones, rounded up or down. A search index has only the upper limit.
+    If a zone has too few nodes for that, the others take the rest.
 
     Examples
     --------
@@ -78,11 +79,14 @@ def node_shares(placing: Placing, zone_sizes: Sequence[int] | Ints, copies: int)
     sizes = np.array(zone_sizes)
     if not placing.apart:
         return np.full(len(sizes), copies / sizes.sum())
-    lowest = (0 if placing.reads_from == "all_shards" else copies // len(sizes)) / sizes
-    highest = math.ceil(copies / len(sizes)) / sizes
+    lowest = np.minimum(sizes, 0 if placing.reads_from == "all_shards" else copies // len(sizes)) / sizes
+    most_copies = np.minimum(sizes, math.ceil(copies / len(sizes)))
+    highest = most_copies / sizes
+    if most_copies.sum() < copies:
+        lowest, highest = highest, np.ones(len(sizes))
     levels = np.union1d(lowest, highest)  # all nodes fill to one level, within the limits of their zones
     level = np.interp(copies, np.clip(levels[:, None], lowest, highest) @ sizes, levels)
-    return np.asarray(np.clip(level, lowest, highest).clip(max=1.0))
+    return np.asarray(np.clip(level, lowest, highest))
 
 
 def rebuilt_disk(model: Model, tolerated: tuple[Lost, ...] = ()) -> float | None:

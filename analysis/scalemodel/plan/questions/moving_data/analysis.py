@@ -118,7 +118,7 @@ class CopyingAnalysis(SubjectAnalysis):
             copying_nodes = max(receivers, 2)  # a single receiver keeps one sender busy for as long
             return Copying(node_bytes, np.full(copying_nodes, node_bytes / receivers) / self.bandwidth)
         if self._rebuilds_in_shared_zones:
-            received_bytes = _received_by_survivors(self.disks)
+            received_bytes = self._received_by_survivors(self.disks)
             sent_bytes = received_bytes.mean()
             return Copying(float(received_bytes.sum()), np.maximum(received_bytes, sent_bytes) / self.bandwidth)
         failed_node = self.disks.worst_failure
@@ -154,13 +154,23 @@ class CopyingAnalysis(SubjectAnalysis):
         data_movement = movement(ring, ring.remove(failed_node), region.replicas, spread=spread_level(region))
         return rebalance_time(data_movement, region.replicas * self.data, self.bandwidth, dead=[failed_node])
 
+    def _received_by_survivors(self, disks: DiskUse) -> Floats:
+        """Return the bytes that the other nodes gain, in the failure after which one of them gains most."""
+        gains = np.maximum(disks.after - disks.held, 0.0)
+        failed = gains.max(axis=1).argmax()
+        received_bytes = np.sort(np.delete(gains[failed], failed))[::-1]
+        if partitions := self.plan.design.placing.partitions:  # a shard moves as a whole
+            shard_bytes = self.data / partitions
+            return shard_bytes * np.diff(np.ceil(received_bytes.cumsum() / shard_bytes - 1e-9), prepend=0)
+        return received_bytes
+
     def _streaming_from_survivors(self) -> Copying:
         """Return the streaming of a failed node's ranges: to its replacement, or to the nodes that take them over."""
         node_count = fullest_region(self.plan.design).nodes
         if self.disks is None or self.advises_replacement:
             received_bytes = np.array([self._fullest_node_bytes])
         elif self._rebuilds_in_shared_zones:
-            received_bytes = _received_by_survivors(self.disks)
+            received_bytes = self._received_by_survivors(self.disks)
             node_count -= 1
         else:
             received_bytes = self._removal(self.disks.worst_failure).received
@@ -178,7 +188,7 @@ class CopyingAnalysis(SubjectAnalysis):
         if self.rebuild_growth is None:
             return 1
         region = fullest_region(self.plan.design)
-        stays_in_zone = region.placing.apart and region.zones == region.replicas
+        stays_in_zone = region.placing.apart and region.replicas % region.zones == 0
         smallest_zone_size = min(region.sizes[0])
         other_nodes = (smallest_zone_size if stays_in_zone else region.nodes) - 1
         shard_count = region.placing.searched_shards or region.placing.partitions
@@ -355,9 +365,3 @@ class CopyingAnalysis(SubjectAnalysis):
         if index == len(sizes):
             return None
         return self.checked_fix(KeyChange(NODES, "", cluster.with_nodes(sizes[index]).resized(cluster)))
-
-
-def _received_by_survivors(disks: DiskUse) -> Floats:
-    """Return the bytes that each of the other nodes gains in the worst failure."""
-    failed = disks.nodes.index(disks.worst_failure)
-    return np.delete(np.maximum(disks.after[failed] - disks.held, 0.0), failed)
