@@ -299,3 +299,31 @@ def test_a_copy_that_no_longer_fits_its_zone_goes_to_the_others(zone_sizes, repl
 def test_whole_shards_are_rebuilt_in_the_zones_that_may_take_them(system, zone_sizes, replicas, partitions, gain):
     answer = rebuilding(zone_sizes, system, replicas=replicas, partitions=partitions)
     assert answer.failure.longest == pytest.approx(gain * answer.data / answer.bandwidth)
+
+
+@pytest.mark.parametrize(
+    ("zone_sizes", "replicas", "lost_shards", "most_received", "copying_nodes"),
+    [
+        ((4, 4, 4), 3, 8, 3, 3),
+        ((2, 3), 3, 18, 12, 4),  # a zone takes at most two copies, so the small zone's last node needs every shard
+        ((1, 1, 5), 2, 15, 15, 2),
+        ((1, 2, 2), 3, 15, 15, 2),  # the only node of a zone holds more, but four nodes share its shards
+    ],
+)
+def test_the_zones_decide_which_search_nodes_receive_shards(
+    zone_sizes, replicas, lost_shards, most_received, copying_nodes
+):
+    for sizes in (zone_sizes, zone_sizes[::-1]):
+        answer = rebuilding(sizes, "elasticsearch", replicas=replicas, partitions=30)
+        shard_bytes = answer.data / 30
+        assert answer.failure.moved == pytest.approx(lost_shards * shard_bytes)
+        assert answer.failure_seconds == pytest.approx(most_received * shard_bytes / answer.bandwidth)
+        assert answer.to_frame()["nodes_that_copy"][0] == copying_nodes
+
+
+@pytest.mark.parametrize("system", ["cockroachdb", "elasticsearch"])
+def test_a_node_with_every_shard_receives_none(system):
+    """Both nodes of the small zone have every shard, and the three others lack a third of them."""
+    answer, mirrored = (rebuilding(sizes, system, replicas=4, partitions=30) for sizes in ((2, 3), (3, 2)))
+    assert answer.failure_seconds == pytest.approx(answer.data / 3 / answer.bandwidth)
+    assert mirrored.failure.seconds == pytest.approx(answer.failure.seconds)

@@ -113,12 +113,11 @@ class CopyingAnalysis(SubjectAnalysis):
         if self.throttles_only_senders:
             return self._streaming_from_survivors()
         if self.disks is None or self.advises_replacement:
-            node_bytes = self._fullest_node_bytes
-            receivers = self._receiver_count
-            copying_nodes = max(receivers, 2)  # a single receiver keeps one sender busy for as long
-            return Copying(node_bytes, np.full(copying_nodes, node_bytes / receivers) / self.bandwidth)
+            received_bytes = self._received_without_ring
+            copying_nodes = max(len(received_bytes), 2)  # a single receiver keeps one sender busy for as long
+            return Copying(float(received_bytes.sum()), np.resize(received_bytes, copying_nodes) / self.bandwidth)
         if self._rebuilds_in_shared_zones:
-            received_bytes = self._received_by_survivors(self.disks)
+            received_bytes = self._received_by_survivors
             sent_bytes = received_bytes.mean()
             return Copying(float(received_bytes.sum()), np.maximum(received_bytes, sent_bytes) / self.bandwidth)
         failed_node = self.disks.worst_failure
@@ -154,13 +153,30 @@ class CopyingAnalysis(SubjectAnalysis):
         data_movement = movement(ring, ring.remove(failed_node), region.replicas, spread=spread_level(region))
         return rebalance_time(data_movement, region.replicas * self.data, self.bandwidth, dead=[failed_node])
 
-    def _received_by_survivors(self, disks: DiskUse) -> Floats:
-        """Return the bytes that the other nodes gain, in the failure after which one of them gains most."""
-        gains = np.maximum(disks.after - disks.held, 0.0)
-        failed = gains.max(axis=1).argmax()
-        received_bytes = np.sort(np.delete(gains[failed], failed))[::-1]
-        if partitions := self.plan.design.placing.partitions:  # a shard moves as a whole
-            shard_bytes = self.data / partitions
+    def _node_bytes_without(self, failed_node: int | None) -> Floats:
+        """Return the bytes on each node after an automatic rebuild, which fills them as evenly as their zones allow."""
+        region = fullest_region(self.plan.design)
+        zone = np.repeat(np.arange(region.zones), region.sizes[0])
+        is_up = np.arange(len(zone)) != failed_node
+        _, live_zone, sizes = np.unique(zone[is_up], return_inverse=True, return_counts=True)
+        node_bytes = np.zeros(len(zone))
+        node_bytes[is_up] = self.data * node_shares(region.placing, sizes, region.replicas)[live_zone]
+        return node_bytes
+
+    @property
+    def _received_by_survivors(self) -> Floats:
+        """The bytes that the other nodes gain, in the failure after which one of them gains most."""
+        region = fullest_region(self.plan.design)
+        before = self._node_bytes_without(None)
+        node_by_zone_size = dict(zip(region.sizes[0], np.cumsum(region.sizes[0]) - 1, strict=True))
+        gains = (
+            np.delete(self._node_bytes_without(node) - before, node).clip(min=0.0)
+            for _, node in sorted(node_by_zone_size.items())
+        )
+        received_bytes: Floats = np.sort(max(gains, key=lambda gain: round(gain.max() / self.data, 12)))[::-1]
+        placing = region.placing
+        shard_bytes = self.data / (placing.partitions or placing.searched_shards or math.inf)
+        if placing.partitions or received_bytes[0] < shard_bytes:  # assumed shards only limit the number of receivers
             return shard_bytes * np.diff(np.ceil(received_bytes.cumsum() / shard_bytes - 1e-9), prepend=0)
         return received_bytes
 
@@ -170,7 +186,7 @@ class CopyingAnalysis(SubjectAnalysis):
         if self.disks is None or self.advises_replacement:
             received_bytes = np.array([self._fullest_node_bytes])
         elif self._rebuilds_in_shared_zones:
-            received_bytes = self._received_by_survivors(self.disks)
+            received_bytes = self._received_by_survivors
             node_count -= 1
         else:
             received_bytes = self._removal(self.disks.worst_failure).received
@@ -183,17 +199,13 @@ class CopyingAnalysis(SubjectAnalysis):
         return Copying(total_bytes, seconds[:node_count])  # a node that both receives and sends counts once
 
     @property
-    def _receiver_count(self) -> int:
-        """The number of nodes that receive a failed node's shards: one replacement, unless the store rebuilds them."""
-        if self.rebuild_growth is None:
-            return 1
+    def _received_without_ring(self) -> Floats:
+        """The bytes for each node that takes a failed node's shards: one replacement, unless the store rebuilds."""
         region = fullest_region(self.plan.design)
-        stays_in_zone = region.placing.apart and region.replicas % region.zones == 0
-        smallest_zone_size = min(region.sizes[0])
-        other_nodes = (smallest_zone_size if stays_in_zone else region.nodes) - 1
-        shard_count = region.placing.searched_shards or region.placing.partitions
-        lost_shards = math.ceil(shard_count * region.replicas / region.nodes) if shard_count else other_nodes
-        return max(min(other_nodes, lost_shards), 1)
+        if self.rebuild_growth is None or region.nodes <= region.replicas:
+            return np.array([self._fullest_node_bytes])
+        received_bytes = self._received_by_survivors
+        return received_bytes[received_bytes > 0]
 
     @property
     def throttles_only_senders(self) -> bool:
@@ -283,17 +295,8 @@ class CopyingAnalysis(SubjectAnalysis):
         disk_bytes = region.disk * region.placing.usable_share if region.disk else mean_node_data
         if not self._rebuilds_in_shared_zones:
             return disk_use(self._ring, self.data, disk_bytes, region.replicas, spread=spread_level(region))
-        zone = np.repeat(np.arange(region.zones), region.sizes[0])
-
-        def held_without(failed_node: int | None) -> Floats:
-            is_up = np.arange(len(zone)) != failed_node
-            _, live_zone, sizes = np.unique(zone[is_up], return_inverse=True, return_counts=True)
-            node_bytes = np.zeros(len(zone))
-            node_bytes[is_up] = self.data * node_shares(region.placing, sizes, region.replicas)[live_zone]
-            return node_bytes
-
-        after = np.array([held_without(node) for node in range(len(zone))])
-        return DiskUse(nodes=region.topology.nodes, held=held_without(None), after=after, disk=disk_bytes)
+        after = np.array([self._node_bytes_without(node) for node in range(region.nodes)])
+        return DiskUse(nodes=region.topology.nodes, held=self._node_bytes_without(None), after=after, disk=disk_bytes)
 
     @property
     def _rebuilds_in_shared_zones(self) -> bool:
