@@ -327,3 +327,45 @@ def test_a_node_with_every_shard_receives_none(system):
     answer, mirrored = (rebuilding(sizes, system, replicas=4, partitions=30) for sizes in ((2, 3), (3, 2)))
     assert answer.failure_seconds == pytest.approx(answer.data / 3 / answer.bandwidth)
     assert mirrored.failure.seconds == pytest.approx(answer.failure.seconds)
+
+
+ONE_INDEX = {"data": "50 GB"}
+ROLLING_INDICES = {"read_fraction": 0.01, "object_size": "1 kB", "retention": "30 days"}
+
+
+@pytest.mark.parametrize(
+    ("workload", "written_nodes", "nodes", "replicas", "lost", "receivers"),
+    [
+        (ONE_INDEX, 9, 6, 2, 1 / 3, 2),
+        (ONE_INDEX, 9, 18, 2, 2 / 9, 1),  # the new nodes stay empty
+        (ONE_INDEX, 30, 18, 2, 2 / 15, 2),
+        (ONE_INDEX, 4, 4, 3, 1, 1),
+        (ROLLING_INDICES, 9, 6, 2, 1 / 3, 2),
+        (ROLLING_INDICES, 9, 18, 2, 1 / 9, 1),
+    ],
+)
+def test_assumed_shards_limit_the_receivers(workload, written_nodes, nodes, replicas, lost, receivers):
+    plan = Plan.of(
+        system="elasticsearch",
+        workload={"rate": 300, **workload},
+        cluster={"nodes": written_nodes, "zones": 3, "capacity": 10_000},
+        placement={"replicas": replicas},
+    )
+    answer = plan.with_values({"cluster.nodes": nodes}).moving_data()
+    assert answer.failure.moved == pytest.approx(lost * answer.data)
+    assert answer.failure_seconds == pytest.approx(lost * answer.data / receivers / answer.bandwidth)
+
+
+def test_a_node_is_replaced_if_its_region_has_no_other_node_without_the_data():
+    round_trips = [{"between": ["a", "b"], "seconds": 0.03}]
+    answer = Plan.of(
+        system="cockroachdb",
+        workload={"rate": 300, "data": "1 TB"},
+        cluster={"nodes": 6, "zones": 3, "capacity": 10_000, "regions": ["a", "b"], "round_trips": round_trips},
+        placement={"replicas": {"a": 3, "b": 2}},
+    ).moving_data()
+    assert answer.failure_seconds == pytest.approx(answer.data / answer.bandwidth)
+
+
+def test_the_disk_of_a_node_with_all_the_data_does_not_rise():
+    assert "would stay at 50%" in rebuilding((2, 2, 1), replicas=3).decision

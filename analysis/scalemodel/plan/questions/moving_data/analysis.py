@@ -97,7 +97,7 @@ class CopyingAnalysis(SubjectAnalysis):
 
     @cached_property
     def failure(self) -> Copying:
-        """The data copied after the node failure that fills another disk the most."""
+        """The data copied after the worst failure of a node."""
         return self._slowed_by_writes(self._failure_without_writes)
 
     @cached_property
@@ -174,10 +174,15 @@ class CopyingAnalysis(SubjectAnalysis):
             for _, node in sorted(node_by_zone_size.items())
         )
         received_bytes: Floats = np.sort(max(gains, key=lambda gain: round(gain.max() / self.data, 12)))[::-1]
-        placing = region.placing
-        shard_bytes = self.data / (placing.partitions or placing.searched_shards or math.inf)
-        if placing.partitions or received_bytes[0] < shard_bytes:  # assumed shards only limit the number of receivers
+        if partitions := region.placing.partitions:  # a shard moves as a whole
+            shard_bytes = self.data / partitions
             return shard_bytes * np.diff(np.ceil(received_bytes.cumsum() / shard_bytes - 1e-9), prepend=0)
+        if assumed_shards := region.placing.searched_shards:  # their number can be a fraction
+            lost_shards = math.ceil(assumed_shards * received_bytes.sum() / self.data - 1e-9)
+            lost_bytes = min(lost_shards * self.data / assumed_shards, self._fullest_node_bytes)
+            shards_per_node = math.ceil(assumed_shards * region.replicas / region.nodes - 1e-9)
+            received_bytes[shards_per_node:] = 0.0  # each shard has one receiver
+            received_bytes *= lost_bytes / received_bytes.sum()
         return received_bytes
 
     def _streaming_from_survivors(self) -> Copying:

@@ -27,10 +27,9 @@ def _room_text(copying: CopyingAnalysis) -> str:
     if usage_before is None or usage_after is None or not copying.survivors_can_take_over:
         return _text_without_usage(copying)
     storage = "memory" if copying.plan.design.placing.in_memory else "disk"
-    rise = (
-        f"{storage} usage on the fullest node "
-        f"would rise from {format_share(usage_before)} to {format_share(usage_after)}"
-    )
+    before, after = format_share(usage_before), format_share(usage_after)
+    change = f"stay at {before}" if before == after else f"rise from {before} to {after}"
+    rise = f"{storage} usage on the fullest node would {change}"
     if copying.proposed_fix is not None:
         node_count = node_count_text(copying)
         action = f"Use {node_count} to make" if node_count else "Make"
