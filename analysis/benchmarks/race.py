@@ -60,7 +60,8 @@ class Race:
         while len(rounds) < MIN_ROUNDS or self.clock() < end:
             ours_ns = _nanoseconds(self.ours, self.clock) / self.our_items
             peer_ns = _nanoseconds(self.peer, self.clock) / self.peer_items
-            rounds.append(Result(self.name, self.peer_name, ours_ns, peer_ns))
+            if ours_ns and peer_ns:  # the CPU clock of a virtual machine can stand still for a moment
+                rounds.append(Result(self.name, self.peer_name, ours_ns, peer_ns))
         return sorted(rounds, key=lambda result: result.ratio)[len(rounds) // 2]
 
 

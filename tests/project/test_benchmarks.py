@@ -188,3 +188,15 @@ print(*map(read_plan(path).value, ["cluster.nodes", "observed.nodes", "workload.
 """
     ended = run(code)
     assert ended.stdout.split() == ["Plan", "Plan", "SystemPlan", "Plan", "Plan", "120", "120", "600000"], ended.stderr
+
+
+@pytest.mark.slow
+def test_a_round_in_which_the_clock_stands_still_is_repeated():
+    code = """
+from itertools import chain, count
+from race import Race
+clock = chain([0, 0, 0], count()).__next__
+print(Race("a", "b", lambda: 1, lambda: 1, int.__eq__, 1, 1, clock).run().ratio)
+"""
+    result = run(code)
+    assert result.stdout == "1.0\n", result.stderr
