@@ -181,7 +181,8 @@ class CopyingAnalysis(SubjectAnalysis):
             lost_shards = math.ceil(assumed_shards * received_bytes.sum() / self.data - 1e-9)
             lost_bytes = min(lost_shards * self.data / assumed_shards, self._fullest_node_bytes)
             shards_per_node = math.ceil(assumed_shards * region.replicas / region.nodes - 1e-9)
-            received_bytes[shards_per_node:] = 0.0  # each shard has one receiver
+            whole_shards = math.floor(assumed_shards * lost_bytes / self.data + 1e-9)  # more in a small zone
+            received_bytes[max(shards_per_node, whole_shards) :] = 0.0  # each shard has one receiver
             received_bytes *= lost_bytes / received_bytes.sum()
         return received_bytes
 
