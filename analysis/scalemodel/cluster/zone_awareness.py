@@ -11,6 +11,11 @@ from .survival import domain_sizes
 from .tables import Shards
 
 
+def forces_uneven_nodes(zone_sizes: tuple[int, ...], copies: int) -> bool:
+    """Return whether equally full nodes would give the largest zone more copies than it may hold."""
+    return copies * max(zone_sizes) > math.ceil(copies / len(zone_sizes)) * sum(zone_sizes)
+
+
 def zone_aware(shards: Shards, zone: Ints, zones: tuple[tuple[int, ...], ...], replicas: tuple[int, ...]) -> Shards:
     """Place the copies of a region again, on the same nodes, if one of its zones has too many of some shard.
 

@@ -369,3 +369,45 @@ def test_a_node_is_replaced_if_its_region_has_no_other_node_without_the_data():
 
 def test_the_disk_of_a_node_with_all_the_data_does_not_rise():
     assert "would stay at 50%" in rebuilding((2, 2, 1), replicas=3).decision
+
+
+def index_plan(zone_sizes, data, **placement):
+    return Plan.of(
+        system="elasticsearch",
+        workload={"rate": 300, "data": data},
+        cluster={"zones": dict(zip("abc", zone_sizes, strict=False)), "capacity": 10_000, "disk": "2 TB"},
+        placement=placement,
+    )
+
+
+@pytest.mark.parametrize(
+    ("zone_sizes", "data", "shards"),
+    [((4, 6), "200 GB", 5), ((4, 8), "200 GB", 6), ((3, 4, 5), "200 GB", 4), ((11, 10), "1 TB", 21)],
+)
+def test_each_shard_of_a_node_in_a_small_zone_finds_its_own_receiver(zone_sizes, data, shards):
+    for stated in ({}, {"partitions": shards}):
+        answer = index_plan(zone_sizes, data, replicas=len(zone_sizes), **stated).moving_data()
+        assert answer.failure_seconds == pytest.approx(answer.data / shards / answer.bandwidth)
+
+
+def test_the_slowest_rebuild_need_not_be_that_of_the_fullest_node():
+    """The only node of a zone has all 5/3 assumed shards. Another has one, which only its neighbour may take."""
+    answer = index_plan((2, 2, 1), "50 GB", replicas=3).moving_data()
+    assert answer.failure.moved == pytest.approx(3 / 5 * answer.data)
+
+
+@pytest.mark.parametrize("zone_sizes", [(5, 4), (3, 2), (5, 4, 4), (3, 2, 2)])
+@pytest.mark.parametrize("terabytes", [1, 1.1, 3.1])
+def test_the_nodes_of_a_small_zone_share_its_copy_to_within_a_shard(zone_sizes, terabytes):
+    answer = index_plan(zone_sizes, f"{terabytes} TB", replicas=len(zone_sizes)).moving_data()
+    excess_bytes = answer.plan.design.tables.held.max() * answer.data - answer.data / min(zone_sizes)
+    assert -1 < excess_bytes < 50e9
+    assert "would stay at" not in answer.decision
+
+
+@pytest.mark.parametrize(
+    ("zone_sizes", "data", "replicas", "fullest_share"),
+    [((3, 2, 2), "360 GB", 3, 5 / 9), ((5, 4, 4), "660 GB", 3, 5 / 17), ((3, 2, 2), "500 GB", 2, 2 / 7)],
+)
+def test_assumed_shards_are_whole_unless_the_zones_allow_equal_nodes(zone_sizes, data, replicas, fullest_share):
+    assert index_plan(zone_sizes, data, replicas=replicas).design.tables.held.max() == pytest.approx(fullest_share)
