@@ -11,7 +11,7 @@ import seaborn as sns
 from jupyter_client.manager import run_kernel
 from nbclient import NotebookClient
 
-from scalemodel.charts import Slider, chart, heat_map, mark, sliders, table
+from scalemodel.charts import Slider, chart, heat_map, mark, sliders, table, widget_box
 
 WAITING = """
 from time import monotonic
@@ -124,6 +124,17 @@ def test_a_name_that_does_not_exist_is_refused():
         table({"rate": [1]}, rates=".0f")
     with pytest.raises(ValueError, match="'zones' needs a parameter"):
         sliders(lambda nodes=3: nodes, zones=[1, 2])
+
+
+def test_a_widget_is_displayed_without_the_methods_of_ipywidgets_8(monkeypatch):
+    displayed = []
+    monkeypatch.setattr("IPython.display.display", lambda contents, raw: displayed.append(contents))
+    box = widget_box([])
+    expected = box._repr_mimebundle_()
+    del expected["text/plain"]
+    monkeypatch.delattr("ipywidgets.Widget._repr_mimebundle_")
+    box._ipython_display_()
+    assert displayed == [expected]
 
 
 @pytest.mark.slow
