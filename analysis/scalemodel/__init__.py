@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     )
     from .plan import Plan as Plan
     from .plan import compare as compare
+    from .plan import file_or_example as file_or_example
     from .plan import read_plan as read_plan
 
 __all__ = [
@@ -69,7 +70,7 @@ __all__ = [
     "workload",
 ]
 
-_PLAN_EXPORTS = ("Plan", "compare", "read_plan")
+_PLAN_EXPORTS = ("Plan", "compare", "file_or_example", "read_plan")
 
 _former_modules.register_former_modules()
 

@@ -54,6 +54,7 @@ if TYPE_CHECKING:
     from .fitting.system import FittedSystem as FittedSystem
     from .fitting.system import fit_system as fit_system
     from .lesson import Lesson as Lesson
+    from .lesson import file_or_example as file_or_example
     from .monitoring.metrics import Metrics as Metrics
     from .monitoring.observed import Observed as Observed
     from .monitoring.observed import observe as observe

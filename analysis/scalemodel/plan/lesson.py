@@ -1,7 +1,9 @@
-"""The plan that a notebook teaches with: the reader's plan if the question applies to it, or else an example."""
+"""The plan that a notebook teaches with: the reader's, or an example if that is missing or does not fit."""
 
+import os
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, Self
 
 from .._io.files import shipped
@@ -11,6 +13,34 @@ from .cluster_model.moves.sizes import size_text
 from .plan import Plan, read_plan
 from .questions.result import Result
 from .values.text import counted, sentence
+
+
+def file_or_example(path: str, example: str) -> str:
+    """Return the path of a notebook's file, or that of the packaged example if the notebook was copied without it.
+
+    Only the notebook's own example is replaced, and a printed line says so. A file with its name in the working
+    directory takes precedence over the package. Any other path is returned as it is, even if it is missing.
+
+    Parameters
+    ----------
+    path : str
+        The path in the notebook's first cell.
+    example : str
+        The path of the notebook's example, relative to the packaged notebooks.
+
+    Examples
+    --------
+    >>> file_or_example("mine.toml", "orders.toml")
+    'mine.toml'
+    """
+    if str(path) != example or os.path.lexists(example):
+        return path
+    name = Path(example).name
+    if os.path.lexists(name):
+        print(f"Using {name} from this folder.")
+        return name
+    print(f"Using the packaged example, because this folder has no {name}.")
+    return os.path.normpath(shipped("notebooks") / example)
 
 
 @dataclass(frozen=True, eq=False, repr=False)

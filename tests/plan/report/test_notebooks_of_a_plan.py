@@ -1,6 +1,8 @@
 """Copies of the notebooks for a plan of one's own."""
 
 import json
+import threading
+import time
 
 import pytest
 from click.testing import CliRunner
@@ -127,6 +129,19 @@ def test_refresh_runs_the_notebooks_of_the_plan_that_exist(tmp_path, monkeypatch
     (folder / "unrelated.ipynb").write_text('{"cells": []}', encoding="utf-8")
     assert [copied(tmp_path, "--refresh", *names).exit_code for names in ([], ["4"])] == [0, 0]
     assert runs == [["04_tail_latency.ipynb", "budget.ipynb"], ["04_tail_latency.ipynb"]]
+
+
+def test_refresh_starts_no_more_kernels_than_the_process_has_cores(set_cores, monkeypatch):
+    set_cores(1)
+    monkeypatch.setattr(notebooks.os, "cpu_count", lambda: 64)
+    threads = set()
+
+    def run(path):
+        threads.add(threading.get_ident())
+        time.sleep(0.01)  # a pool starts another thread only while the others are busy
+
+    assert notebooks.refresh([ORDERS] * 4, run) == 0
+    assert len(threads) == 1
 
 
 @pytest.mark.slow

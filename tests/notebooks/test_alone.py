@@ -1,0 +1,107 @@
+"""A notebook that is copied alone uses its packaged example, and nothing else is ever replaced."""
+
+import shutil
+from pathlib import Path
+
+import nbformat
+import pytest
+from click.testing import CliRunner
+from paths import ROOT
+
+from scalemodel import file_or_example, read_plan
+from scalemodel.cli import main
+from scalemodel.plan.report.notebooks import originals
+
+NOTEBOOKS = ROOT / "notebooks"
+SHOP = "../data/systems/shop.toml"
+
+
+@pytest.fixture(autouse=True)
+def empty_folder(tmp_path, monkeypatch):
+    (tmp_path / "empty").mkdir()
+    monkeypatch.chdir(tmp_path / "empty")
+
+
+def code(path):
+    return [cell.source for cell in nbformat.read(path, 4).cells if cell.cell_type == "code"]
+
+
+def read_by(path):
+    """Run a notebook until it has read its plan, and return that plan."""
+    parameters, opening, *_ = code(path)
+    names = {}
+    exec(parameters + "\n" + opening.partition("\nprint(")[0], names)
+    (plan,) = (value for value in names.values() if hasattr(value, "summary") and not isinstance(value, type))
+    return plan
+
+
+@pytest.mark.parametrize("path", [*originals(), *originals(system=True)], ids=lambda path: path.stem)
+def test_each_file_of_the_first_cell_is_read_through_its_example(path):
+    parameters, *cells = code(path)
+    names = {}
+    exec(parameters, names)
+    files = {name: value for name, value in names.items() if isinstance(value, str)}
+    assert "plan" in files
+    for name, example in files.items():
+        assert f'file_or_example({name}, "{example}")' in cells[0]
+        assert not [cell for cell in cells if f"({name}," in cell.replace(f"file_or_example({name},", "")]
+        assert Path(file_or_example(example, example)).samefile(NOTEBOOKS / example)
+
+
+def test_a_notebook_alone_says_that_it_uses_the_example(capsys):
+    assert read_by(NOTEBOOKS / "00_your_cluster.ipynb").title == "Orders"
+    assert capsys.readouterr().out == "Using the packaged example, because this folder has no orders.toml.\n"
+
+
+def test_the_named_file_wins_in_silence(capsys):
+    Path("orders.toml").touch()
+    assert file_or_example("orders.toml", "orders.toml") == "orders.toml"
+    assert not capsys.readouterr().out
+
+
+def test_an_uploaded_data_file_wins_over_the_package_but_not_over_the_named_path(capsys):
+    Path("shop.toml").touch()
+    assert file_or_example(SHOP, SHOP) == "shop.toml"
+    assert capsys.readouterr().out == "Using shop.toml from this folder.\n"
+    Path(SHOP).parent.mkdir(parents=True)
+    Path(SHOP).touch()
+    assert file_or_example(SHOP, SHOP) == SHOP
+
+
+@pytest.mark.parametrize("path", ["mine.toml", "news.toml", "plans/orders.toml", "./orders.toml", "", None])
+def test_another_path_is_never_replaced(path, capsys):
+    assert file_or_example(path, "orders.toml") == path
+    assert not capsys.readouterr().out
+
+
+def test_read_plan_never_uses_an_example():
+    with pytest.raises(FileNotFoundError, match=r"orders\.toml"):
+        read_plan("orders.toml")
+
+
+def test_a_copy_fails_without_its_plan_although_that_had_the_name_of_the_example():
+    shutil.copy(NOTEBOOKS / "orders.toml", ".")
+    assert CliRunner().invoke(main, ["notebook", "orders.toml", "0", "15", "--to", "."]).exit_code == 0
+    assert not [path for path in Path().glob("*.ipynb") if "file_or_example" in "".join(code(path))]
+    assert read_by("00_your_cluster.ipynb").title == "Orders"
+    Path("orders.toml").unlink()
+    with pytest.raises(FileNotFoundError, match=r"orders\.toml"):
+        read_by("00_your_cluster.ipynb")
+
+
+def test_set_changes_a_downloaded_original():
+    for name in ("orders.toml", "00_your_cluster.ipynb"):
+        shutil.copy(NOTEBOOKS / name, ".")
+    for nodes in (15, 18):
+        result = CliRunner().invoke(main, ["notebook", "orders.toml", "--to", ".", "--set", f"nodes={nodes}"])
+        assert result.exit_code == 0, result.output
+        assert read_by("00_your_cluster.ipynb").design.nodes == nodes
+
+
+def test_the_first_notebook_names_the_missing_package_of_its_sliders(monkeypatch):
+    monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
+    (source,) = (cell for cell in code(NOTEBOOKS / "00_your_cluster.ipynb") if ".interactive()" in cell)
+    statements, _, expression = source.rpartition("\n")
+    names = {"Answer": str}
+    exec(statements, names)
+    assert "%pip install ipywidgets" in eval(expression, names)
