@@ -40,6 +40,17 @@ def test_conda_and_pip_ask_for_the_same():
     assert set(listed) == wanted
 
 
+def test_conda_names_the_extras_that_the_tests_import():
+    extras = re.search(r'pip install -e "\.\[(.*)\]"', (ROOT / "environment.yml").read_text(encoding="utf-8"))[1]
+    assert {"notebooks", *extras.split(",")} == set(PYPROJECT["project"]["optional-dependencies"])
+
+
+def test_the_lowest_seaborn_draws_the_lines_of_a_hue():
+    """Before 0.13.2, it draws none with pandas 3.1, and nbval compares no pictures."""
+    ours = next(Requirement(line) for line in PYPROJECT["project"]["dependencies"] if line.startswith("seaborn"))
+    assert "0.13.1" not in ours.specifier
+
+
 def test_the_lowest_jinja2_is_one_that_pandas_accepts():
     """pandas needs jinja2 to style a table, and checks its version only then."""
     ours = next(Requirement(line) for line in PYPROJECT["project"]["dependencies"] if line.startswith("jinja2"))
