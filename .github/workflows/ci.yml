@@ -1,4 +1,5 @@
 # Runs the steps of .ci/run as parallel jobs, and the README's two commands on three kinds of machine.
+# Windows runs the commands of docs/installing.md.
 # tests/README.md says what differs between the machines. The manual of the main branch goes to GitHub Pages.
 name: CI
 on:
@@ -24,6 +25,8 @@ jobs:
             command: ./dev test -m slow --ignore=tests/{plan,planner}
           - part: elsewhere
             command: ./dev elsewhere 1
+          - part: wheel
+            command: pipx install uv && .ci/test_wheel
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -36,7 +39,7 @@ jobs:
           path: .cache/numba
           key: numba-${{ matrix.part }}-${{ hashFiles('analysis/**/_kernels/*.py', 'analysis/**/_base/jit.py', 'requirements.lock') }}
       - run: .ci/install_servers
-        if: matrix.part != 'lint'
+        if: matrix.part != 'lint' && matrix.part != 'wheel'
       - run: ${{ matrix.command }}
       - uses: actions/upload-pages-artifact@v4
         if: matrix.part == 'slow-others'
@@ -63,6 +66,19 @@ jobs:
         if: runner.os == 'Linux'
       - run: ./dev test
       - run: ./dev test -m slow
+  windows:
+    runs-on: windows-2025
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+      - run: pip install uv
+      - run: uv venv
+      - run: uv pip install -r requirements.lock -e .
+      - run: .venv\Scripts\scalemodel evaluate notebooks\orders.toml
+      - run: .venv\Scripts\pytest --nbval notebooks
   publish:
     if: github.event_name == 'push'
     needs: checks

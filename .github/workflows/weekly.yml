@@ -37,3 +37,6 @@ jobs:
       - uses: actions/checkout@v6
       - run: pipx install uv
       - run: .ci/test_versions ${{ matrix.versions }}
+      - name: Run each packaged notebook alone, with ipywidgets 7
+        if: matrix.versions == 'lowest'
+        run: .ci/test_wheel notebooks/[01]*.ipynb notebooks/81_*.ipynb
