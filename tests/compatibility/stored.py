@@ -38,6 +38,7 @@ RELEASES = [
         "3fbb88aa",
         "4f17bc84",
         "3b126576",
+        "6de9bde2",
     )
 ]
 """Unpacked folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""

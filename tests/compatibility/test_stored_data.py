@@ -200,6 +200,15 @@ def test_a_busy_topic_is_read_as_it_was_meant(release):
     assert shares == pytest.approx([0.46 / 114] * 114 + [0.09] * 6)
 
 
+@releases_with("riak.toml")
+def test_products_with_borrowed_rules_are_read_as_they_were_meant(release):
+    riak, memorystore, azure = (read_plan(f"{name}.toml") for name in ("riak", "memorystore", "azure"))
+    all_asked = riak.with_values({"consistency.reads": 3})
+    assert riak.evaluate().headroom == pytest.approx(all_asked.evaluate().headroom, rel=0.01)
+    assert not memorystore.design.placing.full_coverage
+    assert azure.design.placing.standbys == 1
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
