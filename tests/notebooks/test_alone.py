@@ -98,6 +98,14 @@ def test_set_changes_a_downloaded_original():
         assert read_by("00_your_cluster.ipynb").design.nodes == nodes
 
 
+def test_a_downloaded_original_does_not_pass_for_a_copy_of_another_plan():
+    shutil.copy(NOTEBOOKS / "orders.toml", "mine.toml")
+    shutil.copy(NOTEBOOKS / "01_load_balance.ipynb", ".")
+    result = CliRunner().invoke(main, ["notebook", "mine.toml", "1", "--to", "."])
+    assert result.exit_code == 2
+    assert "news.toml" in result.output
+
+
 def test_the_first_notebook_names_the_missing_package_of_its_sliders(monkeypatch):
     monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
     (source,) = (cell for cell in code(NOTEBOOKS / "00_your_cluster.ipynb") if ".interactive()" in cell)
