@@ -105,3 +105,13 @@ def test_a_billion_objects_and_sizes_in_bytes():
 def test_invalid_arguments_are_rejected(call, message):
     with pytest.raises(ValueError, match=message):
         call()
+
+
+@pytest.mark.parametrize("update_rate", [1e-15, 1e-9, 1e-6])
+def test_rare_updates_leave_an_entry_at_half_its_ttl(update_rate):
+    assert ttl_cache(Uniform(10), 100, 1, update_rate=update_rate, invalidate=True).mean_age == pytest.approx(0.5)
+
+
+def test_the_age_of_an_entry_with_one_update_per_ttl():
+    age = ttl_cache(Uniform(10), 100, 2, update_rate=0.5, invalidate=True).mean_age
+    assert age == pytest.approx(2 * (1 - 2 / math.e) / (1 - 1 / math.e))
