@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from scalemodel.cache import Trace, irm_trace, loop_trace, miss_ratio_curve, simulate
+from scalemodel.cache import Trace, compare_curves, irm_trace, loop_trace, miss_ratio_curve, simulate, sweep
 from scalemodel.workload import LogNormalSize, Uniform, Zipf
 
 
@@ -170,3 +170,21 @@ def test_too_few_objects_to_sample_give_the_exact_curve(method, policy):
     assert curve.low.tolist() == curve.miss_ratios.tolist() == curve.high.tolist() == [0.01]
     loop = miss_ratio_curve(Trace(list(range(300)) * 4), method, policy, sizes=[299, 300])
     assert loop.miss_ratios.tolist() == pytest.approx([1, 0.25])
+
+
+@pytest.mark.parametrize(("policy", "option"), [("hyperbolic", {"samples": 2}), ("lecar", {"rate": 0.9})])
+def test_an_option_of_a_policy_that_sampling_hides_draws_a_warning(policy, option):
+    trace = irm_trace(Zipf(300, 0.9), 2000)
+    with pytest.warns(UserWarning, match="only to sampled curves.*cache.sweep"):
+        miss_ratio_curve(trace, policy=policy, sizes=[30], **option)
+    swept = sweep(trace, [policy], [30], progress=False, **option)
+    assert swept["miss_ratio"].item() == simulate(trace, policy, 30, **option).miss_ratio
+
+
+def test_arguments_that_are_meant_for_sampling_draw_no_warning():
+    trace = irm_trace(Zipf(300, 0.9), 2000)
+    misses = simulate(trace, "lecar", 30).misses
+    assert miss_ratio_curve(trace, policy="lecar", sizes=[30]).misses == [misses]
+    assert compare_curves(trace, ["lecar"], sizes=[30], rate=0.5).curves[0].misses == [misses]
+    assert miss_ratio_curve(trace, "minisim", "lecar", sizes=[30], rate=0.5).method == "minisim"
+    assert miss_ratio_curve(trace, sizes=[30], rate=0.5).method == "exact"
