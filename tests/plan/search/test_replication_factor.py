@@ -13,6 +13,7 @@ from paths import TEST_PLANS
 from wording import ends_with, says
 
 from scalemodel.cli import main
+from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
 from scalemodel.stores import STORES
 
@@ -381,3 +382,11 @@ def test_a_failure_at_every_size_quotes_the_figure_of_the_table():
     availability = comparison.in_words.set_index("option").loc["availability", "replicas 2"]
     assert comparison.options[0].has_no_size
     assert f"is {availability} (target" in comparison.decision
+
+
+def test_a_replication_factor_that_differs_from_the_replicas_leads_to_rf():
+    plan = plan_of("cassandra")
+    with pytest.raises(InputError, match=r"write `rf`.*only balances the tokens"):
+        plan.replace(replication_factor=2)
+    assert plan.replace(rf=2).design.replicas == 2
+    assert plan.replace(replication_factor=3).design.replicas == 3
