@@ -5,8 +5,10 @@ from ring_plans import SLOW, at_peak, ring
 
 from scalemodel import Plan
 from scalemodel.cluster.traffic import crossed
+from scalemodel.errors import InputError
 from scalemodel.plan.cluster_model.design.reads import replicas_read
 from scalemodel.plan.values.names import system_name
+from scalemodel.stores import find_store, store_of
 
 TWO_REGIONS = {"cluster.regions": ["us-east-1", "us-west-2"], "placement.replicas": 6, "consistency": "LOCAL_QUORUM"}
 
@@ -157,3 +159,17 @@ def test_azure_promotes_the_replica_of_a_pair(system, holds):
 @pytest.mark.parametrize(("system", "count"), [("riak", 1), ("voldemort", 1), ("custom", 0)])
 def test_a_search_says_that_rules_are_borrowed(system, count):
     assert " ".join(str(ring(system=system).optimize()).split()).count("a generic quorum store") == count
+
+
+@pytest.mark.parametrize(
+    ("name", "suggestion"),
+    [
+        ("Memorystore", "memorystore for redis"),
+        ("Memorystore for Redis Cluster", "memorystore for redis"),
+        ("Riak KV", "riak"),
+    ],
+)
+def test_an_unknown_name_suggests_a_product_with_borrowed_rules(name, suggestion):
+    with pytest.raises(InputError, match=f"did you mean '{suggestion}'"):
+        store_of(name)
+    assert find_store(suggestion)
