@@ -167,3 +167,18 @@ def test_json_lines_are_rejected(tmp_path):
         ValueError, match=r"contains JSON lines; extract the keys first, for example with jq -r .key FILE > keys.txt"
     ):
         Trace.read(saved(tmp_path, '{"ts": 1, "key": "cart:9"}\n{"ts": 2, "key": "cart:9"}\n', "log.jsonl"))
+
+
+@pytest.mark.parametrize(
+    ("text", "name"),
+    [
+        ("x,a\ny,b\nz,a\n", "keys.csv"),
+        ("host,key\nx,a\ny,b\nz,a\n", "keys.csv"),
+        ("x,a\ny,b\nz,a\n", "keys.log"),
+        ("x a\ny b\n", "keys.log"),
+    ],
+)
+def test_the_key_column_can_be_a_number(text, name, tmp_path):
+    (tmp_path / name).write_text(text, encoding="utf-8")
+    assert list(Trace.read(tmp_path / name, key=2).ids) == list(Trace.read(tmp_path / name, key="2").ids)
+    assert list(Trace.read(tmp_path / name, key=2).names[-2:]) == ["a", "b"]
