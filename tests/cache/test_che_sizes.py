@@ -42,6 +42,15 @@ def test_numbered_sizes_stay_in_rank_order_beside_integer_keys(first, name):
     assert hits(Empirical(counts), sizes) == right_hits()
 
 
+@pytest.mark.parametrize("dtype", [float, object, "category", "Int64"])
+@pytest.mark.parametrize("name", ["rank", None])
+def test_ranks_of_any_type_stay_ranks_beside_integer_keys(dtype, name):
+    counts = pd.Series(COUNTS, range(1, 7), name="count")
+    sizes = pd.Series(RANKED_SIZES, pd.Index(range(1, 7), name=name).astype(dtype))
+    assert hits(counts.rename_axis("user"), sizes) == right_hits()
+    assert hits(dict(counts.items()), sizes) == right_hits()
+
+
 @pytest.mark.parametrize("form", [list, np.array, pd.Series])
 def test_sizes_without_keys_stay_in_rank_order(form):
     assert hits(pd.Series(COUNTS, list("abcdef"), name="count"), form(RANKED_SIZES)) == right_hits()
