@@ -50,7 +50,7 @@ def test_the_curve_of_a_log_warns_below_its_largest_object():
     curve = miss_ratio_curve(filled(log), by="bytes")
     with pytest.warns(UserWarning, match="largest object.*sizes="):
         curve.at(200_000)
-    assert curve.at(0) == 1
+    assert curve.at([0, log["size"].min() - 1]).tolist() == [1, 1]
     assert curve.at(EXPORT) == plain_miss_ratio(log, EXPORT)
     assert miss_ratio_curve(filled(log), by="bytes", sizes=[200_000]).at(200_000) == plain_miss_ratio(log, 200_000)
 
@@ -71,6 +71,13 @@ def test_ordinary_objects_draw_no_warning(form, policy):
     curve = miss_ratio_curve(form(requests()), by="bytes", policy=policy)
     assert curve.at(curve.size_for(TARGET)) == pytest.approx(TARGET, abs=0.01)
     assert cache_cost(curve, 100, 4000, 0.1).pays
+
+
+@pytest.mark.parametrize(("form", "policy"), [(filled, "lru"), (pd.DataFrame, "fifo"), (pd.DataFrame, "s3fifo")])
+def test_a_curve_that_begins_at_the_smallest_possible_cache_draws_no_warning(form, policy):
+    curve = miss_ratio_curve(form(requests()[:500].assign(size=EXPORT)), by="bytes", policy=policy)
+    assert curve.size_for(curve.miss_ratios[0]) == curve.sizes[0]
+    assert not cache_cost(curve, 1, 4000, 0.1).pays
 
 
 @pytest.mark.parametrize("form", [filled, pd.DataFrame])
