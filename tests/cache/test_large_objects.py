@@ -93,6 +93,23 @@ def test_a_comparison_searches_below_the_largest_object(form, target):
     assert curves.to_frame()["size_bytes"].min() == EXPORT
 
 
+@pytest.mark.parametrize("operation", ["set", "delete"])
+def test_a_refused_object_leaves_the_other_hits_of_a_log_with_writes(operation):
+    keys = np.random.default_rng(1).integers(1, 300, 3000)
+    writes = pd.DataFrame({"key": [f"user:{key}" for key in keys], "size": 100 + keys, "op": operation})
+    sessions = writes.assign(key=writes["key"].str.replace("user", "session"), op="set")
+    log = pd.concat([filled(requests(EXPORT)), writes[::5], sessions]).sort_index(kind="stable")
+    others = miss_ratio_curve(log[log["key"] != "export"], by="bytes", sizes=[50_000, 150_000], warmup=9)
+    curve = miss_ratio_curve(log, by="bytes", sizes=[50_000, 150_000, EXPORT], warmup=9)
+    whole = miss_ratio_curve(log, by="bytes", sizes=[EXPORT], warmup=9)
+    assert curve.misses.tolist() == [*(others.misses + 1), *whole.misses]
+
+
+def test_a_value_that_outgrows_the_cache_drops_its_key():
+    log = pd.DataFrame({"key": "a", "size": [10, 10, 999, 999, 999], "op": ["set", "get", "set", "get", "get"]})
+    assert miss_ratio_curve(log, by="bytes", sizes=[10, 998, 999]).misses.tolist() == [2, 2, 0]
+
+
 def test_a_comparison_searches_below_a_chosen_size_with_any_policy():
     log = requests(EXPORT)
     size = compare_curves(log, ["fifo"], by="bytes", sizes=[10**6, 10**8]).sizes_for(TARGET)["fifo"]
