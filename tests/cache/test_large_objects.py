@@ -117,6 +117,16 @@ def test_a_comparison_searches_below_a_chosen_size_with_any_policy():
     assert simulate(log, "fifo", size, "bytes").miss_ratio == pytest.approx(TARGET, abs=0.005)
 
 
+def test_a_popular_large_object_stays_in_the_answer():
+    log = pd.DataFrame({"key": ["large", "small"] * 50, "size": [600, 300] * 50})
+    assert compare_curves(log, ["lru"], by="bytes").sizes_for(0.1) == {"lru": 900}
+
+
+def test_chosen_sizes_draw_no_warning():
+    curve = miss_ratio_curve(filled(requests(EXPORT)), by="bytes", sizes=[10**6, 10**8])
+    assert curve.size_for(TARGET) == cache_cost(curve, 100, 4000, 0.1).best == 10**6
+
+
 def test_a_size_that_cannot_be_refined_is_an_upper_bound():
     sampled = compare_curves(requests(), ["lru"], "minisim", "bytes", rate=0.5, sizes=[10**6])
     by_hand = PolicyCurves((miss_ratio_curve(requests(), by="bytes", sizes=[10**6]),))

@@ -91,6 +91,7 @@ def test_the_unit_in_a_name_wins(write, saved):
 @each_format
 def test_only_a_bound_that_rules_out_milliseconds_spares_the_note(write, saved):
     assert not unit_notes(read(saved(write("rq_time", (0.005, 0.1, 1, 10)))))
+    assert unit_notes(read(saved(write("rq_time", (0.02, 0.1, 1, 10)))))
     assert unit_notes(read(saved(write("rq_time", (0.025, 0.1, 1, 10)))))
 
 

@@ -35,6 +35,21 @@ def test_leaders_stay_if_the_busiest_node_gains_nothing():
     assert placement.rebalanced() == placement
 
 
+@pytest.mark.parametrize("weight", [0.01, 100])
+@pytest.mark.parametrize(("reads", "leader_loads"), [([10, 1, 9], [11, 9]), ([10, 5, 5], [10, 10])])
+def test_leaders_change_only_for_half_a_mean_tablet(weight, reads, leader_loads):
+    tablets = Tablets(range(3), reads=reads, order="key").even(3)
+    placement = TabletPlacement(2, tablets, weights=[weight] * 2, table=[[0, 1], [0, 1], [1, 0]])
+    assert placement.rebalanced().load().tolist() == leader_loads
+
+
+@pytest.mark.parametrize(("by", "reads", "leads"), [("reads", 10, [1, 1, 1, 1]), ("requests", 0, [2, 0, 1, 1])])
+def test_the_busiest_node_is_judged_by_what_is_balanced(by, reads, leads):
+    tablets = Tablets(range(4), reads=[10, 10, reads, reads], writes=[0, 0, 10, 10], order="key").even(4)
+    placement = TabletPlacement(4, tablets, by=by, table=[[0, 1], [0, 1], [2, 3], [3, 2]])
+    assert placement.rebalanced().loads()["leads"].tolist() == leads
+
+
 def test_a_stored_placement_keeps_its_uneven_leaders():
     placement = TabletPlacement(3, EVEN, table=[[1, 0, 2]] * 360)
     assert set(restore(placement.state()).lookup(range(3600))) == {1}
