@@ -12,6 +12,7 @@ from scalemodel.cluster import Cluster, Keys, Loaded, Need, Nodes, Route, Shards
 from scalemodel.cluster.load import fullest
 from scalemodel.cluster.resources import ResourceDemand, busiest_resource, resource_profile, total_demand
 from scalemodel.cluster.responses import ClusterLatency, MemberGroup, _StandbyLatency
+from scalemodel.cluster.search_index import index_shards
 from scalemodel.cluster.striped import reassigned
 from scalemodel.cluster.tables import HotKey, Limit
 from scalemodel.cluster.traffic import crossed
@@ -199,8 +200,8 @@ def test_groups_and_partitions_of_two_regions():
     assert placing.unequal_groups(shards, 8).share == approx([3 / 8, 3 / 8, 2 / 8])
     overlapping, _ = placing.overlapping(((3, 3), (6,)), (2, 1), used_share=0.5)
     assert overlapping.members.tolist() == [[0, 1, 6], [1, 2, 7], [2, 0, 8]] * 2
-    staggered, _ = placing.partitioned(((2, 2), (4,)), (2, 1), 4, staggered=True)
-    assert np.sort(staggered.members).tolist() == [[0, 1, 4], [2, 3, 5], [1, 2, 6], [0, 3, 7]]
+    index, _ = index_shards(((2, 2), (4,)), (2, 1), 4, 4, apart=True)
+    assert np.sort(index.members).tolist() == [[0, 1, 4], [2, 3, 5], [1, 2, 6], [0, 3, 7]]
 
 
 @pytest.mark.parametrize(("racks", "copies"), [((2, 2, 2), 2), ((4, 4, 4), 2), ((2, 2, 2, 2), 3)])

@@ -178,10 +178,11 @@ def test_three_replicas_need_three_remaining_nodes_or_zones(zones, needs_replace
 
 
 @pytest.mark.parametrize(
-    ("placement", "receivers"), [({}, 27), ({"partitions": 30}, 2), ({"replicas": 3}, 9), ({"rebuilds": False}, 1)]
+    ("placement", "lost", "most_copied"),
+    [({}, 27, 14), ({"partitions": 30}, 2, 1), ({"replicas": 3}, 40, 14), ({"rebuilds": False}, 27, 27)],
 )
-def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, receivers):
-    """Each shard has one receiver; by default a node has 27. With a replica in each zone, they stay in their zone."""
+def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, lost, most_copied):
+    """By default a node has 27 shards, which its two neighbours send. A replacement receives them all."""
     plan = Plan.of(
         system="elasticsearch",
         workload={"rate": 100, "data": "20 TB", "object_bytes": "1 kB"},
@@ -189,7 +190,7 @@ def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, receiver
         placement=placement,
     )
     answer = plan.moving_data()
-    assert answer.failure_seconds == pytest.approx(answer.failure.moved / receivers / 25e6)
+    assert answer.failure_seconds == pytest.approx(answer.failure.moved * most_copied / lost / 25e6)
 
 
 def a_ring(system="cassandra", data="86.4 MiB", **cluster):
@@ -334,17 +335,17 @@ ROLLING_INDICES = {"read_fraction": 0.01, "object_size": "1 kB", "retention": "3
 
 
 @pytest.mark.parametrize(
-    ("workload", "written_nodes", "nodes", "replicas", "lost", "receivers"),
+    ("workload", "written_nodes", "nodes", "replicas", "lost", "most_copied"),
     [
-        (ONE_INDEX, 9, 6, 2, 1 / 3, 2),
-        (ONE_INDEX, 9, 18, 2, 2 / 9, 1),  # the new nodes stay empty
-        (ONE_INDEX, 30, 18, 2, 2 / 15, 2),
-        (ONE_INDEX, 4, 4, 3, 1, 1),
-        (ROLLING_INDICES, 9, 6, 2, 1 / 3, 2),
-        (ROLLING_INDICES, 9, 18, 2, 1 / 9, 1),
+        (ONE_INDEX, 9, 6, 2, 1 / 3, 2 / 9),  # a neighbour sends two of three shards
+        (ONE_INDEX, 9, 18, 2, 2 / 9, 1 / 9),  # the new nodes stay empty
+        (ONE_INDEX, 30, 18, 2, 2 / 15, 1 / 15),
+        (ONE_INDEX, 4, 4, 3, 1, 1 / 2),  # the two nodes of the large zone take two shards each
+        (ROLLING_INDICES, 9, 6, 2, 1 / 3, 1 / 6),
+        (ROLLING_INDICES, 9, 18, 2, 1 / 9, 1 / 9),
     ],
 )
-def test_assumed_shards_limit_the_receivers(workload, written_nodes, nodes, replicas, lost, receivers):
+def test_assumed_shards_are_copied_whole(workload, written_nodes, nodes, replicas, lost, most_copied):
     plan = Plan.of(
         system="elasticsearch",
         workload={"rate": 300, **workload},
@@ -353,7 +354,7 @@ def test_assumed_shards_limit_the_receivers(workload, written_nodes, nodes, repl
     )
     answer = plan.with_values({"cluster.nodes": nodes}).moving_data()
     assert answer.failure.moved == pytest.approx(lost * answer.data)
-    assert answer.failure_seconds == pytest.approx(lost * answer.data / receivers / answer.bandwidth)
+    assert answer.failure_seconds == pytest.approx(most_copied * answer.data / answer.bandwidth)
 
 
 def test_a_node_is_replaced_if_its_region_has_no_other_node_without_the_data():
@@ -381,17 +382,19 @@ def index_plan(zone_sizes, data, **placement):
 
 
 @pytest.mark.parametrize(
-    ("zone_sizes", "data", "shards"),
-    [((4, 6), "200 GB", 5), ((4, 8), "200 GB", 6), ((3, 4, 5), "200 GB", 4), ((11, 10), "1 TB", 21)],
+    ("zone_sizes", "data", "shards", "most_sent"),
+    [((4, 6), "200 GB", 5, 1), ((4, 8), "200 GB", 6, 1), ((3, 4, 5), "200 GB", 4, 1), ((11, 10), "1 TB", 21, 2)],
 )
-def test_each_shard_of_a_node_in_a_small_zone_finds_its_own_receiver(zone_sizes, data, shards):
+def test_each_shard_of_a_node_in_a_small_zone_finds_its_own_receiver(zone_sizes, data, shards, most_sent):
     for stated in ({}, {"partitions": shards}):
         answer = index_plan(zone_sizes, data, replicas=len(zone_sizes), **stated).moving_data()
-        assert answer.failure_seconds == pytest.approx(answer.data / shards / answer.bandwidth)
+        shard_seconds = answer.data / shards / answer.bandwidth
+        assert answer.failure.seconds.min() == pytest.approx(shard_seconds)
+        assert answer.failure_seconds == pytest.approx(most_sent * shard_seconds)
 
 
 def test_the_slowest_rebuild_need_not_be_that_of_the_fullest_node():
-    """The only node of a zone has all 5/3 assumed shards. Another has one, which only its neighbour may take."""
+    """The only node of a zone has all five assumed shards. Another has three, which only its neighbour may take."""
     answer = index_plan((2, 2, 1), "50 GB", replicas=3).moving_data()
     assert answer.failure.moved == pytest.approx(3 / 5 * answer.data)
 
@@ -407,7 +410,7 @@ def test_the_nodes_of_a_small_zone_share_its_copy_to_within_a_shard(zone_sizes, 
 
 @pytest.mark.parametrize(
     ("zone_sizes", "data", "replicas", "fullest_share"),
-    [((3, 2, 2), "360 GB", 3, 5 / 9), ((5, 4, 4), "660 GB", 3, 5 / 17), ((3, 2, 2), "500 GB", 2, 2 / 7)],
+    [((3, 2, 2), "360 GB", 3, 14 / 28), ((5, 4, 4), "660 GB", 3, 13 / 52), ((3, 2, 2), "500 GB", 2, 2 / 7)],
 )
-def test_assumed_shards_are_whole_unless_the_zones_allow_equal_nodes(zone_sizes, data, replicas, fullest_share):
+def test_assumed_shards_divide_among_the_nodes_of_a_zone(zone_sizes, data, replicas, fullest_share):
     assert index_plan(zone_sizes, data, replicas=replicas).design.tables.held.max() == pytest.approx(fullest_share)
