@@ -87,7 +87,7 @@ def test_a_standby_is_named_where_replicas_are_meant_to_serve_reads(reads_from, 
     assert ("One node is a standby, which serves no reads." in plan.evaluate().finding) == is_named
 
 
-@pytest.mark.parametrize(("lost", "factor"), [("node", 1.5), ("zone", 1.5)])
+@pytest.mark.parametrize(("lost", "factor"), [("node", 1.5), ("zone", 2.0)])
 def test_the_shards_of_a_failed_node_fall_to_different_nodes(lost, factor):
     model = (
         Plan.of(
@@ -160,6 +160,10 @@ def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
         observed=observed | {"cpu": "56%", "disk": "110 GB"},
         targets=ZONE,
     )
+    # A lost zone doubles the busiest node, so the next size would last less than a year.
+    assert plan.replace(machine="r7g.4xlarge.search").evaluate().months < 12
+    assert plan.evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 18}
+    plan = plan.with_values({"targets.tolerate": "node"})
     assert plan.evaluate().recommended.change == {"cluster.machine": "r7g.4xlarge.search"}
     assert "another machine family" not in plan.replace(machine="r6g.4xlarge.search").evaluate().finding
 
