@@ -99,7 +99,8 @@ def test_the_shards_of_a_failed_node_fall_to_different_nodes(lost, factor):
         .evaluate()
         .model
     )
-    assert model.under(100, lost).utilisation.median == pytest.approx(factor * model.under(100).utilisation.median)
+    growth = model.under(100, lost).utilisation.median / model.under(100).utilisation.median
+    assert growth == pytest.approx(factor, rel=1e-5)  # the keys land on random shards
 
 
 def mysql(cpu):
