@@ -7,6 +7,7 @@ from itertools import combinations_with_replacement
 import numpy as np
 import pytest
 
+from scalemodel.cluster import Shards
 from scalemodel.cluster.search_index import index_shards, most_sent_share
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.checks.rebuilding import node_shares
@@ -58,6 +59,10 @@ def test_the_primary_of_a_shard_or_its_successor_sends_it(sizes, copies):
         for failed_node in row:
             sent[failed_node, next(node for node in row if node != failed_node)] += 1
     assert most_sent_share(shards) == pytest.approx(max(sent.values()) / 31)
+
+
+def test_a_promoted_replica_sends_in_addition_to_its_own_primaries():
+    assert most_sent_share(Shards(np.array([[0, 1, 2], [1, 0, 3]]), np.full(2, 0.5))) == pytest.approx(1.0)
 
 
 @pytest.mark.parametrize("speed", [{"capacity": 10_000}, {}], ids=["stated", "observed"])
