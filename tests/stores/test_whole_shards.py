@@ -146,3 +146,37 @@ def test_the_copies_obey_the_zones_and_are_even_to_within_a_shard(copies, shard_
 def test_the_primaries_of_single_shards_are_in_all_zones():
     tables = index((3, 3, 3), "100 GB", replicas=3).design.tables
     assert sorted(tables.nodes.zone[tables.shards.members[:, 0]]) == [0, 1, 2]
+
+
+def resized(nodes, zone_count, copies, **changes):
+    return Plan.of(
+        system="elasticsearch",
+        workload={"rate": 15_500, "read_fraction": 0.9, "data": "10 GB"},
+        cluster={"nodes": nodes, "zones": zone_count, "capacity": 12_000},
+        placement={"replicas": copies},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    ).with_values(changes)
+
+
+@pytest.mark.parametrize(
+    ("written", "nodes", "copies", "used_nodes", "fullest_share"),
+    [
+        ((9, 3, 2), 15, 3, 15, 2 / 9),  # each zone needs five nodes for its 4.5 shards
+        ((9, 3, 2), 21, 3, 15, 2 / 9),
+        ((7, 3, 3), 12, 3, 9, 3 / 7),
+        ((9, 2, 2), 14, 2, 10, 2 / 9),
+        ((9, 3, 2), 18, 2, 9, 2 / 9),
+        ((4, 1, 3), 9, 3, 4, 3 / 4),
+    ],
+)
+def test_new_nodes_take_shards_until_none_has_more_than_one_of_a_search(
+    written, nodes, copies, used_nodes, fullest_share
+):
+    held = resized(*written, **{"cluster.nodes": nodes, "placement.replicas": copies}).design.tables.held
+    assert np.count_nonzero(held) == used_nodes
+    assert held.max() == pytest.approx(fullest_share)
+
+
+@pytest.mark.slow(after=3)
+def test_a_third_copy_on_more_nodes_relieves_an_index():
+    assert resized(9, 3, 2).evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 15}

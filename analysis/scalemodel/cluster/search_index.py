@@ -25,7 +25,7 @@ def index_shards(
     *,
     apart: bool,
 ) -> tuple[Shards, Ints]:
-    """Place whole shards on at most `nodes_per_copy` nodes for each copy. Return them with the zone of each node.
+    """Place whole shards on `nodes_per_copy` nodes for each copy. Return them with the zone of each node.
 
     Examples
     --------
@@ -38,7 +38,12 @@ def index_shards(
     first_node = 0
     for sizes, copies in zip(zones, replicas, strict=True):
         used_nodes = min(max(math.ceil(nodes_per_copy * copies - 1e-9), copies, 1), sum(sizes))
-        zone = _aware_order(sizes, copies, used_nodes) if apart else zone_of_nodes(sizes, apart=False)
+        zone = zone_of_nodes(sizes, apart=apart)
+        if apart and used_nodes < len(zone):
+            zone, needed_nodes = _useful_first(zone, copies, nodes_per_copy)
+            used_nodes = max(used_nodes, needed_nodes)
+        if apart and copies == 2:
+            zone[:used_nodes] = _paired_order(zone[:used_nodes])
         members = _dealt_members(used_nodes, copies, shard_count, shifts_rounds=len(set(sizes)) == 1)
         if apart and _most_in_one_zone(zone[members]) > math.ceil(copies / len(sizes)):
             members = _levelled_on(zone[:used_nodes], copies, shard_count)
@@ -89,19 +94,31 @@ def most_sent_share(shards: Shards) -> float:
     return float(np.bincount(pair, shards.share.repeat(members.shape[1])).max())
 
 
-def _aware_order(sizes: tuple[int, ...], copies: int, used_nodes: int) -> Ints:
-    """Return the zone of each node, so that neighbours are in different zones. The first `used_nodes` get shards."""
-    zone = zone_of_nodes(sizes, apart=True)
-    if copies and used_nodes < len(zone):  # a zone has no use for more nodes than it may hold copies
-        useful_nodes = math.ceil(used_nodes * math.ceil(copies / len(sizes)) / copies)
-        place_in_zone = np.empty_like(zone)
-        place_in_zone[np.argsort(zone, kind="stable")] = np.concatenate([np.arange(size) for size in sizes])
-        zone = zone[np.argsort(place_in_zone >= useful_nodes, kind="stable")]
-    if copies == 2:  # as in real clusters, some nodes have both neighbours in one zone
-        used_zone = zone[:used_nodes]
-        largest_first = used_zone[np.lexsort((used_zone, -np.bincount(used_zone)[used_zone]))]
-        zone[:used_nodes:2], zone[1:used_nodes:2] = np.array_split(largest_first, 2)
-    return zone
+def _useful_first(zone: Ints, copies: int, nodes_per_copy: float) -> tuple[Ints, int]:
+    """Return the zones with the nodes first that can take shards, and how many of those nodes the copies need.
+
+    A node takes its share of a copy, until its zone has all the copies that it may hold.
+
+    Examples
+    --------
+    >>> [_useful_first(np.tile([0, 1, 2], 6), copies, 4.5)[1] for copies in (2, 3)]
+    [9, 15]
+    """
+    sizes = np.bincount(zone)
+    place_in_zone = np.empty_like(zone)
+    place_in_zone[np.argsort(zone, kind="stable")] = np.concatenate([np.arange(size) for size in sizes])
+    room = (nodes_per_copy * math.ceil(copies / len(sizes)) - place_in_zone).clip(0.0, 1.0)
+    is_useful = room > 1e-9
+    is_needed = is_useful & (room.cumsum() - room < nodes_per_copy * copies - 1e-9)
+    return zone[np.argsort(~is_useful, kind="stable")], int(is_needed.sum())
+
+
+def _paired_order(zone: Ints) -> Ints:
+    """Order the zones of the nodes for two copies. As in real clusters, some nodes have both neighbours in one zone."""
+    largest_first = zone[np.lexsort((zone, -np.bincount(zone)[zone]))]
+    paired_zone = np.empty_like(zone)
+    paired_zone[::2], paired_zone[1::2] = np.array_split(largest_first, 2)
+    return paired_zone
 
 
 def _dealt_members(node_count: int, copies: int, shard_count: int, *, shifts_rounds: bool) -> Ints:
