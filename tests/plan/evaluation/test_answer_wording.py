@@ -87,8 +87,7 @@ def test_a_standby_is_named_where_replicas_are_meant_to_serve_reads(reads_from, 
     assert ("One node is a standby, which serves no reads." in plan.evaluate().finding) == is_named
 
 
-@pytest.mark.parametrize(("lost", "factor"), [("node", 1.5), ("zone", 2.0)])
-def test_the_shards_of_a_failed_node_fall_to_different_nodes(lost, factor):
+def test_the_shards_of_a_failed_node_fall_to_different_nodes():
     model = (
         Plan.of(
             system="elasticsearch",
@@ -99,8 +98,9 @@ def test_the_shards_of_a_failed_node_fall_to_different_nodes(lost, factor):
         .evaluate()
         .model
     )
-    growth = model.under(100, lost).utilisation.median / model.under(100).utilisation.median
-    assert growth == pytest.approx(factor, rel=1e-5)  # the keys land on random shards
+    assert model.under(100, "node").utilisation.median == pytest.approx(1.5 * model.under(100).utilisation.median)
+    # Both neighbours of some node are in one zone, so it alone answers all searches of its two shards.
+    assert model.under(100, "zone").utilisation.median == pytest.approx(2 * 100 / 1_000)
 
 
 def mysql(cpu):
