@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 from scalemodel.cluster import Shards
-from scalemodel.cluster.search_index import index_shards, most_sent_share
+from scalemodel.cluster.search_index import SMALL_SHARDS_PER_NODE, index_shards, most_sent_share
 from scalemodel.plan import Plan
 from scalemodel.plan.cluster_model.checks.rebuilding import node_shares
 from scalemodel.stores.placing import Placing
@@ -66,7 +66,9 @@ def test_a_promoted_replica_sends_in_addition_to_its_own_primaries():
 
 
 @pytest.mark.parametrize("speed", [{"capacity": 10_000}, {}], ids=["stated", "observed"])
-@pytest.mark.parametrize(("nodes", "zones", "gigabytes"), [(7, 2, 400), (5, 2, 120), (7, 2, 777), (9, 3, 400)])
+@pytest.mark.parametrize(
+    ("nodes", "zones", "gigabytes"), [(7, 2, 400), (5, 2, 120), (5, 2, 204), (7, 2, 777), (9, 3, 400)]
+)
 def test_the_fullest_node_has_the_observed_bytes(nodes, zones, gigabytes, speed):
     plan = Plan.of(
         system="elasticsearch",
@@ -180,3 +182,20 @@ def test_new_nodes_take_shards_until_none_has_more_than_one_of_a_search(
 @pytest.mark.slow(after=3)
 def test_a_third_copy_on_more_nodes_relieves_an_index():
     assert resized(9, 3, 2).evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 15}
+
+
+def test_a_rebuild_copies_the_fullest_node_although_another_zone_is_empty():
+    answer = resized(3, 3, 2, **{"cluster.nodes": 12, "cluster.zones": 4}).moving_data()
+    assert answer.failure.moved == pytest.approx(2 / 3 * answer.data)
+
+
+def test_without_zone_awareness_both_copies_can_share_a_zone():
+    tables = index((3, 3), "100 GB", partitions=6, spread="none").design.tables
+    assert (np.ptp(tables.nodes.zone[tables.shards.members], axis=1) == 0).any()
+
+
+def test_very_many_shards_take_few_rows_and_fill_the_nodes_evenly():
+    tables = index((2, 2, 2), "1 TB", partitions=120_000).design.tables
+    assert len(tables.shards) == 6 * SMALL_SHARDS_PER_NODE
+    assert tables.held == pytest.approx([1 / 3] * 6)
+    assert tables.reads.searched == 120_000
