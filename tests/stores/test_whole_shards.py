@@ -179,7 +179,7 @@ def test_new_nodes_take_shards_until_none_has_more_than_one_of_a_search(
     assert held.max() == pytest.approx(fullest_share)
 
 
-@pytest.mark.slow(after=3)
+@pytest.mark.slow
 def test_a_third_copy_on_more_nodes_relieves_an_index():
     assert resized(9, 3, 2).evaluate().recommended.change == {"placement.replicas": 3, "cluster.nodes": 15}
 
@@ -194,6 +194,7 @@ def test_without_zone_awareness_both_copies_can_share_a_zone():
     assert (np.ptp(tables.nodes.zone[tables.shards.members], axis=1) == 0).any()
 
 
+@pytest.mark.slow
 def test_very_many_shards_take_few_rows_and_fill_the_nodes_evenly():
     tables = index((2, 2, 2), "1 TB", partitions=120_000).design.tables
     assert len(tables.shards) == 6 * SMALL_SHARDS_PER_NODE
