@@ -103,6 +103,17 @@ def test_dev_refuses_an_unknown_job_before_it_installs(job, tmp_path):
     assert f"no job '{job}'" in result.stderr
 
 
+def test_dev_installs_only_into_its_own_environment(tmp_path):
+    """Otherwise, `--exact` would remove the user's packages from an active environment, or that of UV_PYTHON."""
+    for name in ("dev", "pyproject.toml", "requirements.lock"):
+        shutil.copy(ROOT / name, tmp_path)
+    (tmp_path / "uv").write_text('#!/bin/sh\necho "$@"\n[ "$2" != pip ]\n', encoding="utf-8")
+    (tmp_path / "uv").chmod(0o755)
+    environment = {"PATH": f"{tmp_path}{os.pathsep}{os.environ['PATH']}"}
+    result = subprocess.run([tmp_path / "dev", "test"], capture_output=True, text=True, env=environment)
+    assert "pip install --python .venv " in result.stdout
+
+
 def declared(*packages):
     """Return what packages and all that they depend on are called."""
     names, waiting = set(), list(packages)
