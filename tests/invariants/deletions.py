@@ -9,6 +9,7 @@ little too strict. The forms `inline` and `file` put a cluster into a system.
 import argparse
 import copy
 import datetime
+import inspect
 import tempfile
 import tomllib
 import warnings
@@ -54,7 +55,7 @@ class Case(NamedTuple):
 
 def key_name(model, field):
     """Name a key by the table that declares it, so that the tables of components share their common keys."""
-    owner = next(base for base in model.__mro__ if field in vars(base).get("__annotations__", {}))
+    owner = next(base for base in model.__mro__ if field in inspect.get_annotations(base))
     return f"{owner.__name__}.{key_of(field)}"
 
 
