@@ -1,0 +1,49 @@
+"""`check --base` agrees with its definition on generated edits. `gate_definition.py SEED SEED+1 --show` explains one."""
+
+import pytest
+from gate_definition import WRONG_STATUSES, disagreements
+from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import strategies as st
+
+SEEDS = {
+    "added p99": 1,
+    "smaller cache in both tables": 60,
+    "retired cache": 64,
+    "rate in both tables": 176,
+    "respelled nodes": 128,
+    "respelled log": 131,
+    "store in a system": 29,
+    "regions": 197,
+    "listing": 201,
+    "history": 44,
+    "Terraform": 46,
+    "store in its own file": 219,
+}
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory):
+    return tmp_path_factory.mktemp("gate")
+
+
+@pytest.mark.parametrize("seed", SEEDS.values(), ids=SEEDS)
+def test_the_status_the_figures_and_the_instructions_are_those_of_the_true_plan(folder, seed):
+    _, faults, text = disagreements(seed, folder)
+    assert faults == [], text
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", [0, 6, 13, 33, 49, 73, 97, 117, 156, 166, 177, 198, 200])
+def test_the_fix_is_that_of_the_true_plan_too(folder, seed):
+    _, faults, text = disagreements(seed, folder, compares_fix=True)
+    assert faults == [], text
+
+
+@pytest.mark.weekly
+@settings(max_examples=300, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+@given(seed=st.integers(0, 10**6))
+def test_no_edit_has_a_false_pass_or_a_false_alarm(folder, seed):
+    result = disagreements(seed, folder)
+    assume(result)
+    _, faults, text = result
+    assert not set(faults) & set(WRONG_STATUSES), text
