@@ -70,7 +70,7 @@ def deletion_of(path: Path, old: Version, new: Version, policy: ReviewPolicy) ->
             continue
         if policy.allow_weaker_targets and removed_checks(old, strictest.version, version):
             values = _without(values, key)
-        elif _is_looser(version, strictest.version):
+        elif is_looser(version, strictest.version):
             continue
         strictest = KeptKeys(version, other_values, is_stricter=True)
     versions = [strictest] if strictest.values else []
@@ -98,11 +98,11 @@ def _contradictions(version: Version) -> int:
     return overruled_count + len(list(drift_problems(version.plan)))
 
 
-def _is_looser(version: Version, other: Version) -> bool:
+def is_looser(version: Version, other: Version, tolerance: float = 1e-9) -> bool:
     """Return whether a version of a plan has the better verdict, the lower cost, or less use of any limit."""
     shares = version.used_shares
     return (
         version.evaluation.holds > other.evaluation.holds
-        or (version.evaluation.cost or 0.0) < (other.evaluation.cost or 0.0) * (1 - 1e-9)
-        or any(shares.get(key, -1.0) < share * (1 - 1e-9) for key, share in other.used_shares.items())
+        or (version.evaluation.cost or 0.0) < (other.evaluation.cost or 0.0) * (1 - tolerance)
+        or any(shares.get(key, -1.0) < share * (1 - tolerance) for key, share in other.used_shares.items())
     )

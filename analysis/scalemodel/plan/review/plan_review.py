@@ -54,11 +54,12 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         price = per_year(decision.node_price, evaluation.words.currency)
         review.price_note = f"Costs assume {price} per node. Set cluster.price or cluster.machine."
     review.problems += drift_problems(plan)
-    review.problems += _headroom_problems(version, policy)
+    review.problems += headroom_problems(version, policy)
     return review
 
 
-def _headroom_problems(version: Version, policy: ReviewPolicy) -> Iterator[Problem]:
+def headroom_problems(version: Version, policy: ReviewPolicy) -> Iterator[Problem]:
+    """Yield a problem if a plan has less headroom than the policy requires."""
     if policy.min_headroom is not None and version.headroom < policy.min_headroom - 1e-9:
         headroom = headroom_text(version.headroom)
         minimum = percent_text(policy.min_headroom)

@@ -1,0 +1,205 @@
+"""Which readings `check --base` takes as new, and the figures and instructions that it gives for an old one."""
+
+import json
+import re
+
+import pytest
+from click.testing import CliRunner
+
+from scalemodel import read_plan
+from scalemodel.cli import main
+
+RING = """system = "cassandra"
+workload = { rate = 20_000, read_fraction = 0.9, data = "20 GB", object_bytes = "1 kB", alpha = 0.8 }
+cluster = { nodes = 6, zones = 3, machine = "i4i.xlarge" }
+consistency = { reads = "ONE" }
+targets = { utilisation = "70%" }
+[observed]
+rate = 20_000
+nodes = 6
+machine = "i4i.xlarge"
+cpu = "50%"
+"""
+WITH_DISK = RING.replace('data = "20 GB", ', "") + 'disk = "300 GB"\n'
+CACHED = RING.replace("[observed]", 'cache.bytes = "4 GB"\n[observed]') + 'hits = "60%"\ncache.bytes = "4 GB"\n'
+PRIMARY = """system = "mysql"
+workload = { rate = 5_000, read_fraction = 0.95, data = "100 GB" }
+cluster = { nodes = 3, zones = 3, machine = "r6i.2xlarge", disk = "1 TB" }
+targets = { utilisation = "70%" }
+[observed]
+rate = 5_000
+nodes = 3
+machine = "r6i.2xlarge"
+cpu = "60%"
+"""
+
+
+class Gate:
+    """Reviews a text against a base. The files of the last review stay."""
+
+    def __init__(self, folder):
+        self.base = folder / "base.toml"
+        self.plan = folder / "plan.toml"
+
+    def run(self, old, new, *options):
+        self.base.write_text(old, "utf-8")
+        self.plan.write_text(new, "utf-8")
+        return CliRunner().invoke(main, ["check", str(self.plan), "--base", str(self.base), *options]).stdout
+
+    def text(self, old, new, *options):
+        return " ".join(self.run(old, new, *options).split())
+
+    def review(self, old, new, *options):
+        return json.loads(self.run(old, new, "--output-format", "json", *options))[0]
+
+
+@pytest.fixture
+def gate(tmp_path):
+    return Gate(tmp_path)
+
+
+def lines_in(text):
+    return re.findall(r"`([\w.]+ = [^`]+)`", text)
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("name", ["rate", "workload.rate"])
+def test_a_higher_rate_in_both_tables_is_no_new_reading(gate, name):
+    """50% CPU at 20,000 requests/s is 85% at 34,000, and 55% at 22,000."""
+    old = RING.replace("\nrate", f"\n{name}")
+    review = gate.review(old, old.replace("20_000", "34_000"))
+    assert (review["passed"], review["holds"]) == (False, False)
+    assert review["headroom"] == pytest.approx(70 / 85 - 1, abs=0.005)
+    text = gate.text(old, old.replace("20_000", "22_000"))
+    assert "PASS" in text
+    assert lines_in(text) == [f"{name} = 20000"]
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("added", ["", 'consistency.reads = "ALL"', 'read_p99 = "9 ms"'])
+def test_the_figures_and_the_fix_are_those_of_the_true_plan(gate, added):
+    text = gate.text(RING, RING.replace('"ONE"', '"ALL"') + added)
+    true = read_plan(gate.base).replace(**{"consistency.reads": "ALL"}).evaluate()
+    assert "FAIL" in text
+    assert "All targets met" not in text
+    assert f"→ {true.headroom:.0%}" in text
+    assert re.search(r"Fix: [^(]*", true.advice)[0] in text
+    assert lines_in(text) == ['consistency.reads = "ONE"']
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("share", "passed"), [(0.5, False), (0.93, True)])
+def test_a_share_of_reads_in_both_tables_is_judged_on_the_measured_share(gate, share, passed):
+    review = gate.review(PRIMARY, PRIMARY.replace("0.95", str(share)) + f"read_fraction = {share}")
+    assert review["passed"] == passed
+    assert review["headroom"] == pytest.approx(read_plan(gate.base).replace(read_fraction=share).evaluate().headroom)
+
+
+@pytest.mark.slow(after=3)
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (RING, RING.replace("20_000", "34_000").replace("50%", "51%")),
+        (RING, RING.replace("\nnodes", "\ncluster.nodes")),
+        (RING.replace("nodes = 6,", "nodes = 9,"), RING),
+        (RING + 'read_p99 = "9 ms"', RING.replace("= 6", "= 3").replace("50%", "51%") + 'read_p99 = "9 ms"'),
+        (RING + 'read_p99 = "9 ms"', RING.replace("20_000", "34_000").replace("50%", "51%") + 'read_p99 = "9 ms"'),
+        (RING, RING + 'read_p99 = "9 ms"'),
+        (RING, RING.replace('"ONE"', '"ALL"').replace("nodes = 6,", "nodes = 18,") + 'consistency.reads = "ONE"'),
+        (RING, CACHED.replace("50%", "30%")),
+        (RING, RING.replace("[observed]", 'cache.bytes = "4 GB"\n[observed]') + 'cache = "not set"'),
+        (PRIMARY, PRIMARY.replace('"1 TB"', '"1 TB", iops = 12_000')),
+        (CACHED, CACHED.replace('data = "20 GB", ', "") + 'disk = "10 GB"'),
+        (WITH_DISK + "iops = 3000", RING.replace("20 GB", "600 GB") + "iops = 3000"),
+    ],
+    ids=[
+        *("new CPU", "respelled", "measured size", "new CPU at another size", "new CPU beside an old p99"),
+        *("added p99", "measured level", "cache with its hits", "cache after the reading", "first IOPS"),
+        *("disk for data", "data for disk"),
+    ],
+)
+def test_an_edit_that_leaves_the_past_alone_passes_without_instructions(gate, old, new):
+    text = gate.text(old, new)
+    assert "PASS" in text
+    assert lines_in(text) == []
+    assert "design of the base" not in text
+
+
+@pytest.mark.slow
+def test_a_harmless_deletion_of_the_hits_passes(gate):
+    assert gate.review(CACHED, CACHED.replace('hits = "60%"\n', ""))["passed"]
+
+
+@pytest.mark.slow
+def test_a_retired_cache_shows_the_target_that_its_load_misses(gate):
+    review = gate.review(CACHED, CACHED.replace('cache.bytes = "4 GB"\n[observed]', "[observed]"))
+    assert review["missed"]
+    assert review["headroom"] == pytest.approx(read_plan(gate.base).replace(cache=None).evaluate().headroom)
+
+
+@pytest.mark.slow
+def test_a_corrected_reading_that_is_stricter_shows_its_missed_target(gate):
+    """The 50% were measured at 10,000 requests/s, so the planned 20,000 need 100%."""
+    review = gate.review(RING, RING.replace("\nrate = 20_000", "\nrate = 10_000"))
+    assert review["missed"]
+    assert review["headroom"] == pytest.approx(-0.3, abs=0.005)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("disk", "passed"), [("300 GB", True), ("450 GB", False)])
+def test_a_new_cpu_does_not_renew_the_disk(gate, disk, passed):
+    """Half the nodes hold twice the data each, and 80% of a disk of 937 GB are 750 GB."""
+    old = WITH_DISK.replace("300 GB", disk)
+    text = gate.text(old, old.replace("= 6", "= 3").replace("50%", "51%"))
+    assert ("PASS" in text) == passed
+    assert "observed.disk is unchanged" in text
+
+
+@pytest.mark.slow
+def test_a_deleted_measurement_does_not_announce_another_change(gate):
+    new = RING.replace('"ONE"', '"QUORUM"').replace("nodes = 6,", "nodes = 18,")
+    review = gate.review(RING + 'read_p99 = "9 ms"', new)
+    assert (review["holds"], review["passed"]) == (True, False)
+
+
+@pytest.mark.slow
+def test_more_data_in_place_of_the_disk_asks_for_the_measured_size(gate):
+    old = WITH_DISK.replace("300 GB", "30 GB") + "iops = 1000\n"
+    new = RING.replace("20 GB", "120 GB") + "iops = 1000\n"
+    lines = lines_in(gate.text(old, new))
+    assert [line.partition(" = ")[0] for line in lines] == ["workload.data"]
+    assert gate.review(old, new + lines[0])["passed"]
+    true = read_plan(gate.base).replace(data="120 GB").evaluate()
+    assert read_plan(gate.plan).evaluate().headroom == pytest.approx(true.headroom, abs=0.005)
+
+
+@pytest.mark.slow
+def test_a_capacity_in_place_of_the_cpu_is_not_undone(gate):
+    old = RING + 'read_p99 = "9 ms"'
+    text = gate.text(old, old.replace('cpu = "50%"', "").replace("zones = 3", "zones = 3, capacity = 12_000"))
+    assert "PASS" in text
+    assert lines_in(text) == []
+
+
+@pytest.mark.slow
+def test_the_limits_on_headroom_and_cost_apply_to_the_true_plan(gate):
+    """The measured traffic grows with the rate, and so does its cost."""
+    old = RING + 'network = "60 MB/s"'
+    new = old.replace("20_000", "25_000")
+    review = gate.review(old, new, "--max-cost-increase", "5%", "--min-headroom", "50%")
+    assert review["cost"] == pytest.approx(read_plan(gate.base).replace(rate=25_000).evaluate().cost)
+    assert [problem.split(",")[0] for problem in review["problems"]] == [
+        "Headroom is 12%",
+        "The reading in [observed] is not new",
+        f"The cost rises by {review['cost'] / review['base']['cost'] - 1:.0%}",
+    ]
+
+
+@pytest.mark.slow
+def test_a_store_in_its_own_file_keeps_the_old_reading_beside_an_added_key(gate, tmp_path):
+    system = 'requests.page = { rate = 20_000, service = "db" }\ntargets.utilisation = "70%"\nstores.db = "FILE"'
+    (tmp_path / "old.toml").write_text(RING, "utf-8")
+    (tmp_path / "new.toml").write_text(RING.replace('"ONE"', '"ALL"') + 'consistency.reads = "ALL"', "utf-8")
+    review = gate.review(system.replace("FILE", "old.toml"), system.replace("FILE", "new.toml"))
+    true = read_plan(gate.base).replace(**{"stores.db.consistency.reads": "ALL"}).evaluate()
+    assert (review["passed"], review["headroom"]) == (False, pytest.approx(true.headroom))
