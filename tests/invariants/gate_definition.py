@@ -208,20 +208,17 @@ def faults_of_instructions(pair, text):
 def instructions_in(text, edit):
     """Return the lines that a review asks to write, and the deleted keys that it asks to keep."""
     values = {}
-    pattern = rf"((?:`[^`]+`(?: and )?)+) (?:in|to) \[([\w.]+)\]( of {STORE_FILE})?( in place of)?"
-    for lines, table, own_file, _ in re.findall(pattern, text):
+    pattern = rf"((?:`[^`]+`(?: and )?)+) (?:in|to) \[([\w.]+)\]( of {STORE_FILE})?"
+    for lines, table, own_file in re.findall(pattern, text):
         prefix = f"stores.db.{table}.".replace("cluster.", "") if own_file else f"{table}."
         for line in re.findall("`([^`]+)`", lines):
             name, _, value = line.partition(" = ")
             values[prefix + name] = tomllib.loads(f"value = {value}")["value"]
     deleted_keys = [key for key in edit.base if key not in edit.keys and key not in edit.changes]
-    if "Keep the measurement" in text:
-        values |= {key: edit.base[key] for key in deleted_keys if "observed." in key and key not in values}
-    if "Deleting a key does not change the system" in text:
-        values |= {
-            key: edit.base[key] for key in deleted_keys if "observed." not in key and not key.startswith("cache.")
-        }
-    return respelt(values, edit.spellings) if values and edit.spellings else with_units(values)
+    kept_keys = [key for key in deleted_keys if "observed." in key and "Keep the measurement" in text]
+    kept_keys += [edit.deleted_key] if "Deleting a key does not change the system" in text else []
+    kept_values = {key: edit.base[key] for key in kept_keys}
+    return (respelt(kept_values, edit.spellings) if kept_keys and edit.spellings else with_units(kept_values)) | values
 
 
 @contextmanager

@@ -1,8 +1,8 @@
-"""`check --base` agrees with its definition on generated edits. `gate_definition.py SEED SEED+1 --show` explains one."""
+"""`check --base` agrees with its definition on generated edits. `gate_definition.py --show` explains a seed."""
 
 import pytest
 from gate_definition import WRONG_STATUSES, disagreements
-from hypothesis import HealthCheck, assume, given, settings
+from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 SEEDS = {
@@ -33,14 +33,14 @@ def test_the_status_the_figures_and_the_instructions_are_those_of_the_true_plan(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", [0, 6, 13, 33, 49, 73, 97, 117, 156, 166, 177, 198, 200])
+@pytest.mark.parametrize("seed", [0, 6, 13, 33, 49, 73, 97, 117, 156, 166, 177, 198, 200, 3339])
 def test_the_fix_is_that_of_the_true_plan_too(folder, seed):
     _, faults, text = disagreements(seed, folder, compares_fix=True)
     assert faults == [], text
 
 
 @pytest.mark.weekly
-@settings(max_examples=300, deadline=None, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=300)
 @given(seed=st.integers(0, 10**6))
 def test_no_edit_has_a_false_pass_or_a_false_alarm(folder, seed):
     result = disagreements(seed, folder)
