@@ -147,10 +147,11 @@ def test_a_corrected_reading_that_is_stricter_shows_its_missed_target(gate):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("disk", "passed"), [("300 GB", True), ("450 GB", False)])
-def test_a_new_cpu_does_not_renew_the_disk(gate, disk, passed):
+@pytest.mark.parametrize("deleted", ["", 'read_p99 = "9 ms"'])
+def test_a_new_cpu_does_not_renew_the_disk(gate, disk, passed, deleted):
     """Half the nodes hold twice the data each, and 80% of a disk of 937 GB are 750 GB."""
     old = WITH_DISK.replace("300 GB", disk)
-    text = gate.text(old, old.replace("= 6", "= 3").replace("50%", "51%"))
+    text = gate.text(old + deleted, old.replace("= 6", "= 3").replace("50%", "51%"))
     assert ("PASS" in text) == passed
     assert "observed.disk is unchanged" in text
 
