@@ -24,7 +24,7 @@ from click.testing import CliRunner
 sys.path.append(str(Path(__file__).parents[1] / "support"))
 
 from gate_bases import STORE_FILE, base_of, history_of, with_units, write
-from gate_edits import Edit, edit_of, respelt
+from gate_edits import MEASUREMENTS, Edit, edit_of, respelt
 
 from scalemodel import read_plan
 from scalemodel._planner.fix import Search
@@ -54,11 +54,11 @@ class Pair(NamedTuple):
 
 
 def pair_of(seed, folder):
-    """Return the pair of a seed, or None if the edit is no valid plan."""
-    keys, others, base = base_of(seed // EDITS_PER_BASE, folder)
-    edit = edit_of(seed, keys, others)
-    pair = Pair(edit, base, [], folder / f"edit {seed}")
+    """Return the pair of a seed, or None if a plan is invalid."""
     try:
+        keys, others, base = base_of(seed // EDITS_PER_BASE, folder)
+        edit = edit_of(seed, keys, others)
+        pair = Pair(edit, base, [], folder / f"edit {seed}")
         written = read_plan(write(pair.file_keys, pair.folder))
         plans = [true_plan(base, edit, pair.folder / "true"), written]
         if key := edit.deleted_key:
@@ -129,7 +129,11 @@ def right_statuses(pair):
     keeps_inputs = all(key in edit.keys for key in edit.base if key.endswith(("observed.hits", "observed.disk")))
     if drift > 0.08 and keeps_inputs and not names_a_key and "observed.cpu" in edit.measured():
         return {1}
-    return {0} if drift < 0.03 and edit.measured() == ["observed.cpu"] else {0, 1}
+    has_only_cpu = [name for name in MEASUREMENTS if f"observed.{name}" in edit.keys] == ["cpu"]
+    if edit.deleted_key:  # the file's correction is that of a design without the key
+        unset_uses = uses(pair.versions[2])
+        drift = max([drift, *(abs(written_uses[key] / use - 1) for key, use in unset_uses.items() if key[1] == "CPU")])
+    return {0} if drift < 0.03 and has_only_cpu and edit.measured() == ["observed.cpu"] else {0, 1}
 
 
 def review_of(pair, keys):
@@ -232,7 +236,7 @@ def without_search():
 
 
 def disagreements(seed, folder, *, compares_fix=False):
-    """Return the pair of a seed with its faults and its review, or None if the edit is no valid plan."""
+    """Return the pair of a seed with its faults and its review, or None if a plan is invalid."""
     with warnings.catch_warnings(action="ignore"):
         pair = pair_of(seed, folder)
         return pair and (pair, *faults_of(pair, compares_fix=compares_fix))
