@@ -108,7 +108,9 @@ def uses(evaluation):
 
 
 def right_statuses(pair):
-    """Return the exit statuses that the definition allows. Near the limit of 5%, it allows both."""
+    """Return the exit statuses that the definition allows. If all versions fit and only the limit of 5% decides,
+    it allows both unless the CPU shows clearly how far the corrections move.
+    """
     edit = pair.edit
     true_uses, written_uses = map(uses, pair.versions[:2])
     if edit.weakens or true_uses.keys() - written_uses.keys():  # a deletion has ended a check
@@ -173,7 +175,10 @@ def faults_of(pair, *, compares_fix):
     compares_fix &= not true.holds and all(true.headroom <= version.headroom for version in pair.versions)
     with nullcontext() if compares_fix else without_search():
         status, text = review_of(pair, pair.file_keys)
-    if status not in right_statuses(pair):
+    statuses = right_statuses(pair)
+    if statuses == {0, 1} and "moves by more than 5%" not in text:  # only that rule can fail a plan that fits
+        statuses = {0}
+    if status not in statuses:
         return [WRONG_STATUSES[min(status, 1)]], text
     if pair.edit.weakens:  # the figures belong to the weaker target
         return [], text

@@ -8,6 +8,7 @@ from click.testing import CliRunner
 
 from scalemodel import read_plan
 from scalemodel.cli import main
+from scalemodel.plan.file.descriptions.observed_drift import missing_context
 
 RING = """system = "cassandra"
 workload = { rate = 20_000, read_fraction = 0.9, data = "20 GB", object_bytes = "1 kB", alpha = 0.8 }
@@ -204,3 +205,51 @@ def test_a_store_in_its_own_file_keeps_the_old_reading_beside_an_added_key(gate,
     review = gate.review(system.replace("FILE", "old.toml"), system.replace("FILE", "new.toml"))
     true = read_plan(gate.base).replace(**{"stores.db.consistency.reads": "ALL"}).evaluate()
     assert (review["passed"], review["headroom"]) == (False, pytest.approx(true.headroom))
+
+
+@pytest.mark.slow
+def test_a_cache_with_other_hits_beside_its_old_cpu_keeps_its_measured_size(gate):
+    old = """requests.page = { rate = 20_000, service = "items" }
+targets.utilisation = "70%"
+stores.db = { nodes = 3, capacity = 2200, latency = "2 ms" }
+[caches.items]
+calls = ["db"]
+latency = "0.2 ms"
+nodes = 9
+observed = { rate = 20_000, nodes = 9, cpu = "10%", hits = "80%" }
+"""
+    new = old.replace("nodes = 9", "nodes = 3").replace("80%", "79%")
+    review = gate.review(old, new)
+    true = read_plan(gate.base).replace(**{"caches.items.nodes": 3, "caches.items.observed.hits": "79%"}).evaluate()
+    assert (review["passed"], review["headroom"]) == (False, pytest.approx(true.headroom))
+    assert lines_in(gate.text(old, new)) == ["nodes = 9"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("disk", "passed"), [("600 GB", True), ("800 GB", False)])
+def test_without_a_cpu_a_new_disk_counts_by_itself(gate, disk, passed):
+    """The disk was measured again on half the nodes, and 80% of a disk of 937 GB are 750 GB."""
+    old = WITH_DISK.replace('cpu = "50%"', 'read_p99 = "9 ms"').replace("zones = 3", "zones = 3, capacity = 20_000")
+    assert gate.review(old, old.replace("= 6", "= 3").replace("300 GB", disk))["passed"] == passed
+
+
+@pytest.mark.slow
+def test_an_advised_line_has_the_value_as_the_base_wrote_it(gate):
+    assert lines_in(gate.text(CACHED, CACHED.replace("4 GB", "1 GB"))) == ['cache.bytes = "4 GB"']
+
+
+@pytest.mark.slow
+def test_a_small_move_to_the_safe_side_gets_the_line_that_undoes_it(gate):
+    new = RING.replace("0.9,", "0.92,")
+    text = gate.text(RING, new)
+    assert "PASS" in text
+    assert lines_in(text) == ["workload.read_fraction = 0.9"]
+
+
+@pytest.mark.parametrize(
+    ("table", "lines"), [({"reads": "QUORUM"}, []), ({"reads": "QUORUM", "writes": "ALL"}, ["consistency.writes"])]
+)
+def test_a_whole_table_is_not_advised_beside_one_of_its_keys(gate, table, lines):
+    gate.plan.write_text(RING + 'consistency.reads = "ONE"\nwrite_p99 = "5 ms"', "utf-8")
+    calibration = read_plan(gate.plan).design.node.calibration
+    assert list(missing_context(calibration, {"consistency": table})) == lines

@@ -120,8 +120,8 @@ def _annotations(review: Review) -> Iterator[str]:
         yield annotation("notice", "\n".join(details), line)
     if not review.holds:
         yield annotation("error", verdict, line_of(review.path, review.keys))
-    for text, keys, hint in review.problems:
-        yield annotation("error", joined(text, hint), line_of(review.path, keys))
+    for problem in review.problems:
+        yield annotation("error", str(problem), line_of(review.path, problem.keys))
     if review.all_warnings:
         yield annotation("warning", "\n".join(review.all_warnings), line)
 

@@ -46,6 +46,9 @@ class Problem(NamedTuple):
     keys: tuple[str, ...] = ()
     hint: str = ""
 
+    def __str__(self) -> str:
+        return f"{self.text} {self.hint}".rstrip()
+
 
 @dataclass
 class Review:

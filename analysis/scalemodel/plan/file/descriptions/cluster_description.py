@@ -185,7 +185,7 @@ class ClusterDescription(BaseDescription):
 
     def _with_calibrations(self, calibrations: Mapping[str, Calibration]) -> Self:
         tables = unlinked(self._tables, self._links) | {"observed": calibrations[""]}
-        return type(self).of(**tables)._with_shards_of(self)
+        return type(self).of(**tables)._with_shards_of(self)._with_spikes_of(self._timeline)
 
     def _with_shards_of(self, earlier: Self) -> Self:
         """Return the plan with the shards of an earlier version, unless it states its own."""

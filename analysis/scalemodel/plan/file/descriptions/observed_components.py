@@ -77,6 +77,12 @@ def calibrated_pools(
     return filled_tables, calibrations
 
 
+def renewed_cache(calibration: Calibration, observed: Mapping[str, Any]) -> Calibration:
+    """Calibrate a cache with another observation. Its measurements take the place of a stated speed or hits."""
+    table = {key: value for key, value in calibration.plan_tables.items() if key not in (*SPEED_KEYS, "hits")}
+    return _measured_pool("caches", table, observed, partitions=None)
+
+
 def _partitions_read_by(name: str, tables: Mapping[str, Any]) -> int | None:
     """Return the partitions of the queue that a component consumes; None if there are none."""
     queues = tables.get("queues")

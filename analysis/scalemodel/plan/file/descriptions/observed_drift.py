@@ -14,10 +14,11 @@ from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...values.names import canonical_key
 from ..inputs.defaults import fill_in
 from ..inputs.differences import flattened
+from ..inputs.editing import edited
 from ..tables.amounts import amount_of
 from ..tables.observed import NOT_SET
 from .calibrating import data_ratio
-from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity, with_facts_of
+from .cluster_description import CALIBRATOR, TRACE_KEY, guesses_popularity, renewed, with_facts_of
 from .observed_design import CACHE_SIZE_KEYS, DESIGN_TABLES, LOAD_SHAPE_KEYS, SHORT_CONTEXT, value_of, with_context
 
 MAX_DRIFT = 0.05
@@ -37,6 +38,16 @@ HISTORY_KEYS = ("workload.history", "workload.data_history")
 
 OPTIONAL_TABLES = ("cache", "clients", "quorum")
 """Tables that are invalid when empty, so that a context removes them whole."""
+
+
+def amended(calibration: Calibration, values: Mapping[str, Any], tables: Mapping[str, Any]) -> Calibration:
+    """Calibrate the same design with other values in [observed], for a plan that now has some tables."""
+    observed = edited(calibration.observation, values)
+    if calibration.design_tables:
+        return renewed(calibration, {**tables, "observed": observed})
+    from .observed_components import renewed_cache  # imported on use: most plans describe one cluster
+
+    return renewed_cache(calibration, observed) if values else calibration  # no other pool has two measurements
 
 
 def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
@@ -87,7 +98,7 @@ def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict
     measurements = {correction.resource: correction.observed for correction in calibration.without(()).corrections}
     old_tables = calibration.design_tables
     changes: dict[str, dict[str, Any]] = {}
-    for name, value in _by_cache_key(values, calibration).items():
+    for name, value in _by_named_keys(values, calibration).items():
         key = canonical_key(name)
         if key.startswith(TRACE_KEY) and guesses_popularity(calibration):
             continue
@@ -114,15 +125,19 @@ def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict
     }
 
 
-def _by_cache_key(values: Mapping[str, Any], calibration: Calibration) -> Mapping[str, Any]:
-    """Return a change with a whole [cache] as its single keys, if the context already names some of them."""
-    named_keys = [key for key in calibration.context_keys if key.startswith("cache.")]
-    if "cache" not in values or not named_keys:
-        return values
-    table = dict.fromkeys(calibration.design_tables.get("cache", ())) | dict(values["cache"] or {})
-    keys = {f"cache.{name}": value for name, value in table.items()}
-    settled_keys = ("cache", *(CACHE_SIZE_KEYS if set(named_keys) & set(CACHE_SIZE_KEYS) else ()))
-    return {key: value for key, value in {**values, **keys}.items() if key not in settled_keys}
+def _by_named_keys(values: Mapping[str, Any], calibration: Calibration) -> dict[str, Any]:
+    """Return a change with each whole table as its single keys, if the context already names some of them."""
+    changes = dict[str, Any]()
+    for key, value in values.items():
+        has_named_key = any(named_key.startswith(f"{key}.") for named_key in calibration.context_keys)
+        old_table = value_of(calibration.design_tables, key) or {}
+        if has_named_key and isinstance(old_table, Mapping) and isinstance(value, Mapping | None):
+            table = dict.fromkeys(old_table) | dict(value or {})
+            changes |= _by_named_keys({f"{key}.{name}": item for name, item in table.items()}, calibration)
+        else:
+            changes[key] = value
+    names_cache_size = "cache" in values and not set(calibration.context_keys).isdisjoint(CACHE_SIZE_KEYS)
+    return {key: value for key, value in changes.items() if not (names_cache_size and key in CACHE_SIZE_KEYS)}
 
 
 def _group_of(key: str, old_tables: Mapping[str, Any]) -> str:
