@@ -9,6 +9,7 @@ from click.testing import CliRunner
 from scalemodel import read_plan
 from scalemodel.cli import main
 from scalemodel.plan.file.descriptions.observed_drift import missing_context
+from scalemodel.plan.file.tables.timeline import Timeline
 
 RING = """system = "cassandra"
 workload = { rate = 20_000, read_fraction = 0.9, data = "20 GB", object_bytes = "1 kB", alpha = 0.8 }
@@ -253,3 +254,9 @@ def test_a_whole_table_is_not_advised_beside_one_of_its_keys(gate, table, lines)
     gate.plan.write_text(RING + 'consistency.reads = "ONE"\nwrite_p99 = "5 ms"', "utf-8")
     calibration = read_plan(gate.plan).design.node.calibration
     assert list(missing_context(calibration, {"consistency": table})) == lines
+
+
+def test_the_true_plan_keeps_the_yearly_spikes_of_a_replaced_history(gate):
+    gate.plan.write_text(RING.replace("alpha = 0.8", "as_of = 2026-01-01"), "utf-8")
+    plan = read_plan(gate.plan)._with_spikes_of(Timeline(kept_spikes={10: 3.0}))
+    assert plan._with_calibrations(plan._calibrations)._timeline.yearly_spikes == {10: 3.0}
