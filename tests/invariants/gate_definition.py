@@ -124,6 +124,8 @@ def right_statuses(pair):
     unnamed = [key for key, name in edit.context().items() if name not in edit.keys]
     unnamed += [edit.deleted_key] if edit.deleted_key else []
     unnamed += [key for key in edit.changes if key.startswith("caches.")]  # the store gets another share of reads
+    if "cache" in edit.changes and not any(key.startswith("observed.cache") for key in edit.keys):
+        unnamed.append("cache")
     if edit.has_new_reading or not unnamed or not edit.measured():
         return {0}
     drift = max(abs(written_uses[key] / use - 1) for key, use in true_uses.items() if key[1] == "CPU")
