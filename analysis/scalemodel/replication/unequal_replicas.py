@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterator
+from functools import cache, partial
 from itertools import product
 from typing import NamedTuple
 
@@ -82,7 +83,8 @@ class Tally(NamedTuple):
 def agreeing(events: Events, w: int, r: int, *, fresh: bool, timed: bool) -> float:
     """Return the probability that a write is committed and the first r responses to a read are all stale, or all fresh.
 
-    Without `timed`, there is one read time and no response is the last.
+    With `timed`, the read time is that of the next response, which is the last in the tally of the read and need not
+    agree. Otherwise, there is one read time and no response is the last.
     """
     step = max(MAX_CELLS_PER_BLOCK // events.answers.shape[2], 1)
     total = 0.0
@@ -96,6 +98,7 @@ def agreeing(events: Events, w: int, r: int, *, fresh: bool, timed: bool) -> flo
 def _agreeing_in_block(events: Events, w: int, r: int, *, fresh: bool, timed: bool) -> float:
     """Add one replica at a time to the probabilities of each pair of tallies, of the write and of the read."""
     chances: dict[tuple[Tally, Tally], Floats | float] = {(Tally(0, has_last=False), Tally(0, has_last=not timed)): 1.0}
+    responses = r + 1 if timed else r
     for replica, (ack, answer, stale, is_handed_over) in enumerate(zip(*events, strict=True)):
         remaining = len(events.acks) - 1 - replica
         any_answer = answer[: BEFORE + 1, None]
@@ -106,14 +109,22 @@ def _agreeing_in_block(events: Events, w: int, r: int, *, fresh: bool, timed: bo
         else:  # a replica that has acknowledged is never stale
             given_ack = any_answer if fresh else None
             without_ack = {row: ack[row] * any_answer - stale if fresh else stale for row in (AFTER, NOT_BEFORE)}
+        independent = cache(partial(_product, ack, answer))
         earlier_chances = chances
         chances = defaultdict(float)
         for (write, read), chance in earlier_chances.items():
-            for (new_write, ack_row), (new_read, row) in product(write.steps(w, remaining), read.steps(r, remaining)):
-                if new_read == read:
-                    chances[new_write, read] += chance * ack[ack_row] * answer[row]
+            for (new_write, ack_row), (new_read, row) in product(
+                write.steps(w, remaining), read.steps(responses, remaining)
+            ):
+                if new_read == read or row == AT:
+                    chances[new_write, new_read] += chance * independent(ack_row, row)
                 elif new_write == write:
                     chances[write, new_read] += chance * without_ack[ack_row][row]
                 elif given_ack is not None:
                     chances[new_write, new_read] += chance * ack[ack_row] * given_ack[row]
-    return float(np.sum(chances[Tally(w, has_last=True), Tally(r, has_last=True)]))
+    return float(np.sum(chances[Tally(w, has_last=True), Tally(responses, has_last=True)]))
+
+
+def _product(ack: Floats, answer: Floats, ack_row: int, answer_row: int) -> Floats:
+    """Return the probability of two events of a replica whose version does not matter. Many tallies share it."""
+    return ack[ack_row] * answer[answer_row]
