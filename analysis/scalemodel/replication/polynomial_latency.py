@@ -36,6 +36,7 @@ UNIT_NODES, UNIT_WEIGHTS = np.polynomial.legendre.leggauss(GAUSS_NODES)
 
 _MAX_HALVINGS = 200  # only an infinite density needs more than about 40
 _MAX_NEW_PANELS = 1000  # more at once can only come from noise in the tails
+_MIN_SPREAD = 1e-9  # seconds; a latency that is mostly one point mass may report none, although it has a tail
 _MIN_COMPLEMENT = 0.1  # a smaller P(X <= t) is integrated itself, because 1 - P(X > t) would lose its digits
 _FIRST_EDGES = np.append(0.0, 3.0 ** np.arange(-1, 160))  # after the last knot, in units of the spread
 _ENDS_TO_POINTS = np.array([1 - POINTS, 1 + POINTS]) / 2
@@ -107,9 +108,10 @@ def moments(edges: Floats, f: Floats, g: Floats, shifts: Floats, sign: int, coun
 @array_cache(maxsize=256)
 def polynomials_of(latency: Latency) -> PolynomialLatency:
     """Return the polynomials of any latency that lists its steps and kinks."""
-    times = latency._knots[-1] + latency._spread * _FIRST_EDGES
+    spread = max(latency._spread, _MIN_SPREAD)
+    times = latency._knots[-1] + spread * _FIRST_EDGES
     end = times[np.count_nonzero(latency._upper_tail(times[:-1] * (1 + JUMP_DISTANCE)) > TAIL_FLOOR)]
-    return fit(latency._tails, latency._knots, latency.atoms[0], latency._spread, end, TAIL_FLOOR)
+    return fit(latency._tails, latency._knots, latency.atoms[0], spread, end, TAIL_FLOOR)
 
 
 @array_cache(maxsize=256)
@@ -138,7 +140,7 @@ def trip_polynomials(outward: Latency, back: Latency, floor: float, k: int = 1, 
     leg_tail = (floor / math.comb(n, k - 1)) ** (1 / (n - k + 1)) / 2
     knots = np.add.outer(x.knots, y.knots).ravel()
     jumps = np.add.outer(x.jumps, y.jumps).ravel()
-    return fit(tails, knots, jumps, outward._spread + back._spread, x.end_at(leg_tail) + y.end_at(leg_tail), floor)
+    return fit(tails, knots, jumps, x.spread + y.spread, x.end_at(leg_tail) + y.end_at(leg_tail), floor)
 
 
 def fit(
