@@ -15,15 +15,16 @@ from dataclasses import dataclass
 from functools import cached_property
 
 import numpy as np
+from numpy.polynomial import chebyshev
 
 from .._base.array_cache import ArrayHolder, array_cache
-from .._base.arrays import Floats
+from .._base.arrays import Bools, Floats
 from .._base.lazy import scipy
 from .._base.same_time import SAME_TIME
 from ..latency import Latency
 from ..latency.base import same_as, same_time_groups
 from ._kernels import polynomials as kernels
-from ._kernels.polynomials import ABOVE, BELOW, CONSTANT, END, GAUSS_NODES, JUMP_DISTANCE, POINTS, START, WIDTH
+from ._kernels.polynomials import CONSTANT, DEGREE, END, GAUSS_NODES, MIDDLE, SCALE, START, WIDTH
 
 TAIL_FLOOR = 1e-18
 """The absolute error of P(X > t), and where the panels end, for a latency whose far tail can make a read stale."""
@@ -34,12 +35,21 @@ INTEGRAL_FLOOR = 1e-9
 UNIT_NODES, UNIT_WEIGHTS = np.polynomial.legendre.leggauss(GAUSS_NODES)
 """The quadrature rule on [-1, 1]."""
 
+_TOLERANCE = 1e-4  # the largest size of a polynomial's last two Chebyshev terms, as a share of the smaller tail
+_BELOW_FLOOR = 1e-13  # the absolute error of P(X <= t)
+_JUMP_DISTANCE = 2 * SAME_TIME  # the share of its time by which a fit stays away from a point mass
+_TIME_ERROR = 3 * _JUMP_DISTANCE  # the share by which a point may be misplaced
+_MAX_UNRESOLVED_MASS = 1e-4  # only two events in the same panel can come out in the wrong order
 _MAX_HALVINGS = 200  # only an infinite density needs more than about 40
 _MAX_NEW_PANELS = 1000  # more at once can only come from noise in the tails
 _MIN_SPREAD = 1e-9  # seconds; a latency that is mostly one point mass may report none, although it has a tail
 _MIN_COMPLEMENT = 0.1  # a smaller P(X <= t) is integrated itself, because 1 - P(X > t) would lose its digits
 _FIRST_EDGES = np.append(0.0, 3.0 ** np.arange(-1, 160))  # after the last knot, in units of the spread
-_ENDS_TO_POINTS = np.array([1 - POINTS, 1 + POINTS]) / 2
+_POINTS = chebyshev.chebpts2(DEGREE + 1)  # with both ends, so that no probability can hide between two panels
+_TO_COEFFICIENTS = np.linalg.inv(np.vander(_POINTS, increasing=True)).T.copy()
+_TO_LAST_TERMS = np.linalg.inv(chebyshev.chebvander(_POINTS, DEGREE))[-2:].copy()
+_POWERS = np.arange(1.0, DEGREE + 1)
+_ENDS_TO_POINTS = np.array([1 - _POINTS, 1 + _POINTS]) / 2
 _ENDS_TO_HALVES = np.array([[1, 0.5, 0.5, 0], [0, 0.5, 0.5, 1]])
 _RULE = np.array([(1 + UNIT_NODES) / 2, UNIT_WEIGHTS / 2, np.zeros(GAUSS_NODES), np.zeros(GAUSS_NODES)])
 
@@ -79,9 +89,9 @@ class PolynomialLatency(Latency, ArrayHolder):
 
     def values(self, function: Floats, t: Floats, left: bool = False) -> Floats:
         """Return one of the three functions at ``float64[m]`` times."""
-        values = np.empty(len(t))
-        kernels.write_values(function, self.edges.searchsorted(t, "left" if left else "right"), t, values)
-        return values
+        rows = function.take(self.edges.searchsorted(t, "left" if left else "right"), axis=0)
+        variable = np.minimum(np.maximum((t - rows[:, MIDDLE]) * rows[:, SCALE], -1.0), 1.0)
+        return np.einsum("ij,ij->i", rows[:, CONSTANT:], np.vander(variable, DEGREE + 1, increasing=True))
 
     def _tails(self, t: Floats, left: bool = False) -> tuple[Floats, Floats]:
         return self.values(self.below, t, left), self.values(self.above, t, left)
@@ -110,7 +120,7 @@ def polynomials_of(latency: Latency) -> PolynomialLatency:
     """Return the polynomials of any latency that lists its steps and kinks."""
     spread = max(latency._spread, _MIN_SPREAD)
     times = latency._knots[-1] + spread * _FIRST_EDGES
-    end = times[np.count_nonzero(latency._upper_tail(times[:-1] * (1 + JUMP_DISTANCE)) > TAIL_FLOOR)]
+    end = times[np.count_nonzero(latency._upper_tail(times[:-1] * (1 + _JUMP_DISTANCE)) > TAIL_FLOOR)]
     return fit(latency._tails, latency._knots, latency.atoms[0], spread, end, TAIL_FLOOR)
 
 
@@ -169,29 +179,52 @@ def fit(
         jumps = np.unique(knots[knots.searchsorted(jumps * (1 + SAME_TIME), "right") - 1])
     later_edges = np.minimum(knots[-1] + spread * _FIRST_EDGES, max(end, knots[-1]))
     edges, _ = same_time_groups(np.concatenate([knots, later_edges]))
-    accepted = [_outer_panels(edges, tails(edges[-1:] * (1 + JUMP_DISTANCE))[1][0])]
+    last_tail = tails(edges[-1:] * (1 + _JUMP_DISTANCE))[1][0]
+    accepted = [np.empty((0, 5 + DEGREE))]
     panels = np.array([edges[:-1], edges[1:]]).T.copy()
     while count := len(panels):
         below, above = (tail.reshape(count, -1) for tail in tails(_points_of(panels, jumps)))
-        functions = np.zeros((3, count, WIDTH))
-        is_wide = np.zeros(count, np.bool_)
-        kernels.fit_panels(panels, below, above, spread, floor, functions, is_wide)
+        # A polynomial is fitted to the probability since its panel's start, taken from the smaller tail.
+        masses = np.where(above[:, :1] < 0.5, above[:, :1] - above, below - below[:, :1])
+        allowed_errors = np.minimum(_TOLERANCE * below[:, 0] + _BELOW_FLOOR, _TOLERANCE * above[:, -1] + floor)
+        is_wide = _is_wide(panels, masses, allowed_errors, spread)
         if count > len(edges) + _MAX_NEW_PANELS or len(accepted) > _MAX_HALVINGS:
             is_wide[:] = False
-        accepted.append(functions[:, ~is_wide])
+        accepted.append(np.concatenate([panels, below[:, :1], above[:, :1], masses], axis=1)[~is_wide])
         panels = (panels[is_wide] @ _ENDS_TO_HALVES).reshape(-1, 2)
-    functions = np.concatenate(accepted, axis=1)
-    functions = functions.take(functions[BELOW, :, START].argsort(), axis=1)
-    return PolynomialLatency(functions[BELOW, 1:, START].copy(), knots, jumps, spread, *functions)
+    rows = np.concatenate(accepted)
+    rows = rows.take(rows[:, 0].argsort(), axis=0)
+    edges = np.append(rows[:, 0], edges[-1])
+    return PolynomialLatency(edges, knots, jumps, spread, *_functions(edges, rows[:, 2:4].T, rows[:, 4:], last_tail))
 
 
-def _outer_panels(edges: Floats, last_tail: float) -> Floats:
-    """Return the three functions before the first edge and after the last."""
-    functions = np.zeros((3, 2, WIDTH))
-    functions[:, :, START] = -np.inf, edges[-1]
-    functions[:, :, END] = edges[0], np.inf
-    functions[BELOW, :, CONSTANT] = 0.0, 1.0
-    functions[ABOVE, :, CONSTANT] = 1.0, last_tail
+def _is_wide(panels: Floats, masses: Floats, allowed_errors: Floats, spread: float) -> Bools:
+    """Return whether each panel is too wide for one polynomial through its `masses`."""
+    start, end = panels.T
+    mass = np.abs(masses[:, -1])
+    # No panel resolves a rounded time. An infinite density at 0 is resolved only until little probability is left.
+    time_errors = 2 * _TIME_ERROR * (end + spread * (mass < _MAX_UNRESOLVED_MASS)) / (end - start)
+    before_last, last = np.abs(_TO_LAST_TERMS @ masses.T)
+    return before_last + last > allowed_errors + mass * time_errors
+
+
+def _functions(edges: Floats, first_tails: Floats, masses: Floats, last_tail: float) -> Floats:
+    """Return P(X <= t), P(X > t) and the density, from both tails at each panel's start and the masses since then."""
+    functions = np.zeros((3, len(edges) + 1, WIDTH))
+    functions[:, 0, START] = -np.inf
+    functions[:, 1:, START] = functions[:, :-1, END] = edges
+    functions[:, -1, END] = np.inf
+    functions[:2, 0, CONSTANT] = 0.0, 1.0
+    functions[:2, -1, CONSTANT] = 1.0, last_tail
+    finite = functions[:, 1:-1]
+    scales = 2 / (edges[1:] - edges[:-1])
+    finite[:, :, MIDDLE] = (edges[:-1] + edges[1:]) / 2
+    finite[:, :, SCALE] = scales
+    below, above, density = finite[:, :, CONSTANT:]
+    below[:] = masses @ _TO_COEFFICIENTS
+    above[:] = -below
+    density[:, :-1] = below[:, 1:] * _POWERS * scales[:, None]
+    finite[:2, :, CONSTANT] += first_tails
     return functions
 
 
@@ -199,5 +232,5 @@ def _points_of(panels: Floats, jumps: Floats) -> Floats:
     """Return the times at which the panels are fitted. An end at a point mass moves inside, to leave that mass out."""
     times = panels @ _ENDS_TO_POINTS
     if len(jumps):
-        times[:, [0, -1]] *= 1 + np.isin(panels, jumps) * [JUMP_DISTANCE, -JUMP_DISTANCE]
+        times[:, [0, -1]] *= 1 + np.isin(panels, jumps) * [_JUMP_DISTANCE, -_JUMP_DISTANCE]
     return times.ravel()
