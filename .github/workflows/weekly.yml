@@ -12,7 +12,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        command: ["test --all --hypothesis-profile=search", "elsewhere --all"]
+        command: ["test --all --durations=50 --hypothesis-profile=search", "elsewhere --all"]
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
