@@ -61,9 +61,18 @@ def shop(**store):
 
 
 @pytest.mark.slow
+def test_the_observed_p99_of_a_primary_holds_at_both_ends_of_every_guess():
+    assert_that_the_observed_p99_holds("postgresql", 0.01, 0.7)
+
+
+@pytest.mark.weekly
 @settings(max_examples=12)
 @given(STORES, st.floats(0.004, 0.05), st.sampled_from([None, 0.2, 0.7]))
 def test_the_observed_p99_holds_at_both_ends_of_every_guess(system, seconds, cpu):
+    assert_that_the_observed_p99_holds(system, seconds, cpu)
+
+
+def assert_that_the_observed_p99_holds(system, seconds, cpu):
     cluster = {"nodes": 6 if system != "etcd" else 3, "machine": "r6id.2xlarge"}
     observed = {"rate": 9000, **cluster, "read_p99": seconds, "write_p99": 1.5 * seconds}
     plan = Plan.of(

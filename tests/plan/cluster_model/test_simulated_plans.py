@@ -243,17 +243,19 @@ COMPARED = {  # small plans: all stores, uneven zones, one to three regions
 
 
 @pytest.mark.slow
-def test_the_model_agrees_with_the_simulation():
+@pytest.mark.weekly(unless=["two"])
+@pytest.mark.parametrize(("stores", "min_rows"), [(["etcd"], 12), (COMPARED, 120)], ids=["two", "twenty"])
+def test_the_model_agrees_with_the_simulation(stores, min_rows):
     rows, verdicts = [], []
-    for store, numbers in COMPARED.items():
-        for which in numbers:
+    for store in stores:
+        for which in COMPARED[store]:
             tables = random_plan(store, which)
             answer = Plan.of(**tables).evaluate().to_dict()
             rows += [{"plan": (store, which)} | row for row in compare(tables, answer, seeds=1, requests=150_000)]
             if (verdict := holds(tables)) is not None:
                 verdicts.append((store, which, verdict == answer["holds"]))
     assert sum(map(len, COMPARED.values())) == 20
-    assert len(rows) > 120
+    assert len(rows) > min_rows
     differ = [row for row in rows if not row["agrees"]]
     assert len(differ) <= 0.05 * len(rows), differ
     assert all(same for *_, same in verdicts), verdicts
