@@ -1,7 +1,13 @@
 """A scale model of your cluster, in a notebook.
 
-Start with ``import scalemodel as sm; sm.read_plan("orders.toml").evaluate()``. The models are in subpackages, which
-are loaded on first use: ``sm.placement.HashRing(...)``.
+The models are in subpackages, which are loaded on first use. Start with `placement`, `latency`, `replication`, `cache`
+or `availability`. To size a whole cluster, write a plan with ``scalemodel init``, and pass its path to `read_plan`.
+
+Examples
+--------
+>>> import scalemodel as sm
+>>> round(sm.cache.che(sm.cache.Zipf(10_000, 0.9), size=1000).hit_ratio, 2)
+0.56
 """
 
 from importlib import import_module
