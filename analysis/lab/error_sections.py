@@ -50,8 +50,8 @@ measures at 1 kB (or 4 kB) and 100 kB.
 
 {table}
 
-Other runs had larger errors: a benchmark at 1 kB overestimated the writes of 10 kB by 72% for PostgreSQL, and by 31%
-for Redis. PostgreSQL stores values above 2 kB separately, so benchmark it with 4 kB or more if your objects are large.
+A benchmark with small objects can overestimate the write capacity for large ones.
+PostgreSQL stores values above 2 kB separately, so benchmark it with 4 kB or more if your objects are large.
 The rows of the regression leave out the base load, as the p5 of a fit does. Run the regression on busy nodes.
 
 For wrk, ab, redis-benchmark and pgbench, `fit` reads the rate to within 0.5% of what the tool prints,

@@ -20,7 +20,7 @@ time.
 
 {levels}
 
-The predictions are today's, from the recorded readings. No constant was fitted to five replicas.
+The predictions use the recorded readings. No constant was fitted to five replicas.
 **Writes are the largest misses**, so observe them at the level that you use.
 With slow storage, a write at ONE hides the replicas' tail. With fast storage and network, the
 median is too high.

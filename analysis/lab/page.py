@@ -56,6 +56,10 @@ The published ones are not in this repository.
 | 35 to 70% | 57 | 40 | 12, down to 0.59 | 5, up to 3.5 |
 | 70 to 90% | 32 | 25 | 7, down to 0.35 | 0 |
 
+[Let's Encrypt's MariaDB](https://github.com/letsencrypt/website/blob/0ea46ce9/content/en/post/2021-01-21-next-gen-database-servers.md)
+moved from 48 threads to 128 of a newer processor, and its CPU fell from over 90% to about 25%. From a reading of 90%, a
+plan predicts 34%.
+
 The corrections of disk I/O, network and connections were not measured."""
 
 FAR = 0.1

@@ -117,7 +117,7 @@ KEYDB = REDIS.product(
     "keydb",
     "KeyDB",
     Rule("placement.one_core", False, "several threads serve requests", "https://github.com/Snapchat/KeyDB"),
-    Rule("placement.max_cores", 2, "server-threads is assumed to be 2", ASSUMED, "placement.one_core"),
+    Rule("placement.max_cores", 2, "two server threads", ASSUMED, "placement.one_core"),
     connection_limit=REDIS.connection_limit,
 )
 
