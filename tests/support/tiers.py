@@ -9,7 +9,7 @@ import pytest
 
 MARKS = {
     "slow": "can find a fault in a change, but takes too long for the default run",
-    "weekly": "only repeats a check, with more seeds, plans or values",
+    "weekly": "repeats a check with more seeds, plans or values, or costs too much to run before each merge",
 }
 
 
