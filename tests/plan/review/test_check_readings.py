@@ -10,6 +10,9 @@ from scalemodel import read_plan
 from scalemodel.cli import main
 from scalemodel.plan.file.descriptions.observed_drift import missing_context
 from scalemodel.plan.file.tables.timeline import Timeline
+from scalemodel.plan.review.observations import true_version
+from scalemodel.plan.review.result import Review
+from scalemodel.plan.review.version import Version
 
 RING = """system = "cassandra"
 workload = { rate = 20_000, read_fraction = 0.9, data = "20 GB", object_bytes = "1 kB", alpha = 0.8 }
@@ -260,3 +263,55 @@ def test_the_true_plan_keeps_the_yearly_spikes_of_a_replaced_history(gate):
     gate.plan.write_text(RING.replace("alpha = 0.8", "as_of = 2026-01-01"), "utf-8")
     plan = read_plan(gate.plan)._with_spikes_of(Timeline(kept_spikes={10: 3.0}))
     assert plan._with_calibrations(plan._calibrations)._timeline.yearly_spikes == {10: 3.0}
+
+
+INDEX = """system = "elasticsearch"
+workload = { rate = 4_000, read_fraction = 0.8, object_bytes = "1 kB" }
+cluster = { nodes = 12, zones = 3, machine = "i4i.2xlarge" }
+targets = { utilisation = "60%" }
+[observed]
+rate = 4_000
+nodes = 12
+machine = "i4i.2xlarge"
+cpu = "30%"
+disk = "900 GB"
+"""
+
+
+def test_an_index_with_a_new_cpu_and_its_old_disk_has_the_headroom_of_that_cpu(gate):
+    review = gate.review(INDEX, INDEX.replace("= 12", "= 18").replace("30%", "40%"))
+    assert review["headroom"] == pytest.approx(60 / 40 - 1, abs=0.005)
+
+
+def test_an_index_with_a_stated_size_in_place_of_its_disk_keeps_its_cpu(gate):
+    new = INDEX.replace('disk = "900 GB"', "").replace("0.8,", '0.8, data = "20 GB",')
+    review = gate.review(INDEX, new)
+    assert (review["passed"], review["headroom"]) == (True, pytest.approx(60 / 30 - 1, abs=0.005))
+
+
+def test_an_index_without_its_reading_has_both_the_shards_and_the_cpu_of_the_base(gate):
+    old = INDEX.replace('disk = "900 GB"', "").replace("0.8,", '0.8, data = "20 GB",').replace("60%", "90%")
+    review = gate.review(old, old.partition("[observed]")[0].replace("= 12", "= 6"))
+    true = read_plan(gate.base).replace(nodes=6).evaluate()
+    assert (review["passed"], review["headroom"]) == (True, pytest.approx(true.headroom))
+
+
+def test_a_new_reading_is_calibrated_with_the_data_of_the_old_disk(gate):
+    """The reads that miss the memory follow the data. Twice the nodes hold 150 GB each, and not 300 GB."""
+    old = WITH_DISK + "iops = 20_000"
+    new = old.replace("= 6", "= 12").replace("50%", "25%").replace("iops = 20_000", "iops = 9_000")
+    gate.base.write_text(old, "utf-8")
+    gate.plan.write_text(new, "utf-8")
+    base, written = Version.read(gate.base), Version.read(gate.plan)
+    true, _ = true_version(Review(gate.plan), base, written)
+    remeasured = written.with_values({"observed.disk": "150 GB"})
+    assert true.used_shares == pytest.approx(remeasured.used_shares, rel=0.01)
+
+
+def test_the_advice_to_keep_a_reading_names_the_measured_regions(gate):
+    old = RING.replace("nodes = 6,", "regions = { eu-west-1 = 3, eu-central-1 = 3 },").replace("50%", "34%")
+    new = old.replace("-1 = 3", "-1 = 6")
+    lines = lines_in(gate.text(old, new.partition("[observed]")[0]))
+    assert lines == ["cluster.regions = { eu-west-1 = 3, eu-central-1 = 3 }"]
+    gate.plan.write_text(new + lines[0], "utf-8")
+    assert read_plan(gate.plan).design.node.calibration == read_plan(gate.base).design.node.calibration

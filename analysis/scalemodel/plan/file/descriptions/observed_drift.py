@@ -13,7 +13,7 @@ from ...cluster_model.design.calibration import Calibration, Correction
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...values.names import canonical_key
 from ..inputs.defaults import fill_in
-from ..inputs.differences import flattened
+from ..inputs.differences import PER_PLACE_KEYS, KeyValue, differences, flattened
 from ..inputs.editing import edited
 from ..tables.amounts import amount_of
 from ..tables.observed import NOT_SET
@@ -48,6 +48,19 @@ def amended(calibration: Calibration, values: Mapping[str, Any], tables: Mapping
     from .observed_components import renewed_cache  # imported on use: most plans describe one cluster
 
     return renewed_cache(calibration, observed) if values else calibration  # no other pool has two measurements
+
+
+def with_data_of(old: Calibration, new: Calibration) -> Calibration:
+    """Calibrate a reading again with the data of an older one, because other corrections depend on its size."""
+    if not (old_size := old.value("disk")):
+        return new
+    size = old_size * data_ratio(old, new.design_tables)
+    with suppress(InputError):  # such as a size that the plan now states
+        trial = amended(new, {"disk": old.observation["disk"]}, new.plan_tables)
+        if (disk := trial.of("disk")) and not math.isclose(disk.amount, size):
+            return amended(new, {"disk": disk.observed * size / disk.amount}, new.plan_tables)
+        return trial
+    return new
 
 
 def drifts(old: Calibration, new: Calibration) -> dict[str, float]:
@@ -183,6 +196,16 @@ def history_options(calibration: Calibration) -> dict[str, Any]:
     """Return the keys that say how the histories of an observed design are read."""
     values = flattened(calibration.design_tables)
     return {key: value for key, value in values if key.rpartition(".")[0] in HISTORY_KEYS and not key.endswith(".file")}
+
+
+def size_context(
+    component: CalibratedComponent, old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]
+) -> dict[str, Any]:
+    """Return the keys that an observation needs to stay valid, if a plan's size differs between two sets of inputs."""
+    size_names = (*SHORT_CONTEXT, *PER_PLACE_KEYS)
+    keys = [key for key in differences(old, new) if key.rpartition(".")[2] in size_names]
+    change = {key: new[key].value if key in new else None for key in keys}
+    return context_of_change([component], change).get(component.observed_table, {})
 
 
 def context_of_change(
