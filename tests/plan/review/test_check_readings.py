@@ -57,6 +57,12 @@ class Gate:
     def review(self, old, new, *options):
         return json.loads(self.run(old, new, "--output-format", "json", *options))[0]
 
+    def true_version(self, old, new):
+        """Return the true plan and the file's departures from it, without the search for a fix."""
+        self.base.write_text(old, "utf-8")
+        self.plan.write_text(new, "utf-8")
+        return true_version(Review(self.plan), Version.read(self.base), Version.read(self.plan))
+
 
 @pytest.fixture
 def gate(tmp_path):
@@ -300,18 +306,44 @@ def test_a_new_reading_is_calibrated_with_the_data_of_the_old_disk(gate):
     """The reads that miss the memory follow the data. Twice the nodes hold 150 GB each, and not 300 GB."""
     old = WITH_DISK + "iops = 20_000"
     new = old.replace("= 6", "= 12").replace("50%", "25%").replace("iops = 20_000", "iops = 9_000")
-    gate.base.write_text(old, "utf-8")
-    gate.plan.write_text(new, "utf-8")
-    base, written = Version.read(gate.base), Version.read(gate.plan)
-    true, _ = true_version(Review(gate.plan), base, written)
-    remeasured = written.with_values({"observed.disk": "150 GB"})
+    true, _ = gate.true_version(old, new)
+    remeasured = Version.read(gate.plan).with_values({"observed.disk": "150 GB"})
     assert true.used_shares == pytest.approx(remeasured.used_shares, rel=0.01)
 
 
 def test_the_advice_to_keep_a_reading_names_the_measured_regions(gate):
     old = RING.replace("nodes = 6,", "regions = { eu-west-1 = 3, eu-central-1 = 3 },").replace("50%", "34%")
     new = old.replace("-1 = 3", "-1 = 6")
-    lines = lines_in(gate.text(old, new.partition("[observed]")[0]))
+    _, [deletion] = gate.true_version(old, new.partition("[observed]")[0])
+    lines = lines_in(str(deletion.reason))
     assert lines == ["cluster.regions = { eu-west-1 = 3, eu-central-1 = 3 }"]
     gate.plan.write_text(new + lines[0], "utf-8")
     assert read_plan(gate.plan).design.node.calibration == read_plan(gate.base).design.node.calibration
+
+
+@pytest.mark.parametrize(("rate", "is_new"), [("20_000", False), ("30_000", True)])
+def test_a_first_cpu_is_a_new_reading_only_at_another_rate(gate, rate, is_new):
+    old = RING.replace('cpu = "50%"', 'network = "60 MB/s"')
+    new = old.replace("20_000", rate).replace("= 6", "= 9") + 'cpu = "50%"'
+    _, departures = gate.true_version(old, new)
+    assert (departures == []) == is_new
+
+
+@pytest.mark.parametrize(("share", "rejects"), [(0.88, False), (0.865, True)])
+def test_an_unnamed_key_may_move_a_correction_by_5_percent(gate, share, rejects):
+    true, [move] = gate.true_version(RING, RING.replace("0.9,", f"{share},"))
+    written = Version.read(gate.plan)
+    factors = [version.plan.design.node.calibration.factor("cpu") for version in (written, true)]
+    assert abs(factors[0] / factors[1] - 1) == pytest.approx(0.065 if rejects else 0.035, abs=0.014)
+    assert move.rejects == rejects
+
+
+def test_a_key_that_only_the_base_names_announces_the_move_of_a_correction(gate):
+    _, [move] = gate.true_version(RING + "read_fraction = 0.5", RING)
+    assert (move.rejects, list(move.advised_keys)) == (False, ["workload.read_fraction"])
+
+
+def test_a_stricter_file_shows_its_own_headroom_beside_a_deleted_measurement(gate):
+    """50% CPU at 18,000 requests/s is 55.6% at 20,000."""
+    review = gate.review(RING + 'network = "60 MB/s"', RING.replace("\nrate = 20_000", "\nrate = 18_000"))
+    assert review["headroom"] == pytest.approx(70 / 55.6 - 1, abs=0.005)
