@@ -347,3 +347,35 @@ def test_a_stricter_file_shows_its_own_headroom_beside_a_deleted_measurement(gat
     """50% CPU at 18,000 requests/s is 55.6% at 20,000."""
     review = gate.review(RING + 'network = "60 MB/s"', RING.replace("\nrate = 20_000", "\nrate = 18_000"))
     assert review["headroom"] == pytest.approx(70 / 55.6 - 1, abs=0.005)
+
+
+UNOBSERVED_INDEX = """system = "elasticsearch"
+workload = {{ rate = 4000, read_fraction = 0.8, object_bytes = "1 kB", data = {data} }}
+cluster = {{ zones = 3, {cluster} }}
+targets = {{ utilisation = "60%" }}
+"""
+
+
+@pytest.mark.slow
+def test_a_scaled_capacity_is_judged_with_the_shards_of_the_base_although_the_file_is_stricter_before(gate):
+    old, new = (
+        UNOBSERVED_INDEX.format(data='"20 GB"', cluster=f'{size}, capacity = 9000, network = "2 MB/s"')
+        for size in ('nodes = 12, machine = "i4i.2xlarge"', 'nodes = 6, machine = "i4i.xlarge"')
+    )
+    review = gate.review(old, new)
+    true_plan = read_plan(gate.base).replace(nodes=6, machine="i4i.xlarge")
+    assert not review["passed"]
+    assert review["headroom"] == pytest.approx(true_plan.evaluate().headroom, abs=0.01)
+
+
+@pytest.mark.slow
+def test_the_scenarios_of_the_true_plan_count(gate):
+    old, new = (
+        UNOBSERVED_INDEX.format(
+            data=f'{{ p5 = "1 TB", p50 = "{median} TB", p95 = "{high} TB" }}',
+            cluster=f'nodes = {nodes}, machine = "i4i.2xlarge", capacity = 60_000',
+        )
+        for nodes, median, high in ((6, 2, 2.5), (18, 3, 14))
+    )
+    assert not gate.review(old, new)["passed"]
+    assert CliRunner().invoke(main, ["check", str(gate.plan)]).exit_code == 0
