@@ -70,7 +70,7 @@ EXPORT_PARSERS = {
     "rules": yaml_documents,
     "dashboard": strict_json,
     "locust": ast.parse,
-    "jmeter": ElementTree.fromstring,
+    "jmeter": lambda text: list(ElementTree.fromstring(text)),
     "hpa": yaml_documents,
 }
 
