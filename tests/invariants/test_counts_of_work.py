@@ -11,8 +11,8 @@ import pytest
 
 MAX_SHARE_MOVED = 0.25
 STORED = count_work.stored_counts()
-REPETITIONS = [command for command in STORED if re.search("starter|nodes_3|three_regions|pauses|scylladb", command)]
-"""Commands that another row has for a smaller plan, or whose search it has."""
+SMALL = [command for command in STORED if re.search("(evaluate|compare|forecast) (readme|shop)", command)]
+"""The commonest commands for one cluster and for one system."""
 
 
 def has_moved(count, stored):
@@ -23,8 +23,8 @@ def has_moved(count, stored):
 @pytest.mark.parametrize(
     "commands",
     [
-        pytest.param([command for command in STORED if command not in REPETITIONS], id="usual", marks=pytest.mark.slow),
-        pytest.param(REPETITIONS, id="large", marks=pytest.mark.weekly),
+        pytest.param(SMALL, id="usual", marks=pytest.mark.slow),
+        pytest.param([command for command in STORED if command not in SMALL], id="large", marks=pytest.mark.weekly),
     ],
 )
 def test_the_work_of_commands_has_not_moved(commands):
