@@ -21,6 +21,7 @@ def test_unavailability_matches_enumeration_of_all_states(down, data):
 
 
 @pytest.mark.slow(after=4)
+@pytest.mark.weekly(after=4)
 @pytest.mark.parametrize(
     ("k", "n", "p"), [(3, 5, 1e-6), (16, 31, 1e-3), (51, 101, 1e-2), (2, 300, 0.3), (500, 1000, 0.4)]
 )

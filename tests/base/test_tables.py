@@ -118,7 +118,7 @@ def test_a_late_number_determines_the_decimal_separator(tmp_path):
     assert last["took_ms"][-2:] == pytest.approx([4.056, 0.778], rel=1e-12, abs=0)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_late_row_in_another_number_format_is_read(tmp_path):
     """Rows that were read fast are not read twice, and none is left out."""
     body = "".join(f"{i},{i}.5\n" for i in range(700_000))

@@ -93,6 +93,7 @@ def mean_and_error(law, size, policy, seeds=4, **options):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["lru-options0-0.0006-0.6", "fifo-options1-0.002-1.2"])
 @pytest.mark.parametrize("alpha", [0.6, 0.9, 1.2])
 @pytest.mark.parametrize(
     ("policy", "options", "error"),
@@ -119,7 +120,7 @@ def test_lfu_keeps_the_most_popular():
     assert by_bytes.hits.tolist() == [0, 1, 1, 1]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_billion_objects_are_computed_in_groups():
     law = Zipf(2_000_000, 0.9)
     in_groups = che(law, 10_000)

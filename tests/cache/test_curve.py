@@ -63,6 +63,7 @@ def test_other_policies_and_ttls_are_replayed(trace):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("options", [{"rate": 0.02}, {"samples": 300}])
 def test_the_band_of_shards_covers_the_exact_curve(options):
     covered, errors = [], []

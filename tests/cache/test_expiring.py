@@ -51,7 +51,7 @@ def test_where_all_fits_it_is_a_ttl_cache(ttl):
         assert ours.stale_share == pytest.approx(limit.stale_share, rel=1e-9, abs=1e-15)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_entry_lifetime_matches_simulation():
     """Simulated: reads at rate 1, evicted after a gap of T, expired after D, ended by a write."""
     rng = np.random.default_rng(0)

@@ -13,6 +13,7 @@ from scalemodel.workload import Zipf
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cache-aside", "write-around"])
 @pytest.mark.parametrize("strategy", STRATEGIES)
 @settings(max_examples=60, deadline=None)
 @given(st.data())

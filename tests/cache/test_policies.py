@@ -165,8 +165,7 @@ def trace(request):
     return traces()[request.param]
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(unless=["zipf-objects", "churn-bytes", "twitter-bytes"])
+@pytest.mark.weekly
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_misses_match_libcachesim(trace, by):
     whole = trace.objects if by == "objects" else trace.footprint_bytes
@@ -192,6 +191,7 @@ def test_misses_match_libcachesim(trace, by):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_belady_by_size_drops_what_never_returns_as_libcachesims(by):
     trace = traces()["zipf"]
@@ -203,7 +203,7 @@ def test_belady_by_size_drops_what_never_returns_as_libcachesims(by):
     assert ours[1] == pytest.approx(theirs[1], abs=10)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_the_catalogue_reports_the_difference_from_libcachesim(by):
     trace = irm_trace(Zipf(20_000, 0.7), 60_000, object_size=LogNormalSize(5000, 2.0), seed=5)

@@ -26,6 +26,7 @@ def cycle(rate, ttl, fetch, beta, rng):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["0.3-1.0"])
 @pytest.mark.parametrize(("rate", "beta"), [(20.0, 1.0), (2.0, 1.0), (20.0, 2.0), (0.3, 1.0)])
 def test_xfetch_against_replays(rate, beta):
     rng = np.random.default_rng(int(rate * 10 + beta))

@@ -58,6 +58,7 @@ def test_delay_has_an_accurate_tail_and_supports_sums():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["16-0.005-0.002-0.0001-0.05", "8-0.1-0.005-0.0002-0.15"])
 @pytest.mark.parametrize(
     ("size", "linger", "per_batch", "per_request", "error"),
     [
@@ -103,6 +104,7 @@ def test_overloaded_server_reports_its_capacity():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["0.1"])
 @pytest.mark.parametrize("promise", [0.015, 0.025, 0.1])
 def test_best_linger_is_the_longest_that_meets_the_target(promise):
     batches = Batching(1000, 100, 0, 0.005, 0.0001)

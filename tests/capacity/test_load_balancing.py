@@ -86,7 +86,7 @@ def test_nodes_are_drawn_by_weight():
 # --- jobs that stay ---------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_random_jobs_have_the_exact_maximum():
     result = quiet("random", 20, 60, seeds=3000)
     for most in (5, 6, 7, 8):
@@ -102,6 +102,7 @@ def test_one_choice_has_poisson_loads(mean_load):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["1-1", "0.5-4"])
 @pytest.mark.parametrize(("mean_load", "d"), [(1, 1), (1, 2), (1, 3), (5, 2), (0.5, 4)])
 def test_loads_of_many_nodes_are_the_fluid_limits(mean_load, d):
     nodes, seeds = 10_000, 10
@@ -113,7 +114,7 @@ def test_loads_of_many_nodes_are_the_fluid_limits(mean_load, d):
         assert abs(result.tail[level] - limit[level]) < 5 * error
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_two_choices_are_exponentially_better():
     """Azar et al.: ln ln n / ln 2 + O(1) instead of ln n / ln ln n, jobs as many as nodes."""
     for nodes in (100, 10_000, 100_000):
@@ -123,7 +124,7 @@ def test_two_choices_are_exponentially_better():
     assert quiet("choices", 10_000, 10_000, d=4, seeds=5).most.max() <= 3
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_excess_with_two_choices_is_independent_of_the_job_count():
     """Berenbrink et al., STOC 2000: the excess over the mean is that of n jobs, however many there are."""
     few, many = (quiet("choices", 100, 100 * mean, seeds=20).excess.mean() for mean in (10, 2000))
@@ -165,6 +166,7 @@ def test_hashed_jobs_are_where_their_keys_are():
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["random-weights0", "choices-weights1", "least_loaded-weights3"])
 @pytest.mark.parametrize(
     ("policy", "weights"),
     [(policy, [1, 1]) for policy in POLICIES] + [(policy, [1, 3]) for policy in POLICIES if policy != "round_robin"],
@@ -184,7 +186,7 @@ def test_reference_markov_chain_matches_closed_forms():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("d", [1, 2, 3])
 def test_queues_of_many_nodes_are_the_fixed_point(d):
     """Mitzenmacher: utilisation^((d^k - 1)/(d - 1)); of 1000 nodes the distance is about their inverse."""
@@ -210,7 +212,7 @@ def test_round_robin_queues_match_erlang_arrivals():
         assert abs(result.tail[level] - exact[level]) < 5 * error + 1e-5
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_policies_rank_by_response_time():
     """At 0.8 on 50 equal nodes: keys wait longest, then chance, turns, two choices, and the least loaded."""
     policies = ("hash", "random", "round_robin", "choices", "least_loaded")

@@ -218,8 +218,7 @@ def simulated(cluster, law, read_fraction, rate, seed):
     return [answer.parts[part].percentile(0.99)[1] for part in ("read", "write")]
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("workload", "options"),
     [

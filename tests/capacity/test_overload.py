@@ -110,7 +110,7 @@ def test_tables_and_picture():
     assert len(overloaded(10, 1000).plot().get_legend().get_texts()) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_recorded_loads():
     recorded = pd.read_csv(dataset("nab_elb"), parse_dates=["timestamp"])
     load = EmpiricalLoad(recorded["timestamp"].to_numpy(), recorded["value"] / (5 * minutes))

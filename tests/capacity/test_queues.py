@@ -75,6 +75,7 @@ def test_a_mixture_of_exponentials_is_exact(c):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["0.3-3-0.8", "5-2-0.6"])
 @pytest.mark.parametrize(("cv2", "c", "busy"), [(0.3, 3, 0.8), (2, 4, 0.7), (5, 2, 0.6), (2, 12, 0.85)])
 def test_queue_matches_a_request_level_simulation(cv2, c, busy):
     service, n = of_variation(cv2), 400_000
@@ -111,6 +112,7 @@ def test_bursts_wait_longer():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["3.5-service1"])
 @pytest.mark.parametrize(("c", "service"), [(1, of_variation(2)), (3.5, of_variation(6)), (20, Gamma(2.0, 1.0))])
 def test_the_load_curve_is_that_of_the_queues(c, service):
     curve, loads = LoadCurve(c, service), [0.25, 0.77, 0.96]

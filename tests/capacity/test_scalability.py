@@ -79,7 +79,7 @@ def test_intervals_are_those_of_the_slow_search(name):
     assert fit.intervals[name] == pytest.approx(slow, rel=5e-3)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_intervals_hold_the_truth_in_95_of_100_load_tests():
     """R's package has 88 to 91: it takes a quantile of 90%, and too many degrees of freedom."""
     law, random, runs = USL(0.0277285, 0.0001044, 89.995), stream(1), 400

@@ -54,7 +54,7 @@ def test_inter_arrival_times_may_have_any_distribution():
     assert near(simulate(Constant(1.25), Station(Exponential(1.0))).mean(), 1 / (1 - sigma))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_intervals_hold_the_truth_as_often_as_they_say():
     mean, slower = reference.erlang(2, 1.4)
     p90 = brentq(lambda t: slower(t) - 0.1, 0, 100)
@@ -145,7 +145,7 @@ def agree(ours, runs):
         assert its[name] == pytest.approx(np.mean(values), rel=0, abs=4 * error), name
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("rate", "queue", "timeout"), [(1.5, None, math.inf), (2.5, 5, math.inf), (2.5, None, 2.0), (2.2, 8, 3.0)]
 )
@@ -155,7 +155,7 @@ def test_simpy_gives_the_same(rate, queue, timeout):
     agree(simulate(rate, Station(Exponential(1.0), 2, queue), timeout=timeout), runs)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_ciw_gives_the_same():
     agree(simulate(2.5, Station(Exponential(1.0), 2, 5)), [elsewhere.in_ciw(2.5, 2, 3000, 5, s) for s in range(10)])
 

@@ -29,6 +29,7 @@ def assert_p99_is_simulated(service, servers, utilisation):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["two values-2", "two values-8", "gamma-4"])
 @pytest.mark.parametrize("servers", [2, 8, 4, 16])
 @pytest.mark.parametrize("name", SERVICES)
 def test_the_p99_is_within_a_tenth_of_a_simulation(name, servers):

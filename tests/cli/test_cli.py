@@ -83,7 +83,7 @@ def test_a_plan_may_come_from_standard_input():
     assert "did you mean 'rate'?" in refusal("evaluate", "-", input=plan.replace("\nrate", "\nraet"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_output_works_on_a_code_page_without_check_marks():
     command = [sys.executable, "-m", "scalemodel", "evaluate", str(EXAMPLE)]
     shown = subprocess.run(command, capture_output=True, env=os.environ | {"PYTHONIOENCODING": "cp1252"}, check=True)
@@ -113,7 +113,7 @@ def test_help_lists_commands_in_the_order_of_use():
     assert listed.index("evaluate") < listed.index("explore") < listed.index("report") < listed.index("balance")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_evaluate_imports_nothing_heavy():
     code = "import sys, scalemodel.cli as cli; cli.main(sys.argv[1:], standalone_mode=False); print(*sys.modules)"
     output = subprocess.check_output([sys.executable, "-c", code, "evaluate", ROOT / "notebooks" / "orders.toml"])
@@ -346,7 +346,7 @@ def test_check_exit_status_reports_whether_targets_are_met(tmp_path):
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_designs_are_explored_from_the_command_line(tmp_path):
     designs = run("explore", EXAMPLE).stdout
     told = " ".join(designs.split())

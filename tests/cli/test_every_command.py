@@ -27,7 +27,7 @@ def starter(name, folder):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["dynamodb", "redis", "load_test"])
+@pytest.mark.weekly(unless=["load_test"])
 @pytest.mark.parametrize("name", STARTERS)
 def test_every_command_works(name, tmp_path):
     faults = faults_of(starter(name, tmp_path))
@@ -35,6 +35,7 @@ def test_every_command_works(name, tmp_path):
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(unless=["cassandra", "scylladb", "dynamodb", "redis-sentinel"])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_starter_meets_its_targets_on_a_machine_that_its_store_allows(system, tmp_path):
     plan = read_plan(starter(system, tmp_path))

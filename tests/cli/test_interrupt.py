@@ -55,7 +55,7 @@ def test_a_command_does_not_wait_for_its_threads():
         assert process.stderr.read() == b""
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.skipif(sys.platform == "win32", reason="signals are sent differently")
 def test_an_interrupted_search_leaves_the_verdict_and_the_table():
     command = [sys.executable, "-c", ENDLESS_SEARCH, TEST_PLANS / "orders.toml"]

@@ -14,7 +14,7 @@ def one_line(answer):
     return " ".join(str(answer).split())
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_kafka_verdict_leads_with_its_full_disks_and_names_what_its_column_counts():
     evaluation = Plan.of(
         system="kafka",

@@ -155,6 +155,7 @@ def test_the_fast_path_gives_identical_results(until):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["Empirical(n=4)"])
 @pytest.mark.parametrize(
     "law", [Uniform(1, 3), LogNormal(1.0, 1.0), Pareto(1.0, 3.0), Empirical([1.0, 2.0, 2.0, 9.0])], ids=repr
 )
@@ -255,7 +256,7 @@ def test_timers_without_a_spread_take_as_long_as_the_thesis_measured():
         np.testing.assert_array_equal(election_downtime(with_slack, 99).seconds, election_downtime(without, 99).seconds)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_curves_of_the_wide_area():
     for row in WIDE.itertuples():
         group = RaftElection(5, (0.3, 0.6), 0.0, network=Uniform(0.03, 0.04), start="cold", down=row.failed)

@@ -39,7 +39,7 @@ def test_a_fixed_timeout_with_a_constant_delay():
     assert lossy.mistake_rate == pytest.approx(0.99 * 0.01**2, rel=1e-12)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(("mean", "loss"), [(0.3, 0.0), (0.3, 0.1), (1.5, 0.05)])
 def test_a_fixed_timeout_by_simulation(mean, loss):
     watch = FixedTimeout(1.0, 2.5, Exponential(mean), loss)
@@ -52,7 +52,7 @@ def test_a_fixed_timeout_by_simulation(mean, loss):
         assert watch.mistake_rate == pytest.approx(rate, rel=0.1)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_phi_accrual_has_an_equivalent_timeout():
     # a normal law of mean 1 and deviation 0.1: phi is 8 where 1e-8 is left
     assert PhiAccrual(1.0, 8.0).timeout == pytest.approx(1 + 0.1 * stats.norm.isf(1e-8))
@@ -79,6 +79,7 @@ def test_phi_adapts_and_a_fixed_timeout_does_not():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["12-random", "2-random"])
 @pytest.mark.parametrize(("members", "order"), [(12, "random"), (12, "round robin"), (2, "random"), (3, "round robin")])
 def test_swim_by_simulation(members, order):
     watch = Swim(members, 1.0, 0.5, 0, suspicion=0.0, order=order)

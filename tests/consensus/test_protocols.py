@@ -234,7 +234,7 @@ def test_more_acknowledgements_are_never_faster(numbers):
     assert seconds(PrimaryBackup(d, "b")) == seconds(FlexiblePaxos(d, "b", q1=1, q2=5))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @quick
 @given(matrices, st.sampled_from(PLACES))
 def test_latency_depends_on_the_leader_location(numbers, client):
@@ -293,7 +293,7 @@ def test_two_phase_commit_latency_is_bounded_by_its_rounds(numbers, others):
     assert seconds(two) <= seconds(TwoPhaseCommit([*parts, *groups(d, "e")])) + 1e-12
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_far_replicas_that_never_matter_leave_the_moments_finite():
     noisy = Deployment(AWS, list(AWS.places)[:6], message=Exponential(0.5 * ms), storage=Exponential(1 * ms))
     for client in AWS.places:
@@ -304,7 +304,7 @@ def test_far_replicas_that_never_matter_leave_the_moments_finite():
     assert chosen.commit_latency().mean() == pytest.approx(min(chosen.leaders().mean_ms) / 1e3, rel=1e-12)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @quick
 @given(st.integers(1, 9), st.integers(1, 9), st.integers(1, 9))
 def test_flexible_quorums_must_intersect(n, q1, q2):

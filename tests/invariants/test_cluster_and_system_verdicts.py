@@ -33,6 +33,7 @@ SMALL = {"nodes": 3, "zones": 3, "capacity": 15_000}
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["zone down", "holds"])
 @pytest.mark.parametrize(
     "tables",
     [
@@ -74,7 +75,7 @@ def test_requests_that_fail_outside_the_targets_are_reported():
     assert "one node down" in answer.verdict
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("kind", [alone, within])
 def test_an_event_can_make_its_failure_binding(kind):
     """With a zone down, the busiest node is at 109% of its capacity in the event, and at 80% at peak."""
@@ -101,6 +102,7 @@ def test_the_verdict_reports_that_a_plan_has_no_targets(kind):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("kind", [alone, within])
 def test_the_fix_for_a_growing_plan_covers_one_year(kind):
     tables = {"rate": 30_000, "targets": TARGETS}

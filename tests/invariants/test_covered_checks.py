@@ -71,6 +71,7 @@ def assert_holds_agrees(model):
 
 
 @pytest.mark.slow(after=4)
+@pytest.mark.weekly(unless=["0", "1", "2", "3", "21"])
 @pytest.mark.parametrize("seed", range(24))
 def test_a_cluster_holds_if_every_cell_of_its_table_does(seed):
     model = model_of(random_cluster(seed))
@@ -82,6 +83,7 @@ def test_a_cluster_holds_if_every_cell_of_its_table_does(seed):
 
 
 @pytest.mark.slow(after=4)
+@pytest.mark.weekly(unless=["0", "1", "2", "3", "13"])
 @pytest.mark.parametrize("seed", range(24))
 def test_the_bounds_of_a_state_enclose_its_figures(seed):
     for _, state in model_of(random_cluster(seed)).binding_states[1:4]:

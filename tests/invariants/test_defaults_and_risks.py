@@ -62,6 +62,7 @@ def defaults_of(plan):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cassandra", "system_clickstream.toml"])
 @pytest.mark.parametrize("name", one_of_each_kind(PLANS))
 def test_writing_a_defaults_own_value_changes_no_figure(name, tmp_path):
     plan = plan_named(name, tmp_path)

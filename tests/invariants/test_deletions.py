@@ -39,6 +39,7 @@ def test_every_cure_is_a_key_of_some_plan():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["system"])
 @pytest.mark.parametrize("form", FORMS)
 def test_a_deletion_hides_no_harm(form, folder):
     assert_nothing_is_hidden(random.Random(form).sample(list(cases(form)), 8), folder)

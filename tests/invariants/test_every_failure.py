@@ -96,8 +96,7 @@ def test_random_stores_inside_a_system(first_seed, tmp_path):
         assert_agrees(Plan.of(**keys), in_system(keys, tmp_path).evaluate().holds, seed)
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly
 @pytest.mark.parametrize("first_seed", range(0, 150, 5))
 def test_every_option_survives(first_seed):
     for seed in range(first_seed, first_seed + 5):
@@ -214,8 +213,7 @@ def test_the_first_of_two_nodes_is_also_chosen_by_its_load():
     assert plan.evaluate().model.under(72_000, ("node", "node")).utilisation.median == pytest.approx(0.77, abs=0.015)
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize("first_seed", range(0, 100, 20))
 def test_the_load_and_the_latency_are_near_those_of_the_worst_failure(first_seed):
     plans = [Plan.of(**random_keys(seed)) for seed in range(first_seed, first_seed + 20)]

@@ -45,8 +45,7 @@ def printed_settings(answer):
     return {key: tomllib.loads(f"value = {value}")["value"] for key, value in pairs}
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize(("seed", "system"), list(enumerate(["cassandra", "redis", "etcd", "mongodb", "scylladb"])))
 def test_the_settings_of_every_question_leave_a_passing_plan_passing(seed, system):
     plan = passing_plan(seed, system)
@@ -58,8 +57,7 @@ def test_the_settings_of_every_question_leave_a_passing_plan_passing(seed, syste
                 assert plan.with_values(settings).evaluate().holds, (question, options, settings)
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize("seed", [2, 0, 1, 3])
 def test_a_larger_budget_gives_a_hedge_that_passes_and_is_no_slower(seed):
     plan = passing_plan(seed)
@@ -123,7 +121,7 @@ def test_a_hedge_that_fits_the_median_load_but_not_the_confidence_is_not_advised
     assert with_slow_reads({"rate": 2700}).tail_latency().ask_one_more_after is not None
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(("nodes", "budget"), [(21, 0.15), (18, 0.05)])
 def test_the_exercise_on_hedges_overloads_nothing(nodes, budget):
     plan = read_plan(ROOT / "notebooks" / "timelines.toml").replace(nodes=nodes)
@@ -138,7 +136,7 @@ def test_the_table_of_delays_has_the_figures_of_the_headline():
     assert pytest.approx([1e3 * answer.ask_one_more_after, 1e3 * answer.read_p99_with_one_more]) in rows
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_headline_with_another_option_than_the_marked_one_names_both_with_their_costs():
     answer = read_plan(ROOT / "notebooks" / "profiles.toml").load_balance()
     assert answer.change != answer.recommended.change

@@ -66,7 +66,7 @@ def random_system(rng):
 
 
 @pytest.mark.slow(after=2)
-@pytest.mark.weekly(after=6)
+@pytest.mark.weekly(unless=["0-random_cluster", "0-random_system", "1-random_system"])
 @pytest.mark.parametrize("kind", [random_cluster, random_system])
 @pytest.mark.parametrize("seed", range(30))
 def test_each_mark_says_whether_its_figure_is_within_the_limit(kind, seed):
@@ -119,7 +119,7 @@ def test_a_system_resolves_a_median_far_below_the_tail():
     assert next(check.value for check in checks if check.target.metric.name == "p50") == pytest.approx(0.001, rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_long_pauses_fail_a_short_target(tmp_path):
     path = tmp_path / "pauses.toml"
     path.write_text(PAUSES, encoding="utf-8")

@@ -72,7 +72,7 @@ def tables_of(keys):
 
 
 @pytest.mark.slow(after=4)
-@pytest.mark.weekly(after=15)
+@pytest.mark.weekly(unless=["0", "1", "2", "3", "12"])
 @pytest.mark.parametrize("seed", [*range(42), *(pytest.param(n, marks=pytest.mark.weekly) for n in range(42, 280))])
 def test_the_observed_design_has_the_observed_cpu_disk_and_p99(seed, tmp_path):
     random = np.random.default_rng(seed)
@@ -187,7 +187,16 @@ def layouts():
             yield from (pytest.param(system, replicas, per_node, seed, marks=pytest.mark.weekly) for seed in (1, 2, 3))
 
 
-@pytest.mark.weekly(unless=["cassandra", "cockroachdb", "kafka"])
+@pytest.mark.weekly(
+    unless=[
+        "cassandra-3-0-0",
+        "cockroachdb-3-0-0",
+        "cockroachdb-3-4-0",
+        "cockroachdb-1-0-0",
+        "kafka-3-0-0",
+        "kafka-3-4-0",
+    ]
+)
 @pytest.mark.parametrize(("system", "replicas", "partitions_per_node", "seed"), list(layouts()))
 def test_the_total_cpu_of_the_busiest_node_does_not_fall_with_a_resize(system, replicas, partitions_per_node, seed):
     random = np.random.default_rng([seed, replicas, SHARDED_STORES.index(system)])

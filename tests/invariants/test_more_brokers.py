@@ -30,6 +30,7 @@ def use(plan, lost=None, resource="network out"):
 
 
 @pytest.mark.slow(after=4)
+@pytest.mark.weekly(unless=["0", "1", "2", "3", "10"])
 @pytest.mark.parametrize("seed", range(30))
 def test_added_brokers_give_between_a_perfect_rebalance_and_no_change(seed):
     rng = random.Random(seed)
@@ -65,7 +66,7 @@ def test_unequal_zones_that_were_observed_may_have_been_even():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=8)
+@pytest.mark.weekly(unless=["0", "6"])
 @pytest.mark.parametrize("seed", range(40))
 def test_one_more_broker_takes_its_share(seed):
     """A zone failure is left out, because a larger zone hands over more leaders."""
@@ -149,6 +150,7 @@ def test_one_broker_matters_less_in_a_larger_cluster():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["6-256-random"])
 @pytest.mark.parametrize(("tokens", "allocation"), [(16, "replicas"), (256, "random")])
 @pytest.mark.parametrize("nodes", [6, 12, 30])
 def test_a_list_of_nodes_has_the_handover_of_its_ring(tmp_path, nodes, tokens, allocation):

@@ -71,6 +71,18 @@ def test_a_choice_of_a_cluster_has_its_class(tables, key, value, disruption):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(
+    unless=[
+        "queues.events.partitions-24-resize",
+        "queues.events.replicas-2-redesign",
+        "stores.index.partitions-6-migrate",
+        "stores.db.reads_from-any-redesign",
+        "stores.db.max_connections-1000-migrate",
+        "services.web.threads-800-redesign",
+        "services.web.zones-2-migrate",
+        "services.web.regions-2-redesign",
+    ]
+)
 @pytest.mark.parametrize(
     ("key", "value", "disruption"),
     [
@@ -118,7 +130,7 @@ def test_more_partitions_of_a_log_are_not_a_repartitioning():
     assert "the data must be repartitioned" not in option.tradeoffs
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_search_states_the_tradeoff_that_evaluate_states():
     plan = Plan.of(
         system="cassandra",

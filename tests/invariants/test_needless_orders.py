@@ -24,6 +24,7 @@ def test_a_year_on_demand_is_budgeted_on_demand():
     assert "with the reservation" not in words(case("rds-on-demand").forecast(on_demand=2))
 
 
+@pytest.mark.weekly
 def test_a_machine_for_an_event_is_paid_for_one_month_on_demand():
     plan = case("postgresql-sale")
     extra_cost = 3 * plan.design.node.machine.on_demand / 12  # three machines are doubled
@@ -45,6 +46,7 @@ def test_nodes_for_an_event_are_not_reserved():
     assert (forecast.reserved_nodes, forecast.cost) == (3, pytest.approx(3 * 1200 + 3 * 2 * 100))
 
 
+@pytest.mark.weekly
 def test_a_forecast_shows_each_component_and_warning():
     assert "9 nodes for db" in words(case("system-hidden-step").forecast())
     assert says(words(case("cassandra-filling").forecast()), snapshot("the vendor advises at most {}"), "55%")
@@ -64,6 +66,7 @@ def test_an_oversized_primary_lists_a_smaller_machine():
     assert options[1].change["cluster.machine"] in ("m6i.large", "m6i.xlarge")
 
 
+@pytest.mark.weekly
 def test_a_small_saving_does_not_change_the_architecture():
     """Among the x86 classes of about the same price, the newest generation wins."""
     evaluation = case("same-family").evaluate()
@@ -71,6 +74,7 @@ def test_a_small_saving_does_not_change_the_architecture():
     assert not evaluation.to_dict()["estimates"]
 
 
+@pytest.mark.weekly(unless=["elasticache-cache.r7g.large"])
 @pytest.mark.parametrize(("system", "machine"), [("mongodb", "m6i.2xlarge"), ("elasticache", "cache.r7g.large")])
 def test_one_more_read_replica_is_listed(system, machine):
     """Two replicas at 80% become three at about 53%."""
@@ -92,18 +96,21 @@ def test_one_more_read_replica_is_listed(system, machine):
     assert {"placement.replicas": 4, "cluster.nodes": 4} in [option.change for option in plan.evaluate().options]
 
 
+@pytest.mark.weekly
 def test_default_shards_stay_within_50_gb():
     plan = case("opensearch-large-shards")
     assert plan.design.placing.default_shards == pytest.approx(6 * 400 / 2 / 50)
     assert plan.evaluate().recommended.change == {}
 
 
+@pytest.mark.weekly
 def test_more_nodes_help_a_full_index():
     evaluation = case("opensearch-large-shards").with_values({"observed.disk": "800 GB"}).evaluate()
     assert not evaluation.holds
     assert ["cluster.nodes"] in [list(option.change) for option in evaluation.options]
 
 
+@pytest.mark.weekly
 def test_a_capped_disk_causes_no_order():
     plan = case("scylladb-capped-disk")
     evaluation = plan.evaluate()
@@ -113,6 +120,7 @@ def test_a_capped_disk_causes_no_order():
     assert says(words(evaluation), snapshot("With a nearly saturated disk, the plan fails"))
 
 
+@pytest.mark.weekly
 def test_an_order_for_unmeasured_disk_operations_may_be_needless():
     evaluation = case("postgresql-new").evaluate()
     assert evaluation.to_dict()["estimates"][0] == {"default": "page_cache", "components": [], "decides": "advice"}
@@ -130,6 +138,7 @@ def test_a_warm_cache_neither_fails_nor_grows():
     assert not plan.with_values({"cluster.nodes": 3}).evaluate().holds
 
 
+@pytest.mark.weekly
 def test_a_database_above_the_default_quota_has_a_higher_one():
     plan = case("etcd-raised-quota")
     assert plan.forecast().steps.empty
@@ -137,17 +146,20 @@ def test_a_database_above_the_default_quota_has_a_higher_one():
     assert not plan.with_values({"placement.advised_data": "3.6 GB"}).forecast().steps.empty
 
 
+@pytest.mark.weekly(unless=["elasticache-oversized"])
 @pytest.mark.parametrize("name", ["rds-on-demand", "elasticache-oversized", "postgresql-sale"])
 def test_ordinary_readings_draw_no_warning(name):
     assert "Warning" not in words(case(name).evaluate())
 
 
+@pytest.mark.weekly
 def test_the_recovery_of_a_system_depends_on_its_retries():
     plan = case("system-hidden-step")
     assert says(words(plan.ask("recovery")), snapshot("With {} attempts, the system does not recover. Look up the"), 3)
     assert "web.attempts" not in words(plan.with_values({"services.web.attempts": 1}).ask("recovery"))
 
 
+@pytest.mark.weekly(unless=["rds-on-demand-failover-texts2"])
 @pytest.mark.parametrize(
     ("name", "question", "texts"),
     [
@@ -163,6 +175,7 @@ def test_a_question_names_its_defaults_and_no_others(name, question, texts):
     assert "uniform keys" not in answer
 
 
+@pytest.mark.weekly
 def test_a_move_to_local_disks_needs_all():
     evaluation = case("postgresql-new").evaluate()
     label = next(option.label for option in evaluation.options if "local disks" in "".join(option.tradeoffs))
@@ -181,12 +194,14 @@ def test_an_oversized_system_lists_the_smaller_size_of_optimize():
     assert plan.optimize().recommended.change == changes[1]
 
 
+@pytest.mark.weekly
 def test_a_cold_cache_that_delays_reads_by_milliseconds_draws_no_warning():
     plan = read_plan(ROOT / "data/designs/product_catalogue.toml")
     assert 0.001 < plan.cold_cache().numbers["longest_wait"] < 0.01
     assert "a cold cache overloads" not in words(plan.evaluate())
 
 
+@pytest.mark.weekly
 def test_other_machines_get_no_more_nodes_than_todays_for_a_hot_key():
     cluster = {"nodes": 24, "machine": "r7g.large"}
     plan = Plan.of(

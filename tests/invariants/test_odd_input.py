@@ -48,6 +48,7 @@ def test_a_command_refuses_in_one_sentence(tmp_path, monkeypatch, arguments, tex
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["1", "2"])
 @pytest.mark.parametrize(
     ("services", "message"),
     [

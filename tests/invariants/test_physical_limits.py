@@ -70,7 +70,7 @@ def of_design(tables, design):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(unless=["2"])
 @pytest.mark.parametrize("number", range(PLANS))
 def test_verdict_and_advice_stay_within_the_machines(number):
     tables = random_tables(number)

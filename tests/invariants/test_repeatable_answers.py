@@ -63,8 +63,7 @@ def test_stores_with_the_same_rules_do_not_share_a_verdict():
     assert not in_three_regions("Cloud SQL for PostgreSQL").evaluate().holds
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize(("seed", "count"), [(0, 4), (1, len(SYSTEMS))])
 def test_the_order_of_evaluation_changes_no_figure(seed, count):
     order = random.Random(seed).sample(SYSTEMS, count)
@@ -77,8 +76,7 @@ def test_the_order_of_evaluation_changes_no_figure(seed, count):
     assert forwards == backwards
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(unless=["cassandra", "redis", "rds"])
+@pytest.mark.weekly
 @pytest.mark.parametrize("system", one_of_each_kind(SYSTEMS))
 def test_changing_a_key_and_changing_it_back_restores_every_figure(system):
     plan = starter(system)

@@ -129,6 +129,7 @@ def answers_of(plan, folder, seed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["optimize options0", "pareto"])
 @pytest.mark.parametrize(("command", "plan"), CASES, ids=[command for command, _ in CASES])
 def test_each_row_has_the_figures_of_the_changed_plan(command, plan, tmp_path):
     answers = answers_of(plan, tmp_path, seed=command)
@@ -157,6 +158,7 @@ def test_all_rows_of_a_hard_plan(name, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["regions"])
 @pytest.mark.parametrize("name", HARD_PLANS)
 def test_two_answers_agree_on_a_figure_that_both_show(name):
     plan = Plan.of(**HARD_PLANS[name])

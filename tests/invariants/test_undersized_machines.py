@@ -24,6 +24,7 @@ def assert_is_sufficient(plan, change):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["{'price': 100}"])
 @pytest.mark.parametrize(
     "keys", [{}, {"system": "cockroachdb"}, {"system": "mongodb"}, {"machine": "t3.micro"}, {"price": 100}], ids=str
 )

@@ -172,8 +172,7 @@ def linked_plan(tmp_path):
     return path
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(unless=["cassandra_messages", "system_clickstream", "growing"])
+@pytest.mark.weekly
 @pytest.mark.parametrize("path", [*one_of_each_kind(CORPUS), GROWING], ids=lambda path: path.stem)
 def test_the_same_change_by_any_route_gives_the_same_plan(path, tmp_path):
     shutil.copy(GROWING.with_name("traffic.csv.gz"), tmp_path)
@@ -181,13 +180,14 @@ def test_the_same_change_by_any_route_gives_the_same_plan(path, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["2"])
 @pytest.mark.parametrize("seed", range(4))
 def test_routes_agree_for_a_plan_with_infrastructure_code(linked_plan, seed):
     assert_routes_agree(linked_plan, seed)
 
 
 @pytest.mark.slow(after=2)
-@pytest.mark.weekly(after=10)
+@pytest.mark.weekly(unless=["aurora_launch", "cassandra_messages", "consul_two_zones"])
 @pytest.mark.parametrize("path", [*CORPUS, GROWING], ids=lambda path: path.stem)
 def test_setting_a_key_to_its_value_changes_nothing(path):
     plan = read_plan(path)

@@ -48,7 +48,7 @@ def worst_of(profiles):
 
 
 @pytest.mark.slow(after=6)
-@pytest.mark.weekly(after=20)
+@pytest.mark.weekly(unless=["0", "1", "2", "3", "4", "5", "16"])
 @pytest.mark.parametrize("seed", range(60))
 def test_no_single_failure_is_worse_than_the_reported_one(seed):
     plan = random_plan(seed)
@@ -144,6 +144,7 @@ def test_a_broker_takes_over_the_consumers_of_two_partitions():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("nodes", [6, 9, 12, 24, 36, 60])
 def test_a_failed_node_hands_over_at_least_as_much_as_in_an_allocated_ring(nodes):
     """The other two replicas of a key each serve all of its quorum reads, instead of two thirds."""

@@ -80,7 +80,7 @@ def test_a_prediction_is_the_observation_times_the_stretch(store, rise):
     assert list(p99s) == pytest.approx([40, 40 * rise, np.inf], rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_stored_errors_are_those_of_the_current_model():
     """If this fails, run `python -m lab.page`."""
     stored = pd.read_csv(page.RESULTS / latency_errors.ERRORS_FILE)

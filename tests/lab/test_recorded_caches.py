@@ -57,6 +57,7 @@ def test_a_log_predicted_the_hits_of_redis(client, cache):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.skipif(bool(missing(["redis-server"])), reason="redis-server is not installed")
 @pytest.mark.parametrize("databases", [1, 4])
 def test_a_log_with_deletes_writes_and_bookkeeping_has_the_hits_that_its_client_saw(databases):

@@ -125,7 +125,7 @@ time.sleep(60)
     assert not runs(pid) or ended(pid)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_an_interrupted_run_ends_its_servers(script, number):
     code = f"""

@@ -170,8 +170,7 @@ def test_the_best_tied_hedge_is_the_first_within_the_budget():
     assert best.extra_load <= 0.02 < hedged(part, 0.999 * best.delay, cancel="tied").extra_load
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly
 @pytest.mark.parametrize("law", [LogNormal(0.005, 0.8), Pareto(0.001, 2.2), Exponential(0.02)], ids=repr)
 def test_a_fit_finds_the_law_it_was_drawn_from(law):
     found = fit(law.sample(20_000, seed=5))

@@ -208,6 +208,7 @@ def test_samples_follow_the_distribution(law):
 
 
 @pytest.mark.slow(after=24)
+@pytest.mark.weekly(after=27)
 @pytest.mark.parametrize(
     "law", [*ALL, kth_of(3, [Exponential(m) for m in (1.0, 2.0, 0.7, 0.2)])], ids=lambda law: law.description[:60]
 )

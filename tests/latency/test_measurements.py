@@ -60,7 +60,7 @@ def test_a_fine_histogram_plus_a_heavy_tail():
         assert (fine + heavy).sf(t) == pytest.approx(expected, rel=2e-3)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("latency", MEASURED.values(), ids=MEASURED)
 def test_a_sum_around_a_quorum_of_sums(latency):
     def commit(leg):

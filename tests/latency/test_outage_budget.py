@@ -12,6 +12,7 @@ from scalemodel.latency.outage_budget import outages_within_budget, overrun_prob
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["400.0"])
 @pytest.mark.parametrize("expected", [0.5, 3.0, 40.0, 400.0])
 def test_equal_outages_by_poisson(expected):
     # k outages of 10 s are longer than 10 (k - 1/2) s

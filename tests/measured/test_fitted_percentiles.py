@@ -91,6 +91,7 @@ def test_a_plan_that_is_given_the_latencies_has_their_percentiles(pauses):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["frequent-thinking"])
 @pytest.mark.parametrize("loop", LOOPS)
 @pytest.mark.parametrize("pauses", PAUSES)
 def test_a_fitted_system_has_the_percentiles_of_its_traces_or_says_that_it_does_not(tmp_path, pauses, loop):

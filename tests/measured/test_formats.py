@@ -159,6 +159,7 @@ def test_wrk2_counts_from_when_a_request_was_due(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["hgrm"])
 @pytest.mark.parametrize("kind", ["hlog", "hgrm"])
 def test_hdrhistogram(tmp_path, kind):
     total = samples.hdr(tmp_path / "file.hlog", tmp_path / "file.hgrm")
@@ -344,7 +345,7 @@ def test_each_format_is_found_by_how_its_files_begin(tmp_path):
     assert found == set(READERS)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_run_of_locust_is_read_to_its_own_totals(tmp_path):
     class Server(BaseHTTPRequestHandler):
         def do_GET(self):
@@ -382,6 +383,7 @@ def test_a_run_of_locust_is_read_to_its_own_totals(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["locust_stats.csv"])
 @pytest.mark.parametrize("name", ["locust_stats_history.csv", "locust_stats.csv", "run.jtl", "hey.csv", "ab.tsv"])
 def test_a_table_without_a_final_newline_is_complete(tmp_path, name):
     """Some editors leave it out."""

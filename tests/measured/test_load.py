@@ -15,7 +15,7 @@ def requests(load, duration, seed=0, **more):
     return Measurement(Exponential(0.01).sample(len(times), seed=seed), times, **more)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_nine_of_ten_intervals_contain_the_true_rate():
     loads = [MeasuredLoad(requests(ConstantLoad(50.0), 400.0, seed)) for seed in range(200)]
     held = sum(load.rate.low <= 50 <= load.rate.high for load in loads)
@@ -29,7 +29,7 @@ def test_a_daily_cycle_gives_a_peak_without_widening_the_rate_interval():
     assert load.rate.high - load.rate.low < 0.2, "the course of the day is no error"
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_even_load_has_no_peak():
     found = [MeasuredLoad(requests(ConstantLoad(50.0), 800.0, seed)).peak for seed in range(100)]
     assert sum(peak is not None for peak in found) <= 10
@@ -114,7 +114,7 @@ def test_two_timestamps_in_whole_minutes_are_too_coarse_for_a_rate():
         MeasuredLoad(Measurement(np.full(200, 0.01), times))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_many_requests_whose_times_are_whole_minutes():
     """Beyond 2 million they are gathered, and keep their minutes: 2.4 million in 4 min are 10,000 a second."""
     times = 60.0 * (np.arange(2_400_000) // 600_000)

@@ -37,7 +37,7 @@ def test_single_requests_are_known_exactly(latencies, p):
     assert high == pytest.approx(np.quantile(latencies, p, method="higher"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @given(st.lists(st.floats(0.001, 10), min_size=1, max_size=60), st.sets(SHARES, min_size=1, max_size=6))
 def test_published_percentiles_enclose_the_others(latencies, shares):
     p = sorted(shares)

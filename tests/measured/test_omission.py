@@ -52,7 +52,7 @@ def test_without_slow_requests_nothing_is_left_out():
     assert found.corrected.requests == 100
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_many_omitted_requests_use_bounded_memory():
     found = coordinated_omission(Measurement(np.full(10_000, 3600.0)), 0.001)
     assert found.corrected.requests == pytest.approx(10_000 * 3_600_000, rel=1e-3)

@@ -184,6 +184,7 @@ def test_a_load_that_is_lowered_is_not_a_collapse():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["unthrottled", "mostly failed"])
 @pytest.mark.parametrize(
     ("stages", "failure_share", "shows_spare_capacity"),
     [

@@ -205,7 +205,7 @@ HEADER_LINES = {"run.jtl": 1, "german.csv": 1, "simulation.log": 2, "hdr": 2, "r
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=14)
+@pytest.mark.weekly(unless=["0-vegeta.csv", "0-pgbench"])
 @pytest.mark.parametrize("name", LOGS)
 @pytest.mark.parametrize("seed", range(4))
 def test_splitting_a_run_over_files_changes_nothing(tmp_path, name, seed):
@@ -322,6 +322,7 @@ def requests_at(rates, latency):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["rates0-slow0-warm-up-0.0594", "rates2-slow2-at the same load-0.245"])
 @pytest.mark.parametrize(
     ("rates", "slow", "note", "p90"),
     [

@@ -37,6 +37,7 @@ def test_a_file_is_read_to_the_totals_of_its_test(files, name):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["k6_summary.json"])
 @pytest.mark.parametrize("name", reports.FILES)
 def test_a_fitted_plan_matches_the_file(files, name):
     """Its load, its failures, and the latencies of requests that went well."""

@@ -156,7 +156,7 @@ def test_a_moved_slider_shows_its_result_and_leaves_the_stored_outputs_alone():
     assert (moved["text/plain"].split()[-1], error["text/plain"]) == ("125", "too many nodes")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_sliders_leave_no_progress_line():
     """Progress is shown only to a client that allows input, as JupyterLab does."""
     messages = []

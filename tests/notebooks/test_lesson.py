@@ -6,6 +6,7 @@ from scalemodel.plan import Lesson, Plan
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("reason", "notice_count"), [("", 0), ("your plan has no spare replica", 1)])
 def test_a_notice_is_displayed_only_for_an_example(reason, notice_count, monkeypatch):
     displayed = []

@@ -194,7 +194,7 @@ def test_only_9x_notebooks_need_data_sets(path):
     assert bool(asks) == path.name.startswith("9")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_notebook_without_its_data_is_reported_as_skipped_by_a_worker(tmp_path):
     path = ROOT / "notebooks" / "90_real_traces.ipynb"
     empty_folders = dict.fromkeys(("SCALEMODEL_DATA", "XDG_CACHE_HOME", "HOME"), str(tmp_path))

@@ -144,7 +144,7 @@ def test_mean_probes_are_within_mirroknis_bound():
         assert np.mean(asked) < 3 / excess**2
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_random_jumps_need_fewer_probes_than_linear_probing():
     """Chen et al.: with one point a node, steps pile up behind the full nodes and jumps do not."""
     keys = random_keys(20_000)

@@ -82,7 +82,7 @@ def test_custom_change_and_timings():
     assert table["table_bytes"].item() > 4 * 64 * 12
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_all_schemes_by_default():
     from scalemodel.placement import SCHEMES
 

@@ -187,7 +187,7 @@ def test_the_backup_survives_the_loss_of_all_others():
 # --- the paper's figures: 1% of 5000 nodes do not come back after a power outage -------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_facebooks_hdfs():
     # abstract: 22.8% -> 0.78%. The first needs 55 sets a node: windows of eleven nodes.
     random = Copysets(5000, scatter_width=11, method="random")
@@ -218,7 +218,7 @@ def test_ramcloud():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_sets_that_overlap_are_lost_together_more_often():
     # so random replication in windows loses something less often than the paper's estimate says
     random = Copysets(400, scatter_width=10, method="random")

@@ -245,14 +245,14 @@ def test_names_become_words_of_a_map():
 # --- balance and movement ---------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_in_one_bucket_only_the_keys_of_a_lost_node_move():
     crush = Crush(10, weights=[1 + i % 3 for i in range(10)])
     assert movement(crush, crush.remove("n4")).needless == 0
     assert movement(crush, crush.add("new", 2)).needless == 0
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_in_a_hierarchy_some_keys_move_needlessly():
     crush = Crush(HOSTS)
     change = movement(crush, crush.remove("r5-2"))
@@ -261,7 +261,7 @@ def test_in_a_hierarchy_some_keys_move_needlessly():
     assert change.moved == pytest.approx(1 / 40 + change.needless, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_reweighting_a_node_leaves_its_host_weight_unchanged():
     crush = Crush(HOSTS)
     change = movement(crush, crush.reweight("r5-2", 0))

@@ -311,6 +311,7 @@ def test_movements_are_exact_along_a_history(make, change):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["memento"])
 @each_stateful
 def test_movement_between_unrelated_histories_is_sampled(make):
     one, other = make(10).remove("n1"), make(10).remove("n2")
@@ -377,6 +378,7 @@ def test_binomial_has_the_skew_of_ideal_hashes_from_32_nodes_on():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(("n", "peak"), [(5, 1.044), (7, 1.042), (19, 1.021)])
 def test_binomial_is_worse_with_few_nodes(n, peak):
     placement = BinomialHash(n)

@@ -130,6 +130,7 @@ def test_measures_agree_with_their_definitions(loads, data):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["3000-3"])
 @pytest.mark.parametrize(("keys", "nodes"), [(1000, 10), (20_000, 100), (3000, 3)])
 def test_the_peak_by_chance_is_that_of_balls_in_bins(keys, nodes):
     result = balance(JumpHash(nodes), Uniform(keys))
@@ -141,6 +142,7 @@ def test_the_peak_by_chance_is_that_of_balls_in_bins(keys, nodes):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["0.9-1"])
 @pytest.mark.parametrize("replicas", [1, 3])
 @pytest.mark.parametrize("alpha", [0.0, 0.9, 1.4])
 def test_the_spread_by_chance_is_the_noise_floor(alpha, replicas):

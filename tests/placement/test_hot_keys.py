@@ -44,6 +44,7 @@ def loads_by_hand(placement, law, treated, remedy, pieces=1, reading=1.0):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["ring-0.6", "jump-1.0"])
 @pytest.mark.parametrize("reading", [0.6, 1.0])
 @pytest.mark.parametrize(
     "placement", [HashRing(5, vnodes=32, weights=[1, 1, 2, 1, 1]), JumpHash(5)], ids=["ring", "jump"]
@@ -142,6 +143,7 @@ def test_a_workload_without_popularity():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("reading", [1.0, 0.95])
 def test_the_fewest_entries_are_enough_and_one_fewer_is_not(reading):
     placement, law = JumpHash(10), Zipf(5000, 1.1)
@@ -163,6 +165,7 @@ def test_no_cache_is_needed_or_none_is_enough():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["2-12", "10-22"])
 @pytest.mark.parametrize(("nodes", "entries"), [(2, 12), (3, 7), (10, 22), (10, 100)])
 def test_the_worst_popularity_is_found(nodes, entries):
     tried = np.unique(np.geomspace(1, 3000, 120).astype(int)).tolist()
@@ -181,7 +184,7 @@ def test_no_other_popularity_is_worse():
         assert np.mean(peaks) <= worst + 4 * np.std(peaks) / math.sqrt(300)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_papers_cluster():
     # Fan et al.: 85 nodes and 8 n ln n + 1 = 3,022 entries keep the load even, whatever is asked for
     assert round(8 * 85 * math.log(85) + 1) == 3022

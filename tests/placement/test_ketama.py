@@ -28,6 +28,7 @@ def golden(name):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(
     ("column", "weights", "mode"),
     [
@@ -109,7 +110,7 @@ def test_points_match_the_reference_continuum(nodes, mode):
     assert list(zip(ring.points.tolist(), ring.owners.tolist(), strict=True)) == expected
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_of_equal_points_the_first_server_owns_the_keys():
     """With 2,000 servers some of the 320,000 points of 32 bits coincide."""
     nodes = [f"cache-{i}" for i in range(2000)]

@@ -228,6 +228,7 @@ def test_larger_tables_move_less():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("size", "karger", "rendezvous", "runs"), [(65537, 0.297, 0.495, 16), (655373, 0.103, 0.123, 8)]
 )

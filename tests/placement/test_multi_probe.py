@@ -117,7 +117,7 @@ def test_peaks_of_a_hundred_nodes(probes, measured):
     assert np.mean(peaks) == pytest.approx({1: 5.187, 2: 2.0, 5: 1.25, 10: 1.111, 21: 1.05}[probes], rel=0.04)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_probes_of_two_hashes_peak_higher_than_independent_ones():
     """What go-mpchash's ``h1 + i h2`` costs, far above the noise of the sample."""
     keys = random_keys(2**21)
@@ -135,7 +135,7 @@ def test_21_probes_are_as_even_as_many_vnodes():
     assert MultiProbe(100, variant="independent").ownership().max() < ring.ownership().max()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("variant", ["mpchash", "independent"])
 def test_a_change_moves_nothing_needlessly(variant):
     before = MultiProbe(20, variant=variant)

@@ -117,7 +117,7 @@ def test_no_other_targets_have_a_lower_peak_or_a_higher_low(cluster, rows):
         assert extreme(targets / share) == pytest.approx(sign * found.fun, rel=1e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=60, deadline=None)
 @given(clusters(most=7), st.integers(1, 40), st.randoms(use_true_random=False))
 def test_rounding_is_the_best_of_all(cluster, rows, random):
@@ -150,7 +150,7 @@ def test_a_heavy_domain_holds_one_of_each_and_the_others_share_the_rest():
 # --- every change -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=60, deadline=None)
 @given(clusters(), st.integers(1, 25), st.lists(changes(), min_size=1, max_size=4), st.integers(0, 2**64 - 1))
 def test_changes_keep_a_table_sound_and_move_as_little_as_can_be(cluster, partitions, steps, seed):
@@ -345,6 +345,7 @@ def swift_and_ours(request):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["one zone", "uneven weights"])
 def test_swifts_builder_is_not_more_even(swift_and_ours):
     swift, ours, _ = swift_and_ours
     for (_, its_balance), table in zip(swift, ours, strict=True):

@@ -151,6 +151,7 @@ def test_no_keys_give_no_nodes(scheme):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @each_scheme
 def test_hashed_keys_may_be_strided_or_read_only(scheme):
     placement = scheme.make(10)
@@ -236,6 +237,7 @@ def test_a_change_makes_a_new_placement(scheme):
 
 
 @pytest.mark.slow(after=10)
+@pytest.mark.weekly(after=16)
 @those(lambda row: row.restores)
 def test_adding_and_removing_a_node_restores_the_placement(scheme):
     placement = scheme.make(Topology.grid(6, zones=3))
@@ -267,6 +269,7 @@ def test_a_placement_survives_pickling_and_saving(scheme):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["jump back by xorshift"])
 @those(lambda row: row.monotone)
 @quick
 @given(st.data())
@@ -337,6 +340,7 @@ HOW_MANY = pytest.mark.parametrize(("replicas", "spread"), [(1, None), (2, None)
 
 
 @pytest.mark.slow(after=24)
+@pytest.mark.weekly(after=31)
 @each_scheme
 @HOW_MANY
 def test_ownership_matches_sampled_keys(scheme, replicas, spread):
@@ -344,6 +348,7 @@ def test_ownership_matches_sampled_keys(scheme, replicas, spread):
 
 
 @pytest.mark.slow(after=15)
+@pytest.mark.weekly(after=14)
 @weighted_schemes
 @HOW_MANY
 def test_weighted_ownership_matches_sampled_keys(scheme, replicas, spread):
@@ -352,6 +357,7 @@ def test_weighted_ownership_matches_sampled_keys(scheme, replicas, spread):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["ring", "rendezvous"])
 @weighted_schemes
 def test_weights_are_relative_shares(scheme):
     weights = [1, 2, 3, 4]

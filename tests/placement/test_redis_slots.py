@@ -35,7 +35,7 @@ def test_slots_are_those_of_a_server():
     assert RedisSlots(3).slot([bytes.fromhex(key) for key in keys]).tolist() == list(slots)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=200)
 @given(st.lists(st.lists(st.sampled_from([b"{", b"}", b"a", b"\x00", b"\xff"]), max_size=9).map(b"".join)))
 def test_slots_are_those_of_redis_py_and_the_twin(keys):
@@ -128,7 +128,7 @@ def test_a_node_comes_and_goes_with_the_fewest_slots(n):
         assert smaller.counts.max() - smaller.counts.min() <= 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=25, deadline=None)
 @given(
     st.lists(st.floats(0.05, 5), min_size=2, max_size=7),

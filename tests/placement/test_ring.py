@@ -138,6 +138,7 @@ def test_variance_of_shares_matches_the_formula(nodes, vnodes):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["1-0.997906", "100-0.0996996"])
 @pytest.mark.parametrize(
     ("points", "published"), [(1, 0.9979060), (10, 0.3151810), (100, 0.0996996), (1000, 0.0315723)]
 )

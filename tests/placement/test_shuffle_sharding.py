@@ -100,6 +100,7 @@ def test_adding_a_node_changes_at_most_one_node_per_shard():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["None-0", "zone-0"])
 @pytest.mark.parametrize("failed", [0, 1, 5, 12])
 @pytest.mark.parametrize("spread", [None, "zone"])
 def test_nodes_that_fail_at_random(failed, spread):

@@ -40,7 +40,7 @@ def test_the_first_calls_of_a_pandas_user():
     assert script.with_latency.design.latency.read.mean() == pytest.approx(0.003)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_mypy_accepts_the_first_calls():
     command = [sys.executable, "-m", "mypy", SCRIPT]
     result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)

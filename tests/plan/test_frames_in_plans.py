@@ -50,7 +50,7 @@ def plan_with(history, trace, nodes):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(16))
-@pytest.mark.weekly(after=6)
+@pytest.mark.weekly(unless=["4"])
 def test_in_memory_equals_from_a_file(tmp_path, seed):
     tables = random_data(seed)
     files = [tmp_path / f"{name}.csv" for name in ("history", "trace", "nodes")]
@@ -191,7 +191,7 @@ def test_a_growth_and_a_bandwidth_name_their_period(tmp_path, text, growth):
     assert plan.value("observed.network") == pytest.approx(465e6)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_plan_from_a_file_imports_nothing_for_frames():
     code = "import sys, scalemodel; scalemodel.read_plan('scans.toml').evaluate(); print(*sys.modules)"
     modules = subprocess.check_output([sys.executable, "-c", code], cwd=TEST_PLANS, text=True).split()

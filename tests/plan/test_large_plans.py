@@ -101,7 +101,7 @@ def widely_replicated(replicas):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_node_failure_among_301_replicas_takes_little_memory():
     tracemalloc.start()
     try:

@@ -18,7 +18,7 @@ def plan():
     return shared_plan(ORDERS)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_plan_is_exported_lazily_from_the_top_level():
     assert sm.Plan is sm.plan.Plan
     loaded = "'scalemodel.plan' in sys.modules"
@@ -54,7 +54,7 @@ def test_an_unknown_or_ambiguous_key_is_refused(plan, name, said):
         plan.replace(**{name: 1})
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_older_functions_take_a_plan(plan):
     assert evaluate(plan).to_dict() == plan.evaluate().to_dict()
     assert explore(plan).title == plan.explore().title == explore(plan.options, plan.workload, plan.targets).title
@@ -76,7 +76,7 @@ def test_only_the_named_choices_are_varied(plan):
     assert found.table[["replicas", "nodes"]].to_numpy().tolist() == [[3, 60]]  # 48 are enough, and not allowed
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_uncertain_inputs_are_optimised_over_scenarios(plan):
     uncertain = plan.replace(rate={"p5": 30_000, "p50": 40_000, "p95": 60_000})
     assert "of 512 scenarios" in uncertain.optimize().title

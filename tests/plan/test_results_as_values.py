@@ -37,7 +37,7 @@ def printed_result(kind, name):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=len(METHODS))
+@pytest.mark.weekly(unless=["cluster-evaluate", "cluster-explore"])
 @pytest.mark.parametrize(
     ("kind", "name"),
     [*(("cluster", name) for name in [*METHODS, *QUESTIONS]), *(("system", name) for name in [*METHODS, *ANSWERS])],
@@ -47,14 +47,14 @@ def test_a_printed_result_and_its_unpickled_copy_print_the_same(kind, name):
     assert str(pickle.loads(pickle.dumps(result))) == text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_result_returns_from_a_process_pool():
     with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as pool:
         result, text = pool.submit(printed_result, "cluster", "evaluate").result()
     assert str(result) == text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_result_returns_from_dask():
     distributed = pytest.importorskip("distributed")
     with distributed.Client(n_workers=1, threads_per_worker=1, host="127.0.0.1", dashboard_address=None) as client:
@@ -84,7 +84,7 @@ def test_changing_a_returned_value_leaves_the_plan_as_it_is():
     assert (larger.workload.load.mean(), larger.design.zones) == (9000, 3)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_report_does_not_need_the_file_of_its_plan(tmp_path):
     path = tmp_path / "orders.toml"
     path.write_text("workload = { rate = 900 }\ncluster = { nodes = 3, capacity = 5000 }", encoding="utf-8")

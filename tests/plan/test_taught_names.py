@@ -38,7 +38,7 @@ def test_completion_shows_the_taught_names_and_the_others_still_work():
     assert evaluation.limit.factor == pytest.approx(1 + evaluation.headroom)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_ipython_completes_only_the_taught_names():
     forecast = shared_plan(SCANS).forecast()
     completions = jedi.Interpreter("forecast.", [{"forecast": forecast}]).complete()
@@ -46,6 +46,7 @@ def test_ipython_completes_only_the_taught_names():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("path", [SCANS, SYSTEM], ids=lambda path: path.stem)
 def test_every_taught_name_exists_and_has_a_short_repr(path):
     plan = shared_plan(path).replace(growth=0.5, title="A long title " * 40)

@@ -63,6 +63,7 @@ def assert_figures_are_attributes(answer, skipped=()):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["load_balance", "moving_data", "load_tests"])
 @pytest.mark.parametrize("method", [question.method for question in QUESTIONS.values()])
 def test_every_number_of_an_answer_is_an_attribute_of_the_declared_type(method):
     path = NOTEBOOKS / f"{PLAN_BY_QUESTION.get(method, 'profiles')}.toml"

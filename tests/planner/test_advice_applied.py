@@ -36,7 +36,7 @@ def test_no_cache_is_advised_that_is_too_small():
     assert plan.with_values({"cache.objects": found.numbers["cache_objects"]}).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_optimize_matches_the_cost_of_the_best_cache_size():
     """A cache for all objects leaves a few nodes, where one for a hundredth of them leaves dozens."""
     plan = Plan.of(
@@ -93,7 +93,7 @@ def test_the_default_machine_has_the_memory_and_disk_of_a_node():
     assert "volume of" in machine("cassandra", "100 TB")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_advice_gives_the_nodes_of_each_region():
     plan = Plan.of(
         system="cassandra",
@@ -108,7 +108,7 @@ def test_advice_gives_the_nodes_of_each_region():
     assert plan.with_values(found.change.change).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_each_region_grows_by_what_it_needs():
     """Reads of one replica nearby: 54,000 a second on nodes that may do 7,000 take 8, and 6,000 the 3 there are."""
     plan = Plan.of(

@@ -43,7 +43,7 @@ def test_a_search_at_its_limit_keeps_the_nodes_and_names_what_it_left_out(monkey
     assert labels(replace(limited._decision, is_complete=True).options) == labels(complete.options)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_optimize_searches_on(monkeypatch):
     expected = labels(on_small_machines().optimize().options)
     monkeypatch.setattr(decision, "MAX_OPTIONAL_DESIGNS", 0)
@@ -60,7 +60,7 @@ def test_the_limit_spares_the_machines_if_nothing_else_helps(monkeypatch):
     assert "cluster.machine" in primary.recommended.change
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_limit_spares_what_only_the_budget_needs(monkeypatch):
     plan = on_small_machines(cost=45_000).with_values({"cluster.nodes": 24, "workload.growth": 1.0})
     complete = plan.evaluate().recommended
@@ -70,7 +70,7 @@ def test_the_limit_spares_what_only_the_budget_needs(monkeypatch):
     assert (limited.label, limited.months) == (complete.label, complete.months)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_affordable_sizes_lose_no_option(monkeypatch):
     plan = on_small_machines(tolerate="zone")
     expected = [(option.label, option.cost) for option in plan.evaluate().options]

@@ -40,14 +40,14 @@ def timelines(**values):
     return read_plan(ROOT / "notebooks" / "timelines.toml").replace(tolerate="node").with_values(values)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_weaker_reads_alone_are_tried_before_weaker_writes():
     (option,) = timelines(**{"targets.read_p99": "20 ms", "clients.hedge": "17 ms"}).evaluate().options
     assert option.change["consistency"] == {"reads": "LOCAL_ONE", "writes": "LOCAL_QUORUM"}
     assert (option.nodes, option.tradeoffs) == (21, ["reads may be stale"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_verdict_lists_the_hedge_that_the_question_names():
     plan = timelines(**{"targets.read_p99": "35 ms"})
     answer = plan.tail_latency()
@@ -75,7 +75,7 @@ def test_speculative_reads_take_any_percentile_and_offer_the_one_that_spends_the
     assert reads.seconds(0.95) < reads.seconds(0.96) < reads.seconds(0.99)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_correlation_of_a_stated_hedge_is_named_and_obeys_the_option():
     plan = Plan.of(**LOOKUPS)
     assert says(
@@ -111,7 +111,7 @@ def test_a_hit_of_a_cache_in_the_clients_crosses_no_zone():
     assert cached.evaluate().bill.parts["traffic"] == pytest.approx(plan.evaluate().bill.parts["traffic"] / 2, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_existing_cache_is_resized_where_that_costs_less_than_nodes():
     plan = Plan.of(**RECIPES)
     larger = {"cache.bytes": 104 * GB}
@@ -162,7 +162,7 @@ def is_matched(named, options):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(unless=["1"])
 @pytest.mark.parametrize("seed", range(9))
 def test_the_verdict_lists_each_named_change_or_one_that_ranks_higher(seed):
     plan = slow_reads(seed)

@@ -28,7 +28,7 @@ def fix_of(plan):
     return change
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_tolerating_two_nodes_checks_two_simultaneous_failures():
     """The two may be primaries, and one of three is no majority. Five primaries with two replicas each are enough."""
     plan = cluster("redis", 20_000, 0.8, {"nodes": 6, "capacity": 70_000}, targets={"tolerate": ["node", "node"]})
@@ -43,7 +43,7 @@ def test_a_quorum_survives_the_loss_of_a_minority_of_replicas(replicas, lost, ho
     assert cluster("cassandra", 100, 0.5, {"nodes": 12, "capacity": 10_000}, **tables).evaluate().holds == holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_number_of_nodes_shortens_a_round_trip():
     """Without us-east, a majority needs both other regions, which are 135 ms apart."""
     trips = ("us-east", "us-west", 0.060), ("us-east", "eu-west", 0.075), ("us-west", "eu-west", 0.135)
@@ -79,7 +79,7 @@ def test_elasticsearch_grows_by_one_node():
     assert fix_of(plan) == {"cluster.nodes": 3}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_replicas_by_region_grow_in_each_region():
     """LOCAL_QUORUM of 2 is 2. QUORUM would pass as well, but would serve nothing with a region down."""
     nodes = regions({"east": 12, "west": 12}, 10_000, ("east", "west", 0.015))
@@ -89,7 +89,7 @@ def test_replicas_by_region_grow_in_each_region():
     assert plan.evaluate().to_dict()["advice"]["tradeoffs"] == ["every write goes to more replicas"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_fix_says_what_it_gives_up():
     nodes = regions({"dc1": 3, "dc2": 3}, 10_000, ("dc1", "dc2", 0.030))
     tables = {"placement": {"replicas": {"dc1": 3, "dc2": 3}}, "targets": {"tolerate": "region"}}
@@ -116,7 +116,7 @@ def test_fewer_nodes_name_the_failure_that_is_no_longer_tolerated():
     assert "one zone down" in answer.advice
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_search_tries_more_replicas_than_a_region_has_nodes():
     """Of 11 replicas a region has 4. With one more lost, 6 are left."""
     trips = ("east", "west", 0.06), ("east", "europe", 0.08), ("west", "europe", 0.14)
@@ -134,7 +134,7 @@ def test_one_side_of_the_consistency_keeps_its_default():
     assert fix_of(plan) == {"cluster.nodes": 3}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_imported_cluster_gets_more_nodes(tmp_path):
     """36,000 quorum reads x 2 on 6 nodes are 12,000 each, of 10,000."""
     rows = [

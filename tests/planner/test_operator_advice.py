@@ -100,6 +100,7 @@ def test_a_pair_in_one_zone_gets_a_second_zone_and_no_more_nodes(system):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["redis-sentinel-3-stated_zones1"])
 @pytest.mark.parametrize("stated_zones", [{}, {"zones": 1}])
 @pytest.mark.parametrize(("system", "nodes"), [("postgresql", 2), ("redis-sentinel", 3), ("mongodb", 3)])
 def test_the_availability_of_a_request_gives_a_single_node_replicas_in_other_zones(system, nodes, stated_zones):
@@ -174,6 +175,7 @@ def test_a_pooler_is_listed_beside_smaller_pools():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["120 GB-shard_counts1"])
 @pytest.mark.parametrize(("data", "shard_counts"), [("12 GB", {1}), ("120 GB", set())])
 def test_a_reindex_into_fewer_shards_keeps_them_within_50_gb(data, shard_counts):
     plan = Plan.of(

@@ -74,7 +74,7 @@ def test_a_hot_key_cache_is_preferred_to_nodes_that_pass_only_by_luck():
     assert cache.chance >= 0.9
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_primary_gets_a_larger_machine_of_its_family_for_a_year_of_growth():
     """The limit is the machine's link of 12,000 IOPS, so a faster volume alone changes nothing."""
     plan = planned("postgresql", machines(3, "r6g.2xlarge"), (6_000, 2, 0.85), (450_000_000, "2 kB", 0), "40%")
@@ -95,7 +95,7 @@ def test_a_slow_volume_gets_the_needed_iops_and_a_margin():
     assert options[1].tradeoffs == ["another machine family needs a load test"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_volume_that_fills_within_the_year_is_enlarged():
     """840 GB x 1.45 may fill 90%: 1,353 GB, and a tenth more is 1,489 GB."""
     cluster = machines(3, "r7g.2xlarge", disk="1.2 TB")
@@ -125,7 +125,7 @@ def test_only_the_machines_of_explore_are_tried():
     assert [option.change.get("cluster.machine") for option in options] == [None, "r6a.4xlarge"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_migration_that_saves_less_than_half_is_only_listed():
     cluster = machines(12, "m7i.4xlarge", disk="800 GB", iops=4_000)
     options = checked_options(planned("cassandra", cluster, (22_000, 1.8, 0.65), (800_000_000, "1.5 kB", 0.65)))
@@ -138,7 +138,7 @@ def test_a_managed_writer_gets_the_next_class_of_its_family():
     assert checked_options(plan)[0].change == {"cluster.machine": "r7g.4xlarge"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_tie_goes_to_todays_machine_and_a_small_saving_to_no_migration():
     plan = planned("memcached", machines(6, "r7g.xlarge"), (15_000, 1.8, 0.97), (1_500_000, "50 kB", 0.7))
     more, larger, migration = checked_options(plan)
@@ -146,7 +146,7 @@ def test_a_tie_goes_to_todays_machine_and_a_small_saving_to_no_migration():
     assert 0 < larger.cost - migration.cost < 10_000
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_migration_that_saves_half_is_only_listed():
     cluster = machines(15, "r7i.4xlarge", disk="1.5 TB")
     options = checked_options(planned("mongodb", cluster, (70_000, 1.8, 0.75), (2_500_000_000, "1.5 kB", 0.65)))
@@ -162,6 +162,7 @@ def test_a_migration_that_saves_half_is_only_listed():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["msk"])
 @pytest.mark.parametrize(
     ("system", "cluster", "load", "data", "change"),
     [
@@ -308,7 +309,7 @@ def test_a_busy_index_gets_nodes_with_replicas_or_a_reindex():
     assert plan.replace(**resize.change).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_missed_budget_allows_smaller_machines():
     load, data = (2_000, 3, 0.5), (100_000_000, "1 kB", 0.9)
     cost = planned("cassandra", machines(3, "m5.8xlarge"), load, data).evaluate().cost
@@ -328,7 +329,7 @@ def test_the_headroom_of_a_log_ends_where_its_disks_fill():
 # ---------------------------------------------------------------- one table everywhere
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_store_has_the_same_options_alone_and_in_a_system():
     alone = slow_volumes().evaluate().options
     store = {"system": "postgresql", "zones": 3, "objects": 300_000_000, "object_bytes": "1.5 kB", "alpha": 0.75}
@@ -385,7 +386,7 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_released_names_keep_the_nodes_and_sentences_name_the_recommendation():
     cluster = machines(12, "m7i.4xlarge", disk="800 GB", iops=4_000)
     answer = planned("cassandra", cluster, (22_000, 1.8, 0.65), (800_000_000, "1.5 kB", 0.65)).evaluate()
@@ -440,7 +441,7 @@ def test_a_command_chooses_its_moves():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_optimize_finds_a_design_where_evaluate_has_a_fix_and_recommends_the_same():
     plan = planned("etcd", machines(5, "m6i.large", disk="100 GB"), (15_000, 2, 0.7), (500_000, "3 kB", 0.8))
     best = plan.optimize()

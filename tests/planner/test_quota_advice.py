@@ -15,6 +15,9 @@ def table(rate, growth=0, **tables):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(
+    unless=["48000-0-60000-Needed now", "36000-50%-68000-a default quota is exceeded in 3 months; with a higher one"]
+)
 @pytest.mark.parametrize(
     ("rate", "growth", "quota", "when"),
     [

@@ -75,6 +75,7 @@ def one_line(answer):
 # ---- the rule
 
 
+@pytest.mark.weekly
 def test_a_cheaper_migration_is_listed_but_not_recommended():
     workload = {"ingest": "18 MB/s", "peak": 2, "retention": "5 days", "object_bytes": "1 kB", "groups": 2}
     cluster = {"nodes": 6, "zones": 3, "machine": "m5.2xlarge", "disk": "5.3 TB"}
@@ -86,6 +87,7 @@ def test_a_cheaper_migration_is_listed_but_not_recommended():
     assert "under half" not in one_line(evaluation)
 
 
+@pytest.mark.weekly
 def test_price_alone_adds_no_other_architecture_to_a_redesign():
     plan = Plan.of(
         system="redis-sentinel",
@@ -126,6 +128,7 @@ def test_a_sized_comparison_keeps_the_classes_that_it_compares():
     assert [option.plan.design.machine for option in RDS.compare(machine=machines, sized=True).options] == machines
 
 
+@pytest.mark.weekly
 def test_more_shards_of_sql_servers_are_a_migration():
     plan = Plan.of(
         system="sharded-sql",
@@ -144,6 +147,7 @@ def test_more_shards_of_sql_servers_are_a_migration():
 # ---- one horizon and one price
 
 
+@pytest.mark.weekly(unless=["2026-12-27"])
 @pytest.mark.parametrize("as_of", [None, "2026-12-27"])
 def test_a_change_in_the_last_days_of_the_horizon_has_a_step(as_of):
     plan = SENTINEL.with_values({"workload.as_of": as_of})
@@ -154,6 +158,7 @@ def test_a_change_in_the_last_days_of_the_horizon_has_a_step(as_of):
     assert forecast.plot() is not None
 
 
+@pytest.mark.weekly
 def test_a_search_prices_every_design_for_the_load_that_it_names():
     optimum = MSK.optimize()
     text = one_line(optimum)
@@ -163,6 +168,7 @@ def test_a_search_prices_every_design_for_the_load_that_it_names():
     assert optimum.recommended.cost == MSK.evaluate().recommended.cost
 
 
+@pytest.mark.weekly
 def test_an_evaluation_and_the_overall_recommendation_have_the_prices_of_today():
     assert "$131,000" in one_line(MSK.evaluate())
     assert "$145,000" not in one_line(MSK.evaluate())
@@ -173,6 +179,7 @@ def test_an_evaluation_and_the_overall_recommendation_have_the_prices_of_today()
 # ---- one search for resizes
 
 
+@pytest.mark.weekly
 def test_readers_and_a_larger_volume_are_found_together():
     option = READERS.evaluate().recommended
     assert (option.change["cluster.nodes"], option.change["cluster.disk"], option.disruption) == (5, 2.4e12, "resize")
@@ -203,6 +210,7 @@ def test_a_node_without_a_machine_can_be_enlarged(cluster, observed, change):
     assert plan.forecast().steps["change"].iloc[-1] == change
 
 
+@pytest.mark.weekly
 def test_sensitivity_names_the_resize_where_nodes_are_not_enough():
     text = one_line(POSTGRESQL.sensitivity())
     assert f"If it is 7.5k, the plan needs {POSTGRESQL.replace(rate=7_500).evaluate().recommended.label}." in text

@@ -49,7 +49,7 @@ def test_a_table_with_one_shard_shares_its_nodes_with_one_that_has_many(order):
         assert len(table.where) == len(table.lost) == 400
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_machine_is_sized_for_a_primary_whose_writes_alone_are_just_too_many(monkeypatch):
     sized_machines = []
     monkeypatch.setattr(HardwareSearch, "_sized", lambda _, design, nodes: sized_machines.append(design.machine))

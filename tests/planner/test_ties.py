@@ -55,7 +55,7 @@ def test_a_larger_machine_wins_where_nodes_do_not_help():
     assert growing("postgresql", 3).evaluate().recommended.change == {"cluster.machine": "m6i.4xlarge"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_sized_cases_keep_their_machine():
     options = growing().compare(growth=["5%", "30%"], sized=True).options
     assert [(option.plan.design.nodes, option.plan.design.machine) for option in options] == [
@@ -65,6 +65,7 @@ def test_sized_cases_keep_their_machine():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("system", "nodes", "growth"), [("cassandra", 6, "150%"), ("cockroachdb", 12, "100%")])
 def test_no_listed_resize_is_clearly_cheaper_and_lasts_as_long(system, nodes, growth):
     best, *others = growing(system, nodes, growth).evaluate().options
@@ -92,6 +93,7 @@ def drawn_plan(seed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["8"])
 @pytest.mark.parametrize("seed", range(12))
 def test_no_option_of_the_same_level_beats_the_recommended_one(seed):
     """Unequal zones are exempt: they are listed because they are cheaper, and never recommended."""
@@ -106,7 +108,7 @@ def test_another_architecture_is_not_listed_for_a_tie():
     assert tie_with_fewer_nodes([best, change(200, 6, ARCHITECTURE)], best) is None
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_option_beats_an_order_for_two_histories():
     """The order serves load and data together, so it is larger than the size at which its machine was chosen."""
     days = pd.date_range("2026-01-01", periods=365)

@@ -14,6 +14,7 @@ def plan_of(system, cluster, **keys):
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=6)
 @pytest.mark.parametrize(
     ("system", "cluster", "keys", "change"),
     [

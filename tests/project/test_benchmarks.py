@@ -17,7 +17,7 @@ def run(code):
     return subprocess.run([sys.executable, "-c", code], cwd=RACES, capture_output=True, text=True)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_crash_a_wrong_result_or_a_timeout_costs_one_row():
     code = """
 import os, signal
@@ -95,7 +95,7 @@ for sys.argv[1:] in (["forecast"], ["feed", "check"], ["chek"]):
     assert "no row matches chek" in ended.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_slower_second_peer_does_not_hide_a_lost_race(tmp_path):
     page = tmp_path / "page.md"
     page.write_text("<!-- races -->\n| old |\n<!-- end -->\n", "utf-8")
@@ -172,7 +172,7 @@ print(result.ours_ns, result.ratio)
     assert list(map(float, run(code).stdout.split())) == pytest.approx([25e6, 0.5])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_every_script_imports_and_every_generated_plan_is_valid(tmp_path):
     code = f"""
 from pathlib import Path

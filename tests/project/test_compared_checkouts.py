@@ -14,6 +14,7 @@ def compare(*arguments):
     return subprocess.run([sys.executable, script, *arguments], capture_output=True, text=True)
 
 
+@pytest.mark.weekly
 def test_a_selected_row_needs_the_same_memory_in_the_same_code():
     _, _, row = compare(ROOT, "holds-regions").stdout.splitlines()
     name, *_, memory_ratio = row.strip("| ").split(" | ")

@@ -149,7 +149,7 @@ def test_the_first_answer_needs_no_more_than_is_declared():
     run_with_only(declared("scalemodel"), "evaluate", ROOT / "notebooks" / "orders.toml")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
     steps = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]["check"]["steps"]
     listed = re.findall(r'"([^"$]+)"', next(step["run"] for step in steps if "pip install" in step.get("run", "")))
@@ -287,7 +287,7 @@ def test_the_wheel_has_the_examples_and_every_file_that_its_notebooks_name(wheel
     assert read_plan(tmp_path / "shop.toml").title == "Shop"
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_notebooks_of_the_package_follow_the_plan(wheel, tmp_path):
     """With only the installed package: notebooks for a plan, one edit of the plan, and a new answer."""
     zipfile.ZipFile(wheel).extractall(tmp_path / "site")

@@ -37,7 +37,7 @@ def test_a_similar_phrase_does_not_pass(check, right, wrong):
     assert not check(TEXT, wrong)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_only_a_reworded_phrase_is_accepted(pytester, monkeypatch):
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
     monkeypatch.setenv("PYTHONPATH", str(ROOT / "tests" / "support"), prepend=os.pathsep)

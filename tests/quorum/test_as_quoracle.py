@@ -45,7 +45,7 @@ def its_metric(ask, **options):
 
 
 @pytest.mark.slow(after=3)
-@pytest.mark.weekly(after=18)
+@pytest.mark.weekly(unless=["0", "1", "2", "4"])
 @of_quoracle
 @pytest.mark.parametrize("seed", range(36))
 def test_as_quoracle(seed):
@@ -78,7 +78,7 @@ def test_as_quoracle(seed):
             ours.load(mix, f=1)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @of_quoracle
 @pytest.mark.parametrize("seed", range(3))
 def test_searches_as_quoracle(seed):

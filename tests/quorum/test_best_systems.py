@@ -13,6 +13,7 @@ from scalemodel.quorum.all_systems import AllSystems, chance_of_sets
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=4)
 @pytest.mark.parametrize(
     ("n", "different", "alike"), [(2, 2, 2), (3, 9, 5), (4, 74, 16), (5, 885, 53), (6, 13684, 196)]
 )
@@ -39,7 +40,7 @@ def test_truth_tables_agree_with_expressions():
         assert lost[i] == close(system.unavailability(chances).both, 1e-9)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_system_is_better_than_the_best_found():
     nodes = [Node(x, 1.0 + i, 2.0, latency=1.0 + i % 2) for i, x in enumerate("abcd")]
     chunk = next(AllSystems(nodes).chunks())
@@ -72,7 +73,7 @@ def test_no_system_is_better_than_the_best_found():
     assert search(nodes, 0.7, p=0.01, unavailability_limit=1e-3, progress=False).best.value == close(expected)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_front_is_that_of_all_systems():
     nodes = [Node(x, 1.0 + i // 2, 2.0, latency=LogNormal((1 + i // 2) / 1000, 0.5)) for i, x in enumerate("abcd")]
     wanted = ["load", "percentile", "resilience", "unavailability"]

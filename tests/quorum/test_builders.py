@@ -41,6 +41,6 @@ def test_builders_make_the_systems_of_their_papers():
     assert str(primary_backup_quorums(["p"]).writes) == "p"
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_load_of_paths_is_of_order_one_over_root_n():
     assert [QuorumSystem(reads=paths(n)).load(0.5) for n in (5, 13, 25)] == [close(1 / 2), close(1 / 3), close(1 / 4)]

@@ -91,6 +91,7 @@ def test_every_public_name_has_a_law():
 @seeds(1, 5)
 @pytest.mark.parametrize("kind", LATENCIES)
 @pytest.mark.slow(unless=["constant-0"])
+@pytest.mark.weekly(unless=["number-0", "constant-0"])
 def test_units(kind, seed):
     def call(draw, time, unit):
         nodes = [*drawn_nodes(draw, "ab", kind, time), Node("c", latency=LATENCIES[kind](1, time))]
@@ -211,6 +212,7 @@ ARGUMENTS = {
 
 @pytest.mark.parametrize("name", ARGUMENTS)
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=5)
 def test_arguments_count(name):
     model, values, others = ARGUMENTS[name]
     assert_arguments_count(lambda **arguments: numbers(model(**arguments)), values, others)

@@ -34,7 +34,7 @@ def test_case_study_latencies():
     assert QuorumSystem(reads=choose(2, [A, B, C * D * E])).latency(MIX, **fastest) == printed(1.476595, 6)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_case_study_searches():
     nodes = [A, B, C, D, E]
     best = search(nodes, MIX, resilience=1, progress=False)
@@ -90,7 +90,7 @@ def test_examples_of_the_readme():
     assert [system.capacity(fr) for fr in (1, 0.5, 0)] == [close(10_000), printed(3913.0434, 3), close(2000)]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_latencies_of_the_readme():
     spec = zip("abcdef", (1000, 500) * 3, range(1, 7), strict=True)
     nodes = a, b, c, d, e, f = [Node(x, 10 * cap, cap, t) for x, cap, t in spec]

@@ -201,7 +201,7 @@ def test_wrong_types_are_refused(attempt):
         attempt()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_too_complex_expressions_are_refused():
     rng = random.Random(0)
     nodes = named(f"n{i}" for i in range(60))

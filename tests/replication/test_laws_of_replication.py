@@ -180,6 +180,7 @@ KINDS = [
     ids=str,
 )
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(unless=["all-('log', 'log', 'log')-0", "all-('smooth', 'constant', 'constant')-0"])
 def test_two_routes_of_replication(mode, kinds, seed):
     def legs(time):
         draw = round_draws(seed)

@@ -59,7 +59,7 @@ def test_the_t_visibility_of_many_samples(method):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly(unless=["1,000 samples"])
 @each_measurement
 def test_a_store_shows_its_latency_and_staleness_with_intervals(leg):
     store = Replication(3, 1, 1, write=leg)
@@ -74,6 +74,7 @@ def test_a_store_shows_its_latency_and_staleness_with_intervals(leg):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("n", "r", "w"), [(3, 2, 2), (5, 2, 1)])
 def test_responses_disagree_as_in_the_trials(n, r, w):
     leg = MEASURED["1,000 samples"]
@@ -82,14 +83,14 @@ def test_responses_disagree_as_in_the_trials(n, r, w):
     assert Replication(n, r, w, write=leg).disagreement(0.001) == pytest.approx(expected, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_mixture_of_different_quorums_is_the_weighted_mean():
     leg = MEASURED["1,000 samples"]
     mixture = ReplicationMixture([Replication(3, 1, 1, write=leg), Replication(3, 2, 2, write=leg)], [3, 1])
     assert mixture.staleness(0) == pytest.approx(0.75 * np.mean(waits(leg, 3, 1, 1) > 0), abs=NOISE)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @each_measurement
 def test_dynamodb(leg):
     write, ack, read, _ = draws(leg, 2)
@@ -100,6 +101,7 @@ def test_dynamodb(leg):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["few"])
 @pytest.mark.parametrize("leg", [MEASURED["10,000 samples"], MEASURED["50 samples"]], ids=["many", "few"])
 def test_cassandra_at_every_level(leg):
     topology = Topology.grid(6, regions=["us", "eu"], round_trips=RoundTrips({("us", "eu"): 0.002}, within=0.0))
@@ -118,7 +120,7 @@ def test_cassandra_at_every_level(leg):
     assert store.at("ONE", "EACH_QUORUM").staleness(0) == pytest.approx(np.mean(fresh[:, 0] > commit), abs=0.001)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_tables_of_all_quorums():
     leg = MEASURED["10,000 samples"]
     table = replication_table([3, 5], write=leg, p=0.99).set_index(["n", "r", "w"])
@@ -133,7 +135,7 @@ def test_tables_of_all_quorums():
         assert sizes.stale == pytest.approx(is_stale.mean(), abs=NOISE)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_histogram_of_few_buckets_is_still_integrated():
     store = Replication(3, 1, 1, write=histogram(8))
     assert store.staleness(0, seed=1) == store.staleness(0, seed=2)

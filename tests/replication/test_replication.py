@@ -138,8 +138,7 @@ LAWS = [
 ]
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly
 @pytest.mark.parametrize("case", range(12))
 def test_heterogeneous_staleness_against_simulation(case):
     rng = np.random.default_rng(case)
@@ -174,6 +173,7 @@ def close(exact, drawn, samples):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(("n", "r", "w"), [(4, 1, 1), (4, 2, 1), (5, 2, 2)])
 def test_atoms_are_integrated_exactly(n, r, w):
     # constant ways back, and replicas whose answers come at the very same time
@@ -233,6 +233,7 @@ def test_replicas_that_are_down():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["1", "3"])
 @pytest.mark.parametrize("r", [1, 2, 3])
 def test_sloppy_quorums_break_the_overlap_guarantee(r):
     law, handoff = Exponential(4 * ms), Exponential(50 * ms)
@@ -399,6 +400,7 @@ def test_speculative_retry_asks_one_more():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["LOCAL_ONE-LOCAL_ONE", "LOCAL_ONE-EACH_QUORUM"])
 @pytest.mark.parametrize(
     ("read", "write"),
     [("LOCAL_ONE", "LOCAL_ONE"), ("LOCAL_ONE", "LOCAL_QUORUM"), ("ONE", "QUORUM"), ("LOCAL_ONE", "EACH_QUORUM")],

@@ -41,7 +41,7 @@ def expected(calls, breaker, overlap):
     return reference.replay(time, calls["duration"].tolist(), calls["ok"].tolist(), twin, overlap)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=100, deadline=None)
 @given(
     seed=st.integers(0, 10**6),

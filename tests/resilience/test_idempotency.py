@@ -85,7 +85,7 @@ def test_concurrent_threads_get_the_same_response(place):
         assert answer == answers[keys.index(key)]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_new_file_can_be_opened_concurrently(tmp_path):
     def ask(number):
         with IdempotencyStore(tmp_path / f"{number // 8}.db") as store:
@@ -152,7 +152,7 @@ print(IdempotencyStore(path, lease=5.0).once("order", work, patience=300.0))
 """
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_work_of_a_killed_process_is_redone_once(tmp_path):
     """Its work is done by who asks next, once the lease is over; and by one of them alone."""
     log = tmp_path / "log"

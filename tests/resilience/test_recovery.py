@@ -53,6 +53,7 @@ POLICIES = {
 COVERED_BY_OTHERS = ("fixed", "full", "tokens", "hedge", "bulkhead", "resilience4j", "hystrix", "stopped")
 
 
+@pytest.mark.weekly(after=35)
 @pytest.mark.parametrize("rate", [40.0, pytest.param(80.0, marks=pytest.mark.slow)])
 @pytest.mark.parametrize(
     "name", [pytest.param(name, marks=pytest.mark.slow) if name in COVERED_BY_OTHERS else name for name in POLICIES]
@@ -118,6 +119,7 @@ def test_clients_with_low_rates_are_pooled():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["one call", "window"])
 @pytest.mark.parametrize("name", ["one call", "at once", "full", "window"])
 def test_a_map_stays_down_where_calls_exceed_the_capacity(name):
     policy = POLICIES[name]

@@ -17,6 +17,7 @@ from scalemodel.resilience import (
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["none-0.0-2432-2.042", "full-0.01-795-4.911"])
 @pytest.mark.parametrize(
     ("pause", "base", "writes", "seconds"),
     [

@@ -33,7 +33,7 @@ def test_sequential_steps_add_no_burstiness():
     assert twice.arrivals["db"].burstiness.effective == pytest.approx(0, abs=1e-6)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_waits_of_repeated_visits_are_correlated():
     """Two stays at a queue that is 70% busy: if they had nothing to do with each other, p99 would be 20% less."""
     drawn = page("db", "db", rate=1.0, parts=[store("db", 0.7, rate=2)])

@@ -20,7 +20,7 @@ def test_the_last_of_many_calls_behind_a_load_balancer():
     assert model == pytest.approx(simulated, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_load_balancer_avoids_nodes_that_are_busy_for_long():
     """What is left of a long work is met less often than by chance: else p99 would be 10% higher."""
     usual = from_percentiles({0.5: 1.0, 0.99: 12.0})
@@ -38,6 +38,7 @@ def test_fork_join_includes_the_downstream_calls_of_every_copy():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("workers", [1, 4])
 def test_median_after_regular_service_matches_simulation(workers):
     """At random moments, calls of the store would wait half as long again, and the median be 10% higher."""
@@ -57,7 +58,7 @@ def test_the_mean_of_two_parallel_queues_is_the_exact_one():
     assert found == pytest.approx(0.0005 + (12 - 0.7) / 8 * 0.007 / 0.3, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_sequential_steps_smooth_arrivals_like_nested_calls():
     """Three stores whose work varies little; with calls at random moments, the median would be 8% higher."""
     names, work = ("one", "two", "three"), from_percentiles({0.5: 0.007, 0.99: 0.022})
@@ -66,7 +67,7 @@ def test_sequential_steps_smooth_arrivals_like_nested_calls():
     assert model == pytest.approx(simulated, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_shared_downstream_wait_does_not_hide_queues_from_the_load_balancer():
     """If the wait for the store hid that, the median would be 6% higher."""
     web = Part("web", nodes=4, latency=Exponential(0.0288), calls=((Call("db"),),))
@@ -74,7 +75,7 @@ def test_a_shared_downstream_wait_does_not_hide_queues_from_the_load_balancer():
     assert model == pytest.approx(simulated, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(("work", "independent"), [(Exponential, 0.10), (Constant, 0.43)])
 def test_waits_at_two_stores_called_in_parallel_are_correlated(work, independent):
     """Calls come to both at the same moments: independent queues would have a median that is so much higher."""

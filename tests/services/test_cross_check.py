@@ -25,7 +25,7 @@ def told(*arguments):
     return CliRunner().invoke(main, ["simulate", *arguments], catch_exceptions=False)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_model_and_simulation_agree_on_the_shop():
     answer = told(SHOP, "--duration", "200 s")
     assert answer.exit_code == 0
@@ -35,7 +35,7 @@ def test_model_and_simulation_agree_on_the_shop():
     assert "Busiest component: reviews, 7" in lines[-1]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_overloaded_requests_have_no_latency_in_model_or_simulation():
     answer = json.loads(told(SHOP, "--down", "zone", "--duration", "5 min", "--json").stdout)
     rows = {(row["request"], row["measure"]): row for row in answer["requests"]}
@@ -56,7 +56,7 @@ def test_a_difference_is_marked_and_the_simulated_values_are_recommended():
     assert not found.agrees
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_outage_is_followed_until_the_backlog_is_gone():
     """Mails take 67% of their consumers at the peak: after 10 s, the backlog is gone 10 x 0.67 / 0.33 = 20 s later."""
     answer = told(SHOP, "--outage", "mailer", "--lasting", "10 s", "--duration", "2 min", "--json")

@@ -39,7 +39,7 @@ def calls(steps):
     return [{call.to for call in step} for step in steps]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("kind", FILES)
 def test_traces_become_the_system_that_they_were_recorded_of(kind, shop, recorded, tmp_path):
     found = fit_system(written(tmp_path, FILES[kind](recorded))).plan.system
@@ -56,7 +56,7 @@ def test_traces_become_the_system_that_they_were_recorded_of(kind, shop, recorde
     assert found.parts["web"].nodes == 2  # that sent spans
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_command_writes_a_plan_that_can_be_evaluated(recorded, tmp_path):
     path = tmp_path / "traces.json.gz"
     path.write_bytes(
@@ -78,7 +78,7 @@ def test_the_command_writes_a_plan_that_can_be_evaluated(recorded, tmp_path):
     assert p99 == pytest.approx(sorted(measured)[int(0.99 * len(measured))], rel=0.25)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_call_shares_and_parallel_calls_are_fitted(tmp_path):
     tables = {
         "requests": {

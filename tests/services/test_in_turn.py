@@ -44,6 +44,7 @@ def test_total_wait_of_calls_to_random_nodes():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["exponential-40"])
 @pytest.mark.parametrize("times", [2, 5, 40])
 @pytest.mark.parametrize("law", LAWS.values(), ids=LAWS)
 def test_many_calls_of_a_store_with_one_worker(times, law):

@@ -16,6 +16,7 @@ NEAR = {
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["consumers"])
 @pytest.mark.parametrize("subject", [bookstore, consumers, full_systems, tail_at_scale])
 def test_published_figures(subject):
     for figures in subject():

@@ -22,7 +22,7 @@ def recovered(plan):
     return found.seconds("GET /") < 40
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_fewer_attempts_prevent_a_retry_storm():
     assert shop().evaluate().verdict.endswith(f"{RISK}limit the attempts for db to 2.")
     assert "Risk" not in shop(attempts=2).evaluate().verdict

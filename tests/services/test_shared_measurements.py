@@ -26,6 +26,7 @@ def model_of(tmp_path, think="1 s", nodes=3):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["6-1 s"])
 @pytest.mark.parametrize("think", ["5 ms", "80 ms", "1 s"])
 @pytest.mark.parametrize("nodes", [2, 3, 6])
 def test_bounds_and_shared_measurements_agree_with_the_state(tmp_path, think, nodes):

@@ -74,7 +74,7 @@ def test_a_worker_without_a_partition_stands_idle():
     assert used(found, "worker") == pytest.approx(1 / 6, rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_parallel_calls_take_as_long_as_the_slowest():
     """100 exponential times of 10 ms: mean 10 ms x H(100), p99 92.05 ms."""
     leaf = Part("leaf", "store", nodes=100, workers=1000, latency=Exponential(0.01))
@@ -90,7 +90,7 @@ def test_fork_join_of_two_shards_matches_flatto_and_hahn():
     assert near(simulate(asked, duration=10_000).requests["GET"].mean(), 2.875 * 0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_threads_are_held_until_the_calls_are_answered():
     """2 x 12 threads of 42 ms are full at 571 requests/s, with the processors 14% busy."""
     web = Part("web", nodes=2, workers=4, threads=12, latency=Constant(0.002), routing="shared")
@@ -104,7 +104,7 @@ def test_threads_are_held_until_the_calls_are_answered():
     assert full.percentile("GET", 0.99)[1] == math.inf
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_failed_attempts_are_repeated():
     """With a share f of failures, a request makes 1 + f + f^2 calls, and f^3 of the requests fail."""
     slow = Part("slow", workers=10_000, latency=Exponential(0.1), timeout=0.1, attempts=3)
@@ -123,7 +123,7 @@ def test_a_zone_failure_removes_its_nodes():
     assert gone.requests["GET"].served()[1] == 0
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_lag_after_an_outage_drains():
     """Consumers that are 75.7% busy and stand still for 60 s have caught up 60 x 0.757 / 0.243 = 187 s later."""
     topic = Part("topic", "queue", latency=Constant(0.001), consumer=Call("worker"))
@@ -184,7 +184,7 @@ def everything():
     return System("Everything", (get, post), {part.name: part for part in parts})
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_system_with_everything_is_as_in_simpy():
     ours, twin = simulate(everything(), duration=5_000), Twin(everything(), 6_000, seed=2)
     calls = ours.components.set_index("component")["calls_per_s"]
@@ -199,6 +199,7 @@ def test_a_system_with_everything_is_as_in_simpy():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["0", "14"])
 @pytest.mark.parametrize("seed", [0, 6, 8, 9, 14, 18])
 def test_the_model_agrees_on_random_systems(seed):
     """A few of them; `random_systems.py` draws any number, and says how many are within 5%."""

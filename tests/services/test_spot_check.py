@@ -45,6 +45,7 @@ def test_a_latency_that_may_be_off_is_named_with_its_reason(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=['p99 = "50 ms",', ""])
 @pytest.mark.parametrize("target", ['p99 = "1 s",', 'p99 = "50 ms",', ""])
 def test_far_from_its_target_a_latency_is_only_noted(tmp_path, monkeypatch, target):
     monkeypatch.setattr(spot_check, "simulate", None)  # a call would fail
@@ -53,7 +54,7 @@ def test_far_from_its_target_a_latency_is_only_noted(tmp_path, monkeypatch, targ
     assert starts_with(warning, snapshot("the latency of GET /search may be more than {} off"), "5%")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_request_too_rare_to_simulate_gets_only_a_caveat(tmp_path):
     """One search in 30,000 requests: a second of simulation has a few of them, whose latencies say nothing."""
     rare = SEARCH.replace("rate = 72", "rate = 9").replace(
@@ -70,7 +71,7 @@ def test_a_request_too_rare_to_simulate_gets_only_a_caveat(tmp_path):
     assert starts_with(warning, snapshot("the latency of GET /search may be more than {} off, because "), "5%")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["feed", "shop"])
 def test_no_warning_where_the_model_is_right(name):
     """Ten posts are read at once, and a hundred followers' timelines are written to."""

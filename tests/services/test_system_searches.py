@@ -158,6 +158,7 @@ def test_the_front_starts_at_the_optimum_and_every_design_passes(path):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("command", ["explore", "optimize", "pareto"])
 def test_the_json_of_a_search_has_the_change_and_its_cost(path, command):
     answer = json.loads(run(command, path, "--json").stdout)

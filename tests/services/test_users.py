@@ -129,6 +129,7 @@ DB = Part("db", "store", nodes=3, latency=Exponential(0.02))
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["one type", "one thread"])
 @pytest.mark.parametrize(
     ("system", "within"),
     [
@@ -229,6 +230,7 @@ def behind_threads(**db):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("callers", [{}, {"timeout": "1 s", "attempts": 2}])
 def test_users_of_a_store_that_is_down(callers):
     found = behind_threads(**callers)

@@ -202,7 +202,7 @@ def test_the_example_with_kafka():
     assert found.change == {"stores.index.nodes": 11}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_message_that_is_handled_in_several_calls():
     """Five partitions for four workers: some of the three calls wait for each other."""
     asked = plan(0.01, {"nodes": 2, "workers": 2, "latency": "2 ms"}, system="kafka", nodes=3, partitions=5)

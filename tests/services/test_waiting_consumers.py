@@ -49,6 +49,7 @@ def test_one_worker_is_an_mm1_queue():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["keys4-change4"])
 @pytest.mark.parametrize(
     ("keys", "change"),
     [
@@ -75,6 +76,7 @@ def test_a_backlog_drains_at_the_rate_of_the_waiting_workers(keys):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["keys1"])
 @pytest.mark.parametrize(
     "keys", [{"workers": 7}, {"capacity": 400, "partitions": 16}, {"workers": 4, "threads": 8, "partitions": 8}]
 )

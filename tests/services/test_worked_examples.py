@@ -56,7 +56,7 @@ def test_threads_that_wait_for_workers_are_not_the_limit():
     assert found.load == pytest.approx(400, rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_retries_have_a_stable_limit_and_a_recovery_limit():
     """10 nodes do 1,000/s; after an outage every call is made three times, so 333 requests/s is the most to recover."""
     db = Part("db", "store", nodes=10, latency=Exponential(0.010), timeout=0.1, attempts=3)

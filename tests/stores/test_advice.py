@@ -22,6 +22,7 @@ FAILS = {
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["cassandra", "scylladb", "sharded-sql"])
 @pytest.mark.parametrize("system", FAILS)
 def test_the_advised_size_is_enough_and_the_smallest(system):
     small = plan(system, *FAILS[system], targets={"utilisation": "70 %"})

@@ -91,7 +91,7 @@ def test_more_nodes_do_not_shorten_the_replay_of_a_zone():
     assert replays == pytest.approx([18_000 * 1070 * (nodes - 1) / (nodes * 2 / 3 * 2 * 2**20) for nodes in (12, 48)])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_question_on_consistency_says_how_long_reads_stay_stale_after_a_return():
     text = consistency_text(orders(tolerate="zone"))
     assert says(text, snapshot("After a zone returns, reads at ONE can be stale until the hints are replayed."))

@@ -55,7 +55,7 @@ def status(percentages, racks=1, tokens=4):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(unless=["12-3-3"])
+@pytest.mark.weekly(unless=["12-3-3-cassandra-{'num_tokens': 4, 'allocation': 'replicas'}", "12-3-3-copysets-{}"])
 @pytest.mark.parametrize(("scheme", "options"), OPTIONS, ids=str)
 @pytest.mark.parametrize(("nodes", "zones", "replicas"), [(12, 3, 3), (20, 1, 1), (20, 1, 3)])
 def test_the_verdict_has_the_balance_of_its_scheme(scheme, options, nodes, zones, replicas):
@@ -145,7 +145,7 @@ def test_moving_data_starts_from_the_listed_imbalance(tmp_path, nodes, share):
     assert 3 * typical_ring(design).ownership(3, "zone").max() == pytest.approx(share, rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_each_region_of_a_listing_has_its_own_racks(tmp_path):
     europe = [line.replace("10.0.0", "10.0.1") for line in status(ONE_RACK)]
     lines = ["Datacenter: us-east-1", *status(THREE_RACKS, 3), "Datacenter: eu-west-1", *europe]
@@ -169,6 +169,7 @@ def test_a_zone_outranks_a_rack(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["14"])
 @pytest.mark.parametrize("seed", range(15))
 def test_fewer_nodes_of_a_listed_ring_are_never_less_busy(tmp_path, seed):
     rng = np.random.default_rng(seed)
@@ -214,7 +215,7 @@ def test_a_primary_without_slots_gets_some(tmp_path):
     assert busiest(plan.replace(**answer.change)) == pytest.approx(0.625, abs=0.001)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_partitions_are_raised_to_a_multiple_of_the_nodes():
     plan = Plan.of(
         system="kafka",

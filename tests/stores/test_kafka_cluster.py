@@ -67,7 +67,7 @@ def test_the_brokers_are_as_busy_as_those_of_a_queue(groups, lost):
 GROWING = {"peak": 1.7, "growth": "36%", "as_of": datetime.date(2026, 12, 1)}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_retained_messages_fill_the_disks_in_a_forecast():
     """At 36% per year, 64.8% of the disks become 80% after 8.2 months. With 1.1% in segments, they take 7.7."""
     alone = cluster(rate=30_000, retention="3 days", **GROWING).replace(partitions=120)
@@ -90,6 +90,7 @@ def write_history(path, header, unit=""):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["value- MB/s"])
 @pytest.mark.parametrize(("header", "unit"), [("in (MB/s)", ""), ("value", " MB/s"), ("value", "K req/s")])
 def test_retained_messages_follow_a_history(tmp_path, header, unit):
     plan = cluster(history=write_history(tmp_path / "load.csv", header, unit), retention="3 days")
@@ -98,7 +99,7 @@ def test_retained_messages_follow_a_history(tmp_path, header, unit):
     assert plan.replace(growth=0.0).workload.write_rate == pytest.approx(plan.workload.write_rate)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_queue_follows_a_history_like_a_cluster(tmp_path):
     history = write_history(tmp_path / "load.csv", "value", "K req/s")
     alone = cluster(history=history, retention="3 days").replace(partitions=120)

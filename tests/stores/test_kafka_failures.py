@@ -54,7 +54,7 @@ def test_the_answer_names_the_state_the_topics_and_the_reassignment():
     assert "one topic" not in text_of(six_brokers(topics=1).evaluate())
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_answer_of_a_system_names_the_topics_and_the_reassignment():
     tables = {"targets": {"utilisation": "70%", "tolerate": "zone"}}
     text = text_of(in_a_system(100_000, tables, nodes=6, zones=3, partitions=36, bandwidth="100 MB/s").evaluate())
@@ -63,6 +63,7 @@ def test_the_answer_of_a_system_names_the_topics_and_the_reassignment():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["0", "10"])
 @pytest.mark.parametrize("seed", range(12))
 def test_no_observation_softens_a_failure(seed):
     rng = random.Random(seed)

@@ -156,6 +156,7 @@ def test_writes_over_distance_take_as_long_as_on_real_brokers(acks, rate, p50, p
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["1e-06-3", "0.1-2"])
 @pytest.mark.parametrize(("trip", "replicas"), [(1e-6, 3), (0.02, 3), (0.1, 2), (0.002, 3), (0.04, 5)])
 def test_busy_writes_agree_with_a_simulation_of_the_fetches(trip, replicas):
     plan = stretched(2000, trip, replicas)
@@ -175,6 +176,7 @@ def test_redpanda_waits_one_round_trip():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("p99", [60 * ms, 82 * ms, 100 * ms, 300 * ms])
 def test_an_observed_p99_holds_also_below_two_round_trips(p99):
     plan = stretched(
@@ -265,7 +267,7 @@ def test_a_throttle_must_exceed_the_ingest_at_peak():
     assert "above 60 MB/s" in answer.decision
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_broker_that_must_be_replaced_is_timed_as_a_replacement():
     """One new broker copies 1.2 TB at 100 MB/s, of which producers take 12 MB/s."""
     cluster = {"nodes": 5, "machine": "m5.2xlarge", "disk": "1.6 TB", "rebalance_bandwidth": "100 MB/s"}

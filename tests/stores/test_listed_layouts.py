@@ -55,6 +55,7 @@ def utilisation(plan):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["{'us-east-1': 6, 'eu-west-1': 3}-ring"])
 @pytest.mark.parametrize("listing", [status, ring])
 @pytest.mark.parametrize("counts", [{US: 6, EU: 3}, {EU: 3, US: 9}, {US: 7, EU: 3}], ids=str)
 def test_the_stated_nodes_of_a_region_resize_a_listing(listing, counts):
@@ -78,6 +79,7 @@ def test_the_stated_nodes_of_a_zone_resize_a_listing():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("speed", ["capacity = 10_000", '[observed]\nrate = 10_000\ncpu = "50%"'])
 def test_a_smaller_region_fails_the_check(speed):
     def save(nodes):
@@ -98,6 +100,7 @@ def test_a_smaller_region_fails_the_check(speed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["3-False"])
 @pytest.mark.parametrize(("nodes", "holds"), [(6, True), (3, False)])
 def test_a_listed_store_of_a_system_has_its_stated_nodes(nodes, holds):
     store = {"system": "cassandra", "from": status(racks=6), "capacity": 10_000, "regions": {US: 6, EU: nodes}}
@@ -151,6 +154,7 @@ def fill(plan):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(("regions", "racks"), [([US], 1), ([US], 3), ([US, EU], 2)])
 def test_without_ownership_the_fullest_disk_is_the_listed_one(regions, racks):
     plan = by_load(LOADS, regions, racks)

@@ -19,6 +19,7 @@ def plan_of(folder, racks, ownership):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["9-3", "12-1"])
 @pytest.mark.parametrize(("nodes", "racks"), [(9, 3), (5, 1), (12, 1), (8, 4), (10, 3)])
 def test_each_node_gets_the_writes_that_it_owns(tmp_path, nodes, racks):
     topology = Topology.grid(nodes, zones=list("abcd")[:racks])

@@ -109,6 +109,7 @@ def test_sentinels_replace_a_primary_only_while_most_are_up(nodes, down):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["6-69000-change0", "60-75000-change1"])
 @pytest.mark.parametrize(
     ("rate", "change"),
     [(69_000, {"cluster.nodes": 20}), (75_000, {"cluster.nodes": 22, "placement.full_coverage": False})],

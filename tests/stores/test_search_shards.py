@@ -59,7 +59,7 @@ def test_default_shards_behave_like_stated_ones(nodes, replicas):
     assert utilisation(by_default) == pytest.approx(utilisation(stated))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_fix_for_busy_searches_adds_nodes_and_replicas_or_reindexes():
     plan = busy_plan()
     answer = plan.evaluate()

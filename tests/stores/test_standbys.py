@@ -88,6 +88,7 @@ def test_cloudnative_pg_waits_for_a_standby_only_if_durability_is_required(tmp_p
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["mysql-3-1"])
 @pytest.mark.parametrize(("zones", "survived"), [(3, 1), (5, 2)])
 @pytest.mark.parametrize("system", ["kafka", "postgresql", "mysql"])
 def test_the_zones_survived_are_those_of_a_coordinator_in_each_zone(system, zones, survived):

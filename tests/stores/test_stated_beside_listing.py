@@ -195,7 +195,7 @@ def fault_of(key, value, result, listed_plan):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["redis-nodes-0", "cassandra-ring-0", "etcd-etcd-0", "postgresql-table-0"])
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("seed", range(9))
 @pytest.mark.parametrize(("system", "form"), STORES_AND_FORMS)
 def test_a_stated_key_is_never_ignored(system, form, seed):

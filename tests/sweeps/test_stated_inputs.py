@@ -305,6 +305,7 @@ def test_an_old_repr_must_show_all_of_a_value(value, old, is_shown):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["optimize"])
 @pytest.mark.parametrize("search", [explore, optimize])
 def test_the_search_of_another_release_is_computed_again_and_then_resumes(tmp_path, correct, search, caplog):
     def table(store=tmp_path, zones=(1, 3)):
@@ -387,7 +388,7 @@ def test_a_search_keeps_the_rows_of_caches_that_it_does_not_recommend(tmp_path, 
         assert says(result.title, snapshot("not in the table"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_origin_ends_with_its_object():
     identity = id(cluster().space)
     gc.collect()

@@ -49,6 +49,7 @@ def verdict(plan, seed):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["optimize"])
 @pytest.mark.parametrize("search", [explore, optimize])
 def test_a_search_resumes_after_its_plan_was_evaluated(tmp_path, search):
     first_table = search(cluster_plan(), replicas=[3, 5], store=tmp_path).to_frame()
@@ -61,7 +62,7 @@ def test_a_search_resumes_after_its_plan_was_evaluated(tmp_path, search):
         search(cluster_plan(alpha=0.81), replicas=[3, 5], store=tmp_path)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_sweep_of_a_system_resumes_after_the_system_was_evaluated(tmp_path):
     plan = system_plan()
     for _ in range(2):

@@ -150,7 +150,7 @@ def test_processes_give_the_same_bytes_and_name_the_failing_point():
             sweep(ratio, {"a": [threading.Lock()], "b": [1]}, executor=pool)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_dask_client_gives_the_same_bytes():
     distributed = pytest.importorskip("distributed")
     with (
@@ -160,7 +160,7 @@ def test_a_dask_client_gives_the_same_bytes():
         same(sweep(simulate, GRID, 3, executor=client, block=4), sweep(simulate, GRID, 3))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_loky_gives_the_same_bytes():
     loky = pytest.importorskip("loky")
     with loky.ProcessPoolExecutor(2) as pool:  # the reusable one warns when its workers were idle for long

@@ -16,6 +16,7 @@ TEXTS = [f"käse:{key}" if key else "" for key in np.random.default_rng(0).integ
 BLOCK = 20
 
 
+@pytest.mark.weekly(after=35)
 @pytest.mark.parametrize("capacity", [2**11, 2**13, 2**15, 2**17, 2**19, pytest.param(2**21, marks=pytest.mark.slow)])
 @pytest.mark.parametrize("excess", [-1, 0, 1])
 @pytest.mark.parametrize("next_keys", [[7, 1000, 9], [1000, 7, 9]], ids=["new key first", "known key first"])

@@ -194,7 +194,7 @@ def test_uuids_are_told_apart_like_their_texts(form):
     assert figures(form(UUIDS)) == figures(UUIDS.map(str))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_dask_column_is_refused_as_input():
     column = pytest.importorskip("dask.dataframe").from_pandas(pd.Series(list("aba"), dtype="category"), 1)
     with pytest.raises(InputTypeError):

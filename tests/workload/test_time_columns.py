@@ -59,6 +59,7 @@ def replayed_keys(source):
 
 
 @pytest.mark.slow(after=3)
+@pytest.mark.weekly(after=13)
 @pytest.mark.parametrize("name", TIMED_LOGS)
 def test_a_log_is_replayed_in_the_order_of_arrival(name, source_of):
     log = pd.DataFrame(TIMED_LOGS[name] | {"key": KEYS})

@@ -50,6 +50,7 @@ def saved(log, path):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["distinct times-by key", "distinct times-newest first"])
 @other_orders
 @pytest.mark.parametrize("tick", [0.001, 100], ids=["distinct times", "coarse clock"])
 def test_uniform_keys_hit_in_proportion_to_the_cache(rank, tick, tmp_path):
@@ -63,6 +64,7 @@ def test_uniform_keys_hit_in_proportion_to_the_cache(rank, tick, tmp_path):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["0", "2"])
 @pytest.mark.parametrize("seed", range(4))
 def test_shuffling_a_log_with_distinct_times_changes_no_figure(seed, tmp_path):
     rng = np.random.default_rng(seed)

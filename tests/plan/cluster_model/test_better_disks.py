@@ -103,7 +103,7 @@ def stores_with_measurements():
             yield pytest.param(system, measurements, marks=pytest.mark.slow if is_sampled else pytest.mark.weekly)
 
 
-@pytest.mark.weekly(after=20)
+@pytest.mark.weekly(unless=["tidb-"])
 @pytest.mark.parametrize(("system", "measurements"), list(stores_with_measurements()))
 def test_more_iops_bandwidth_or_disk_never_lower_the_headroom(system, measurements):
     tables = random_tables(system, measurements)

@@ -208,7 +208,7 @@ def measurements_of(state):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=6)
+@pytest.mark.weekly(unless=["2"])
 @pytest.mark.parametrize("seed", range(12))
 def test_the_observed_design_is_reproduced_and_no_change_of_size_alters_the_corrections(seed):
     rng = random.Random(seed)

@@ -90,7 +90,7 @@ def assert_that_the_observed_p99_holds(system, seconds, cpu):
         assert p99(varied, 9000, side="writes") == pytest.approx(1.5 * seconds, rel=0.01), end
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=10)
 @given(STORES, st.sampled_from([0, 0.1, 0.5, 3]), st.sampled_from(["reads", "writes"]))
 def test_the_p99_never_falls_with_more_load_or_a_smaller_pool(system, contention, side):
@@ -140,7 +140,7 @@ def test_plain_queues_with_many_workers_stay_flat(load):
     assert LoadCurve(100, Exponential(0.01)).quantile(0.99, [load])[0] == pytest.approx(0.01 * math.log(100), rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=12)
 @given(st.floats(0.005, 0.02), st.sampled_from([12, 24]))
 def test_a_verdict_names_the_contention_if_and_only_if_that_decides_it(target, nodes):
@@ -214,6 +214,7 @@ def test_another_latency_keeps_the_contention_of_a_stores_own_plan(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["observed.contention = 1-2-set latency.contention"])
 @pytest.mark.parametrize(
     ("edit", "status", "text"),
     [
@@ -260,7 +261,7 @@ def test_the_question_is_about_writes_if_their_target_is_the_tighter_one():
     assert server().with_values(values).tail_latency().decision.startswith("The estimated write p99")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_gain_from_hedging_says_that_one_p99_gives_no_shape():
     plan = orders().with_values({"consistency.reads": "ONE"})  # at a quorum, hedges cost these busy nodes their gain
     assert says(" ".join(plan.tail_latency().reasons), snapshot("are assumed. State their percentiles in latency.read"))
@@ -270,7 +271,7 @@ def test_a_gain_from_hedging_says_that_one_p99_gives_no_shape():
     assert "State their percentiles in latency.read" not in " ".join(stated.reasons)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_simulation_of_a_recovery_says_that_it_has_no_contention():
     assert KEY in " ".join(server().recovery().reasons)
     assert KEY not in " ".join(server(contention=0).recovery().reasons)
@@ -290,7 +291,7 @@ def step_test(contention, loads):
     return Measurement(np.concatenate(latencies), np.concatenate(times))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("contention", [1.3, 0.3, 0])
 def test_fit_writes_the_idle_latency_and_the_contention_of_the_steps(contention):
     loads = [0.3, 0.5, 0.75]

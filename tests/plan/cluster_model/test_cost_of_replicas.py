@@ -53,7 +53,7 @@ def test_five_replicas_do_not_meet_a_write_target_that_three_miss():
     read_fraction=st.floats(0, 0.95),
     p99=st.sampled_from(["1.2 ms", "4 ms", "50 ms"]),
 )
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_quorum_writes_are_no_faster_with_more_replicas_than_with_one(system, nodes, rate, read_fraction, p99):
     values = {
         "nodes": nodes,
@@ -86,6 +86,7 @@ def test_a_lightly_used_cluster_with_a_busy_cpu_has_its_observed_latencies():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["dynamodb"])
 @pytest.mark.parametrize("system", one_of_each_kind(STORES))
 def test_ordinary_readings_are_accepted_and_reproduced(system):
     tables = starter_tables(system)
@@ -122,7 +123,7 @@ def test_a_stated_speed_counts_only_operations_on_replicas(speed):
     assert peak(plan.replace(nodes=7)).utilisation.median == pytest.approx(peak(plan).utilisation.median)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_write_latency_that_follows_from_observed_reads_is_a_guess():
     measurements = {"cpu": "34%", "read_p99": "5 ms"}
     plan = observed_plan("cockroachdb", 5_400, 0.95, {"nodes": 5}, measurements, targets={"write_p99": "7 ms"})
@@ -131,6 +132,7 @@ def test_a_write_latency_that_follows_from_observed_reads_is_a_guess():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["majority-keys2"])
 @pytest.mark.parametrize(("level", "keys"), [(1, ["observed.write_p99"]), (2, []), ("majority", [])])
 def test_a_write_latency_that_was_observed_at_another_level_is_a_guess(level, keys):
     measurements = {"rate": 900, "cpu": "20%", "write_p99": "2.3 ms", "consistency": {"writes": level}}

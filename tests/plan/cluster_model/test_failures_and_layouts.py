@@ -30,6 +30,7 @@ def test_the_refusal_of_another_failure_shows_how_to_write_two(value):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("text", "counts"), [(LEDGER, (1, 1, 1)), (BOOKINGS, (2, 2, 1))], ids=["sql", "mongodb"])
 def test_a_list_of_regions_spreads_few_nodes_like_a_table(text, counts):
     layouts = REGIONS, dict(zip(REGIONS, counts, strict=True))

@@ -82,6 +82,7 @@ def random_design(rng, system):
             continue
 
 
+@pytest.mark.weekly(after=15)
 @pytest.mark.parametrize("system", STORES)
 @pytest.mark.parametrize(
     "count", [3, pytest.param(12, marks=pytest.mark.slow), pytest.param(100, marks=pytest.mark.weekly)]
@@ -92,7 +93,7 @@ def test_random_clusters_agree_with_brute_force(system, count):
         assert_equal_to_brute_force(random_design(rng, system))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_starters_and_the_corpus_agree_with_brute_force(tmp_path):
     for system in stores.STORES:
         assert CliRunner().invoke(main, ["init", str(tmp_path / f"{system}.toml"), "--system", system]).exit_code == 0

@@ -103,6 +103,7 @@ def test_the_headroom_includes_the_hedges_that_more_load_causes():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["QUORUM-0.3", "ONE-0.7"])
 @pytest.mark.parametrize(("level", "correlation"), [("QUORUM", 0.3), ("ONE", 0.3), ("QUORUM", 0), ("ONE", 0.7)])
 def test_evenly_loaded_nodes_have_the_latency_of_the_library(level, correlation):
     answer = Plan.of(**HEAVY_TAIL).with_values({"consistency.reads": level}).tail_latency(correlation=correlation)
@@ -111,7 +112,7 @@ def test_evenly_loaded_nodes_have_the_latency_of_the_library(level, correlation)
     assert answer.read_p99_with_one_more / answer.read_p99 == pytest.approx(gain, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=8)
 @given(
     rate=st.integers(1_000, 30_000),
@@ -130,6 +131,7 @@ def test_the_advised_hedge_gives_the_promised_p99(rate, read_fraction, level, ex
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["clients1"])
 @pytest.mark.parametrize("clients", [{"hedge": "8 ms"}, {"timeout": "15 ms", "attempts": 3}])
 def test_an_observation_includes_the_settings_of_its_clients(clients):
     plan = Plan.of(**OBSERVED, clients=clients)
@@ -137,7 +139,7 @@ def test_an_observation_includes_the_settings_of_its_clients(clients):
     assert peak(plan.with_values({f"clients.{key}": None for key in clients})).resources["CPU"] < 0.49
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_hedge_that_was_not_observed_changes_the_observed_p99():
     tables = OBSERVED | {"observed": OBSERVED["observed"] | {"cpu": "20%"}}
     answer = Plan.of(**tables).tail_latency(budget=0.15)
@@ -156,7 +158,7 @@ def test_requests_that_time_out_are_not_available():
     assert plan.evaluate().availability == pytest.approx(1 - failed_share, abs=1e-4)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_verdict_names_the_timeout_and_advises_a_longer_one():
     plan = Plan.of(**IMPATIENT)
     evaluation = plan.evaluate()
@@ -198,7 +200,7 @@ def test_timeouts_of_a_default_latency_are_an_estimate():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @settings(max_examples=10)
 @given(
     system=st.sampled_from(["cassandra", "mongodb", "redis", "cockroachdb"]),

@@ -46,7 +46,7 @@ def test_a_remedy_that_only_relieves_a_hot_key_is_kept_for_combinations():
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["cassandra"])
+@pytest.mark.weekly(unless=["cassandra-0.95"])
 @pytest.mark.parametrize("read_fraction", [0.3, 0.6, 0.95])
 @pytest.mark.parametrize("system", ["cassandra", "redis", "cockroachdb", "mongodb", "custom"])
 def test_the_skipped_remedies_change_no_verdict(system, read_fraction, monkeypatch):

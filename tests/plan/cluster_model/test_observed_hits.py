@@ -148,9 +148,8 @@ def test_a_cache_that_its_ttl_keeps_from_filling_gains_nothing_from_memory(seed)
     assert state(smaller).hit_ratio == pytest.approx(by_rule(hits, 0.5))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @seeds
-@pytest.mark.weekly(after=3)
 def test_the_guess_is_named_only_where_it_decides(seed):
     tables = random_tables(seed) | {"system": "postgresql", "cluster": {"nodes": 3}}
     tables["observed"] |= {"nodes": 3, "cpu": 0.25}
@@ -164,7 +163,7 @@ def test_the_guess_is_named_only_where_it_decides(seed):
 
 
 @pytest.mark.slow(after=2)
-@pytest.mark.weekly(after=8)
+@pytest.mark.weekly(unless=["-nodes = NODES0-0", "-nodes = NODES0-1", "-nodes = NODES1-1"])
 @pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize(
     ("text", "edits"),
@@ -256,7 +255,7 @@ def test_an_unmeasured_cache_tries_a_typical_hit_ratio(read):
     assert "hit_ratio" not in guesses(read(UNMEASURED))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_advice_keeps_a_running_cache(read):
     plan = read(CLUSTER)
     assert plan.with_values(plan.cache_size().change).design.cache is not None
@@ -271,7 +270,7 @@ def test_advice_keeps_a_running_cache(read):
     assert not answer.change
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_new_cache_must_beat_the_recommended_option():
     cluster = {"nodes": 3, "machine": "m6i.2xlarge"}
     plan = Plan.of(
@@ -396,7 +395,7 @@ def test_a_comparison_gives_the_band_where_the_estimate_is_capped(read):
     assert note in " ".join(str(comparison).split())
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_cache_size_and_a_system_name_the_cap_too(read):
     text = " ".join(read(LARGE_CACHE).cache_size().full_text().split())
     assert says(text, snapshot("only up to {} times the observed memory"), 4)
@@ -420,7 +419,7 @@ def test_the_tried_sizes_grow_with_the_data(read):
     assert sizing.tried_sizes[-1] * sizing.object_memory == pytest.approx(1.5 * 4 * 26e9, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_costs_are_drawn_for_a_plan_that_removes_its_observed_cache(read):
     answer = read(CLUSTER).with_values({"cache": None}).cache_size()
     assert answer.plot().lines[0].get_xdata()[-1] == pytest.approx(answer.to_frame()["cache_gib"].max())

@@ -56,7 +56,7 @@ def test_a_latency_observed_without_cpu_credits_does_not_ask_for_the_cpu_again()
         """)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_advice_that_adds_a_zone_to_a_store_of_two_nodes():
     evaluation = plan_of("""
         workload = { peak = 2, growth = "50% per year" }
@@ -78,7 +78,7 @@ def test_advice_that_adds_a_zone_to_a_store_of_two_nodes():
     assert evaluation.to_dict()["advice"]["change"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_capped_disk_stays_behind_the_measured_cpu_in_a_failure():
     observed = {"rate": 200_000, "nodes": 6, "machine": "i3en.2xlarge", "cpu": "45%", "disk": "2 TB"}
     guessed, measured = (

@@ -76,21 +76,21 @@ def test_one_observed_step_predicts_the_others():
     assert f"by {worst:.1f} at worst" in (ROOT / "README.md").read_text(encoding="utf-8")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_worst_error_with_even_nodes():
     """The worst curve has one replica, for which Cassandra's default tokens leave the nodes uneven."""
     _, worst, _, _ = scores(None, even_nodes=True)
     assert worst <= 7
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_plain_queue_is_too_optimistic_for_real_stores():
     median, _, too_low, _ = scores(0)
     assert median > 1.9
     assert too_low > 0.6
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_fit_to_the_other_steps_predicts_a_step_better_than_the_default():
     """The default gets the same steps for its idle latency, so only the contention differs."""
     steps = STEPS[STEPS.groupby("curve")["load"].transform("size") >= 4]

@@ -29,6 +29,7 @@ def judged(evaluation):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cockroachdb"])
 @pytest.mark.parametrize("system", ["tidb", "cockroachdb"])
 def test_the_other_node_of_the_zone_needs_room_for_a_lost_node(system):
     evaluation = plan(system).evaluate()
@@ -66,6 +67,7 @@ def test_without_a_spare_node_nothing_is_rebuilt():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize(("nodes", "zones"), [(6, 3), (5, 1), (8, 4)])
 def test_the_growth_agrees_with_keys_that_are_placed_again(nodes, zones):
     question = plan(nodes=nodes, zones=zones).moving_data()

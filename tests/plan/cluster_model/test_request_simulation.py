@@ -41,7 +41,7 @@ def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, 
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly(unless=["5000-changes1"])
 @pytest.mark.parametrize(
     ("rate", "changes"),
     [

@@ -35,7 +35,7 @@ def fixed_nodes(answer):
     return answer.change.design.nodes
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_large_values_fill_the_network_of_redis():
     """1,200 MB/s from 3 primaries are 410% of the baseline, of which 80% can be used. 13 primaries are the least."""
     answer = plan("redis", 12_000, 1, 50_000, "100 kB", 6, "r7a.large").evaluate()
@@ -55,7 +55,7 @@ def test_three_consumer_groups_fill_the_network_and_the_disks_of_kafka():
     assert fixed_nodes(answer) >= 6
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_cold_reads_exceed_the_link_to_the_volumes():
     answer = plan("scylladb", 90_000, 1, 2 * 10**9, "1 kB", 3, "r7a.4xlarge").evaluate()
     assert used(answer)["disk operations"] == pytest.approx(2 * 60_000 * (1 - 65.5 / 2000) / 20_000, rel=0.01)
@@ -96,6 +96,7 @@ def test_documents_in_bulk_are_no_searches():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["redis-50000-100000000-cost-patterns0", "redis-2000000-1000000-nodes-patterns2"])
 @pytest.mark.parametrize(
     ("system", "rate", "objects", "objective", "patterns"),
     [
@@ -151,7 +152,7 @@ def test_a_primary_that_more_nodes_do_not_help_gets_a_larger_machine():
     assert given.with_values(change).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_best_machines_match_an_exhaustive_search():
     given = plan("cassandra", 15_000, 0.5, 5 * 10**8, "2 kB", 6, "Standard_L8s_v3", iops=3000, disk_bandwidth=125e6)
     every = explore(given, machine=["*"]).kept.sort_values("cost")
@@ -168,7 +169,7 @@ def test_a_machine_whose_binding_limit_is_unknown_is_not_recommended():
     assert all(machine_types()[name].read_iops for name in optimize_machines(given).to_frame()["machine"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_command_prints_three_designs_and_all_resources(tmp_path):
     path = tmp_path / "plan.toml"
     workload = 'workload = { rate = 12_000, objects = 50_000, object_bytes = "100 kB" }'
@@ -202,7 +203,7 @@ def system(rate, calls, targets=None, **components):
     return Plan.of(requests=requests, services=services, targets=targets or {}, **components).evaluate()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_store_within_a_system_has_the_resources_that_it_has_alone():
     keys = {"system": "redis", "nodes": 6, "machine": "r7a.large", "objects": 50_000, "object_bytes": "100 kB"}
     answer = system(12_000, ["pages"], stores={"pages": keys})
@@ -219,7 +220,7 @@ def test_a_store_within_a_system_keeps_its_fill_level():
     assert system(100, ["orders"], {"disk": 0.9}, stores={"orders": keys}).holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_kafka_as_a_queue_has_the_resources_that_it_has_as_a_cluster():
     keys = {"system": "kafka", "nodes": 3, "partitions": 96, "groups": 3, "message": "10 kB", "machine": "i3en.xlarge"}
     answer = system(60_000, ["events"], queues={"events": keys | {"retention": "1 h", "consumer": "reader"}})

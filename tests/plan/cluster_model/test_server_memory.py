@@ -121,12 +121,12 @@ def busy_cluster(**observed):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_cache_with_unmeasured_hits_does_not_displace_nodes():
     assert busy_cluster().evaluate().recommended.change == {"cluster.nodes": 12}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_caveat_of_a_larger_cache_quotes_that_cache():
     plan = busy_cluster(hits="80%", cache={"bytes": "10 GB"})
     evaluation = plan.evaluate()

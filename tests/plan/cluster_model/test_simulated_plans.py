@@ -35,6 +35,7 @@ def plan(system, rate=1_000, read_fraction=0.5, zones=3, capacity=10_000, replic
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["4-0.5"])
 @pytest.mark.parametrize(("servers", "busy"), [(1, 0.7), (4, 0.5), (20, 0.8)])
 def test_one_node_is_an_m_m_c_queue(servers, busy):
     one = plan("postgresql", rate=busy * servers * 1_000, read_fraction=1, capacity=servers * 1_000, nodes=1, zones=1)
@@ -63,6 +64,7 @@ def test_idle_members_follow_their_latency_distribution(system, nodes, read, wri
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["QUORUM-cluster1-node"])
 @pytest.mark.parametrize(
     ("level", "cluster", "lost"),
     [
@@ -173,6 +175,7 @@ def test_the_share_of_unanswered_requests_after_a_failure(tables, lost, unanswer
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("system", "lost", "read", "write"),
     [
@@ -262,6 +265,7 @@ def test_the_model_agrees_with_the_simulation(stores, min_rows):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["aurora-0", "etcd-1"])
 @pytest.mark.parametrize(
     ("store", "which"), [("aurora", 0), ("redis", 1), ("sharded-sql", 2), ("mongodb", 2), ("etcd", 1), ("memcached", 1)]
 )

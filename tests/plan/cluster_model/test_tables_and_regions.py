@@ -95,6 +95,7 @@ def test_the_replicas_of_a_table_add_traffic():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("timeout", "tables"),
     [("80 ms", {}), ("500 ms", {"latency": {"read": {"p50": "1 ms", "p99": "3 ms", "p999": "2 s"}}})],
@@ -112,7 +113,7 @@ def test_a_longer_timeout_is_the_fix_that_keeps_the_writes(timeout, tables):
     assert list(plan.evaluate().fix.change) == ["clients.timeout"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_service_that_is_farther_from_its_store_than_the_timeout_is_not_served():
     store = {"system": "postgresql", "nodes": 6, "capacity": 20_000, "timeout": "50 ms", "attempts": 1}
     request = {"service": "web", "rate": 100, "calls": ["db"], "availability": "99.9%"}

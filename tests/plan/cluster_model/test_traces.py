@@ -240,6 +240,7 @@ def test_a_cache_of_a_system_takes_its_hits_from_a_trace(keys, path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["ask hot-keys --all"])
 @pytest.mark.parametrize(
     "command",
     [["evaluate", "--all"], ["optimize"], ["explore"], ["ask", "hot-keys", "--all"], ["ask", "cache-size", "--all"]],

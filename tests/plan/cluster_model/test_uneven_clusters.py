@@ -40,7 +40,7 @@ def test_the_worst_zone_fails_by_default():
         _ = under(plan, 1, "d").cases
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_zone_and_a_node_may_be_lost_at_once():
     """Quorum needs two of three copies: a node down in another zone takes some keys along."""
     targets = {"tolerate": ["zone", "node"]}
@@ -114,7 +114,7 @@ def test_more_confidence_takes_more_nodes():
     assert sure.chance == ""
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_region_keeps_a_node_for_each_of_its_replicas():
     """The advised size is looked for among smaller clusters, too."""
     regions = {"us": 16, "eu": 10, "ap": 3}

@@ -162,6 +162,7 @@ def system(component, risks):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["False-risks0", "False-risks1", "True-risks1"])
 @pytest.mark.parametrize("risks", [{}, {"failovers_per_year": 3}])
 @pytest.mark.parametrize("has_own_file", [False, True])
 def test_a_store_in_a_system_has_the_availability_that_it_has_alone(risks, has_own_file, tmp_path):
@@ -188,7 +189,7 @@ def test_a_kafka_queue_has_failovers():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(unless=["0", "2"])
 @pytest.mark.parametrize("seed", range(8))
 def test_the_model_agrees_with_a_simulation_of_failures_and_failovers(seed):
     result = agreement(seed)

@@ -144,6 +144,7 @@ def test_a_stated_price_follows_the_vcpus():
     assert plan.evaluate().recommended.change == {"cluster.vcpu": 4, "cluster.price": 4_000}
 
 
+@pytest.mark.weekly
 def test_every_answer_writes_a_volume_with_its_unit_and_names_the_limit_of_the_data():
     plan = PRIMARY.replace(**{"cluster.disk": "1 TB", "observed.disk": "800 GB", "observed.cpu": "30%"})
     assert keys_text(plan.evaluate().recommended.change) == 'cluster.disk = "1.4 TB"'
@@ -151,6 +152,7 @@ def test_every_answer_writes_a_volume_with_its_unit_and_names_the_limit_of_the_d
     assert says(plan.headroom().decision, snapshot("the data can grow by only"))
 
 
+@pytest.mark.weekly
 def test_an_index_gets_the_next_size_although_a_few_more_nodes_would_be_worse():
     observed = {"rate": 1_500, "nodes": 6, "replicas": 2, "machine": "r6g.2xlarge.search"}
     plan = Plan.of(
@@ -202,6 +204,7 @@ def test_own_hardware_has_no_certain_saving_and_no_free_disks():
     )
 
 
+@pytest.mark.weekly
 def test_another_copy_of_an_index_is_tried_where_it_spares_nodes():
     plan = Plan.of(
         system="elasticsearch",
@@ -216,6 +219,7 @@ def test_another_copy_of_an_index_is_tried_where_it_spares_nodes():
     assert says(str(evaluation), snapshot("fullest disk ≤ {}: {} once a lost node is rebuilt"), "85%", "48%")
 
 
+@pytest.mark.weekly
 def test_faster_volumes_come_before_nodes_that_cost_more():
     plan = Plan.of(
         system="cockroachdb",
@@ -239,6 +243,7 @@ def test_the_slowest_volume_that_is_tried_for_rds_is_the_one_that_its_size_inclu
     assert (plan.design.node.iops_limits[0] == 3_000) == (tried_iops is None)
 
 
+@pytest.mark.weekly
 def test_a_resize_gives_up_the_margin_of_its_volume_to_stay_within_the_budget():
     workload = {"rate": 10_000, "peak": 2.5, "object_bytes": 300, "read_fraction": 0.95, "objects": 1.6e9, "alpha": 0.9}
     plan = Plan.of(
@@ -265,6 +270,7 @@ def test_a_forecast_without_a_step_has_the_way_out_of_the_evaluation():
     assert says(" ".join(str(forecast).split()), snapshot("Split the hottest key into {} parts"), 2)
 
 
+@pytest.mark.weekly
 def test_a_forecast_names_no_guess_about_a_smaller_size():
     workload = {"ingest": "900 GB per day", "object_bytes": 800, "rate": 20, "peak": 1.8, "retention": "14 days"}
     plan = Plan.of(
@@ -280,6 +286,7 @@ def test_a_forecast_names_no_guess_about_a_smaller_size():
     assert "the cheaper option" not in " ".join(str(plan.forecast()).split())
 
 
+@pytest.mark.weekly
 def test_no_node_is_advised_that_no_machine_comes_near():
     plan = Plan.of(
         system="postgresql",
@@ -325,6 +332,7 @@ def test_the_caveat_of_a_system_names_the_downtime_that_was_tried(target, is_met
     assert "a fifth" not in text
 
 
+@pytest.mark.weekly(unless=["postgresql-cassandra-15000-users- for users."])
 @pytest.mark.parametrize(
     ("first", "second", "rate", "named", "rest"),
     [

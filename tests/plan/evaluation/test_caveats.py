@@ -88,13 +88,14 @@ def test_a_command_shows_each_doubt_once(path, command):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["optimize --machines", "ask cache-size", "ask leader-placement", "ask load-tests"])
+@pytest.mark.weekly(unless=["optimize --machines", "ask load-tests"])
 @pytest.mark.parametrize("command", ["optimize --machines", *(f"ask {name}" for name in QUESTIONS)])
 def test_a_command_for_clusters_shows_each_doubt_once(tmp_path, command):
     assert_doubts_shown(command, plan_file(tmp_path, CLUSTER))
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("command", ["simulate --duration 10min", "simulate --outage db", "ask tail-latency"])
 def test_a_command_for_systems_shows_each_doubt_once(tmp_path, command):
     assert_doubts_shown(command, plan_file(tmp_path, SYSTEM))
@@ -111,6 +112,7 @@ def test_python_and_a_notebook_show_each_doubt_once(path, method):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["system"])
 def test_a_report_shows_each_doubt_once(path):
     plan_file(path.parent, path.read_text(encoding="utf-8") + '[alternatives.calm]\ntargets.utilisation = "60%"\n')
     assert counts(read_plan(path).report(path.with_suffix(".html")).read_text(encoding="utf-8")) == ONCE

@@ -77,7 +77,7 @@ def test_an_observed_speed_is_an_estimate_on_another_family_of_machines():
     assert estimates(plan.replace(machine="r7g.2xlarge")) == {"cpu": "verdict"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_healthy_primary_is_not_reported_as_overloaded_without_doubt():
     tables = {"system": "postgresql", "workload": LARGE_DATA, "cluster": PRIMARY | {"iops": 12_000}, "targets": TARGETS}
     plan = Plan.of(**tables)

@@ -27,7 +27,7 @@ def test_work_is_counted_in_operations_of_replicas():
     assert model(even()).under(330_000).utilisation.median == pytest.approx(operations / 15_000, rel=0.002)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_quorum_expressions_counts_and_levels_are_equivalent():
     ways = [
         {"quorum": {"reads": "choose(2, a, b, c)", "writes": "choose(2, a, b, c)"}},
@@ -130,7 +130,7 @@ def test_a_target_without_its_inputs_has_no_value_and_is_missed():
     assert alone["recovery"].verdict.endswith("set [clients].")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_answer_is_strict_json_with_the_released_field_names():
     plan = orders(targets={"read_p99": "20 ms", "tolerate": "zone"}, events={"Black Friday": 3.0})
     answer = plan.evaluate().to_dict()
@@ -145,7 +145,7 @@ def test_the_answer_is_strict_json_with_the_released_field_names():
     assert answer["holds"] == all(each["kept"] for each in answer["promises"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_verdict_names_what_breaks_first_why_and_what_helps():
     told = orders(targets={"utilisation": "70 %", "tolerate": "zone"}).evaluate().verdict
     said = (
@@ -345,7 +345,7 @@ def test_latency_is_infinite_without_a_quorum():
     assert math.isinf(model(plan).under(1000, "zone").reads.quantile(0.5))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_cache_that_holds_everything_takes_any_load():
     """Without an end, only what is fetched again after an hour reaches the nodes: at most 10,000 keys in that time."""
     keys = {"workload__objects": 10_000, "workload__read_fraction": 1.0, "cache__objects": 10_000}

@@ -199,6 +199,7 @@ def test_a_size_that_sets_the_load_is_a_named_guess(tables):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["redis-load-balance-workload.alpha"])
 @pytest.mark.parametrize(
     ("system", "question", "key"),
     [
@@ -241,7 +242,7 @@ def test_a_verdict_has_one_line_of_notes_and_a_forecast_has_it_too(starters):
     assert line in one_line(plan.forecast())
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_healthy_report_asks_about_what_the_plan_does_not_state(starters):
     plan = starters["postgresql"]
     parts = page_parts(plan, plan.ask)
@@ -319,6 +320,7 @@ targets = {{ utilisation = "70%" }}
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["a guess is replaced"])
 @pytest.mark.parametrize(
     ("before", "after", "passes"),
     [

@@ -21,6 +21,7 @@ def redis(limit, latency=STEEP):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("limit", "holds"), [("25 ms", True), ("15 ms", False)])
 def test_the_verdict_on_an_extrapolated_percentile_is_an_estimate(limit, holds):
     """The p99.9 is extrapolated to 21 ms."""
@@ -48,6 +49,7 @@ def test_a_distant_target_still_names_the_estimate():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["20000-False"])
 @pytest.mark.parametrize(("requests", "is_estimate"), [(2000, True), (20_000, False)])
 def test_a_sample_needs_ten_requests_beyond_the_target(requests, is_estimate):
     latencies = pd.Series(pd.to_timedelta(np.linspace(1, 10, requests), unit="ms"))
@@ -87,7 +89,7 @@ def generated_plan(rng, place):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["0", "1"])
+@pytest.mark.weekly(unless=["0-store", "1-service"])
 @pytest.mark.parametrize("place", ["stated", "observed", "service", "cache", "store", "observed store"])
 @pytest.mark.parametrize("seed", range(20))
 def test_a_narrow_pass_is_an_estimate_exactly_if_its_percentile_is_extrapolated(seed, place):

@@ -13,7 +13,7 @@ def notes_of(plan):
     return " ".join(plan.evaluate().options.notes)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_migration_is_named_only_if_it_costs_under_half():
     plan = Plan.of(
         system="kafka",
@@ -81,7 +81,7 @@ def test_a_cache_that_saves_nothing_against_nodes_alone_is_not_listed():
     assert [option.label for option in plan.evaluate().options] == ["12 nodes", "db.r7g.4xlarge"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_cost_that_is_mostly_traffic_says_so():
     plan = Plan.of(
         system="memcached",

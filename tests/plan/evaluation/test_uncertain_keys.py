@@ -106,6 +106,7 @@ def holds_with(plan, values):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["workload.rate0", "events.Sale"])
 @pytest.mark.parametrize(("key", "quantiles", "changes"), CASES, ids=[case[0] for case in CASES])
 def test_the_odds_agree_with_the_verdicts_at_the_quantiles(key, quantiles, changes):
     plan = uncertain_plan(changes, **{key: quantiles})
@@ -121,6 +122,7 @@ def test_the_odds_agree_with_the_verdicts_at_the_quantiles(key, quantiles, chang
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["changes2-quantiles2"])
 @pytest.mark.parametrize(
     ("changes", "quantiles"),
     [
@@ -137,7 +139,7 @@ def test_the_odds_of_several_inputs_agree_with_the_verdict_in_each_scenario(chan
     assert ((scenarios["broken"] == "") != verdicts).sum() <= 2
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_large_objects_keep_the_robust_optimum_from_halving_a_cluster():
     plan = uncertain_plan({"explore.replicas": [3]}, **{"workload.object_bytes": (2_000, 20_000, 150_000)})
     assert simulate_scenarios(plan).kept == pytest.approx(0.825, abs=0.02)

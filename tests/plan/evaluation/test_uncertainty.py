@@ -64,7 +64,7 @@ MANY_PLANS = {
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["8-popularity", "8-peak", "8-growth", "8-cache"])
+@pytest.mark.weekly(unless=["8-peak"])
 @pytest.mark.parametrize("changes", MANY_PLANS.values(), ids=MANY_PLANS)
 @pytest.mark.parametrize("worlds", [8, 32])
 def test_vectorised_scenarios_agree_with_separate_evaluations(changes, worlds):
@@ -98,6 +98,7 @@ def test_infeasible_scenarios_are_reported():
 
 
 @pytest.mark.slow(after=6)
+@pytest.mark.weekly(after=7)
 @pytest.mark.parametrize("lost", [None, "node", "zone"])
 @pytest.mark.parametrize("changes", [{}, {"cache": {"objects": 10**6}}, {"cache": {"objects": 10**6, "ttl": "10 s"}}])
 def test_a_target_is_just_met_at_the_highest_rate(changes, lost):
@@ -117,7 +118,7 @@ def test_a_target_is_just_met_at_the_highest_rate(changes, lost):
 MACHINES = ["i4i.large", "i4i.2xlarge", "m7a.4xlarge"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_robust_optimum_matches_an_exhaustive_search():
     """Every design in every world by itself; of each, the nodes that are enough in 90% of them."""
     given = plan(
@@ -145,7 +146,7 @@ def test_the_robust_optimum_matches_an_exhaustive_search():
     assert found.to_frame()["overspent"].iloc[0] == pytest.approx(found.cost - np.sort(alone)[1], rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_nearly_certain_plan_has_the_ordinary_optimum():
     given = plan(
         cluster={"nodes": 6, "zones": 3, "machine": "i4i.xlarge"}, explore={"machine": MACHINES, "replicas": [3, 5]}
@@ -157,7 +158,7 @@ def test_a_nearly_certain_plan_has_the_ordinary_optimum():
     assert near.cost == pytest.approx(best.best.model.cost)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_more_confidence_costs_more_with_machines_from_a_price_list(tmp_path):
     prices = tmp_path / "prices.csv"
     prices.write_text(

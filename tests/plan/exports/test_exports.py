@@ -60,7 +60,7 @@ def test_promtool_finds_no_fault_in_the_rules(tmp_path):
         assert checked.returncode == 0, checked.stdout + checked.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @promtool
 @pytest.mark.parametrize(("slow", "alerts"), [(5, ["ticket"]), (20, ["page", "page", "ticket"]), (0, [])])
 def test_an_alert_fires_when_the_error_budget_burns(tmp_path, slow, alerts):
@@ -204,7 +204,7 @@ def test_jmeter_gets_the_load_profile_of_the_load_test(tmp_path):
     assert "Math.random() < 0.7" in text["SwitchController.value"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_locust_puts_the_load_on_a_server(tmp_path, monkeypatch):
     """Ten seconds on the loopback: as many requests as planned, reads and writes, popular objects first."""
     monkeypatch.setattr(load_profile, "DAY_SECONDS", 5.0)

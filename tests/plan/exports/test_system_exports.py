@@ -94,7 +94,7 @@ def test_any_name_gives_rules_and_a_load_test_that_can_be_read(tmp_path):
     assert ast.literal_eval(tables["HOSTS"]) == {ODD: ""}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_locust_sends_each_request_at_its_rate(tmp_path, monkeypatch):
     """Five seconds on the loopback, at half of the load: 45 and 15 requests/s, and 10 users who think for 0.5 s."""
     monkeypatch.setattr(load_profile, "DAY_SECONDS", 5.0)

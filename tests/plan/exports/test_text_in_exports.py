@@ -65,7 +65,7 @@ def test_every_file_has_the_text(text):
     assert re.fullmatch(r"[a-z0-9]([-a-z0-9]{0,50}[a-z0-9])?", name)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @promtool
 def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
     tests, names = [], []
@@ -99,7 +99,7 @@ def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
         assert run.returncode == 0, run.stdout + run.stderr
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_locust_loads_the_file(tmp_path):
     path = tmp_path / "locustfile.py"
     path.write_text(export(plan(" ".join(TEXTS)), "locust"), encoding="utf-8")
@@ -110,7 +110,7 @@ def test_locust_loads_the_file(tmp_path):
     assert "Client" in run.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_kubernetes_has_such_an_autoscaler():
     """By the schemas that Kubernetes publishes."""
     validate = pytest.importorskip("kubernetes_validate")

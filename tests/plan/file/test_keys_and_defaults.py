@@ -90,7 +90,7 @@ def test_changing_values_leaves_the_original_plan_unchanged():
     assert plan.workload.load.mean() == 150_000
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_page_needs_no_other_file():
     plan = orders(workload__rate=2_000, workload__alpha=0, cluster__nodes=3, targets={"read_p99": "20 ms"})
     text = page(plan, plan.ask)
@@ -99,7 +99,7 @@ def test_the_page_needs_no_other_file():
     assert "http" not in text.split("<details>")[0]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_page_of_an_uncertain_plan_says_how_often_it_holds():
     plan = even(workload__rate={"p5": 20_000, "p50": 30_000, "p95": 90_000}, workload__peak=1.0)
     text = page(plan, plan.ask)

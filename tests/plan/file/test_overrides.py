@@ -53,6 +53,7 @@ def test_values_are_toml_or_text(text, key, value):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cluster.nodes=9-nodes = 12-nodes = 9", "rps=40k-25_000-40_000"])
 @pytest.mark.parametrize(
     ("override", "old", "new"),
     [
@@ -101,7 +102,7 @@ def test_an_override_supplies_a_key_that_the_file_lacks(path):
     assert read_plan(path, {"rate": "30k"}).workload.load.mean() == pytest.approx(30_000)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_component_of_a_system_has_a_short_key():
     result = run("evaluate", SHOP, "--json", "--set", "reviews.nodes=7")
     expected = read_plan(SHOP).replace(**{"services.reviews.nodes": 7}).evaluate().to_dict()

@@ -38,7 +38,7 @@ def warnings_of(plan):
     return " ".join(plan.evaluate().file_warnings)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("seeds", [range(10), pytest.param(range(100, 190), marks=pytest.mark.weekly)], ids=len)
 def test_few_generated_exports_pass_silently_and_few_clean_ones_warn(seeds):
     results = outcomes(seeds)
@@ -78,7 +78,7 @@ def test_a_clean_export_draws_no_warning():
     assert warnings_of(cluster()) == ""
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_nightly_import_only_warns_and_does_so_in_every_answer():
     imports = np.where(IS_NIGHT, 80_000, 0)
     plan = cluster(CPU + imports * 2.2e-6, USERS + imports, {"history": USERS + imports})

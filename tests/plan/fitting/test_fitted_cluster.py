@@ -32,6 +32,7 @@ def stress_report(operation):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("side", "nodes", "operations"), [("write", 3, 1), ("read", 2, 1), ("write", 3, 3), ("read", 6, 2), ("write", 2, 2)]
 )

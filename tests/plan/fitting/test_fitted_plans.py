@@ -33,7 +33,7 @@ def step():
     return Measurement(latency, time, label=label.tolist())
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_capacity_and_the_latency_of_known_servers_are_found(step):
     found = fit_plan(step)
     low, value, high = found.capacity.estimate
@@ -50,7 +50,7 @@ def test_the_fitted_capacity_scales_with_operations_per_node(step):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_fitted_toml_is_a_valid_plan(step, tmp_path):
     path = tmp_path / "fitted.toml"
     path.write_text(fit_plan(step).to_toml(), encoding="utf-8")
@@ -77,14 +77,14 @@ def test_the_exponent_of_a_trace_lies_in_its_interval():
     assert found.high - found.low < 0.1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_keys_that_are_requested_equally_often_have_no_exponent(step):
     """Each of 100 keys in turn, as many load tests ask: popularity does not fall with the rank."""
     text = fit_plan(step, trace=Trace(np.arange(5000) % 100)).to_toml()
     assert "alpha = 0.0 " in text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_capacity_of_a_real_server_is_found():
     """Four workers, and reads of 8 ms and writes of 14 ms, if the machine has time for them."""
     took = []
@@ -110,6 +110,7 @@ def test_the_capacity_of_a_real_server_is_found():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["40.0", "320.0"])
 @pytest.mark.parametrize("rate", [40.0, 120.0, 240.0, 320.0])
 def test_the_plan_predicts_the_latency_at_untested_loads(step, rate):
     """It was fitted to clients that wait for their answers, and is asked for requests that come at random."""
@@ -119,7 +120,7 @@ def test_the_plan_predicts_the_latency_at_untested_loads(step, rate):
     assert float(state.reads.quantile(0.95)) == pytest.approx(float(known), rel=0.2)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_command_prints_a_plan(step, tmp_path):
     log, plan = tmp_path / "log.csv", tmp_path / "plan.toml"
     step.to_frame()[["time", "latency", "label", "ok"]].to_csv(log, index=False)

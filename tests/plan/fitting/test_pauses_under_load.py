@@ -26,6 +26,7 @@ def capacity(fitted):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("seed", "first_paused_step", "pause"), [(0, 2, 0.8), (1, 3, 0.4), (2, 0, 0.8), (3, 1, 2), (4, 4, 0)]
 )

@@ -70,7 +70,7 @@ def test_an_uncertain_growth_gives_its_own_quantiles():
     assert (last["probability"], last["nodes"], last["nodes_p50"]) == (pytest.approx(0.5, abs=0.01), 14, 10)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_each_dated_event_gets_a_step():
     plan = Plan.of(**tomllib.loads(STORY))
     answer = plan.forecast().to_dict()
@@ -110,7 +110,7 @@ def test_a_history_gives_the_month_of_the_true_crossing(traffic):
     assert 0 < numbers["backtest_error"] < 0.15
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_event_raises_its_month_of_a_history(traffic):
     calm, raised = (
         column(simple({"history": traffic}, events=events).forecast(), "peak_p50")
@@ -119,7 +119,7 @@ def test_an_event_raises_its_month_of_a_history(traffic):
     assert np.array(raised) / calm == pytest.approx([1, 1, 1, 3 / 1.55] + [1] * 8, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     times, _ = series(step=86_400)
     used = np.round(6000 * 2 ** ((times - times[-1]) / (365.25 * 86_400)))
@@ -134,7 +134,7 @@ def test_the_data_history_decides_when_disks_run_out(tmp_path, traffic):
     assert len(answer.plot().figure.axes) == 2
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_forecast_proposes_a_fix_once_more_nodes_do_not_help():
     workload = DOUBLING | {"rate": 2000, "objects": 1e6, "hottest": 0.2}
     answer = simple(workload, nodes=20).forecast(months=24)
@@ -155,7 +155,7 @@ def test_an_overdue_order_misses_the_lead_time_target(lead_time, passes):
     assert ["lead time" in line for line in evaluation.broken] == ([] if passes else [True])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_without_a_date_only_the_command_reads_the_clock(tmp_path):
     path = tmp_path / "plan.toml"
     path.write_text(re.sub(r"(?m)^(as_of|events).*", "", STORY), encoding="utf-8")
@@ -211,7 +211,7 @@ def test_a_system_has_dated_events():
     ]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_check_reads_a_history_without_pandas_and_pyarrow():
     code = (
         "import sys; sys.modules |= dict.fromkeys(['pandas', 'pyarrow', 'numba', 'matplotlib'])\n"
@@ -238,7 +238,7 @@ def test_an_uncertain_plan_is_sized_for_the_horizon_in_each_scenario():
     assert [plan.optimize().design.nodes for plan in plans] == [14, 7]  # for 22,000 and for 10,000 requests/s
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_plan_with_a_date_has_the_same_answer_on_any_day(monkeypatch):
     answers = []
     for now in (1.6e9, 2.2e9):

@@ -5,7 +5,7 @@ import pytest
 from scalemodel.plan import Plan
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(("rate", "label"), [(8_000, "capacity"), (12_000, "capacity today")])
 def test_the_capacity_rises_from_the_default_quota_to_the_raised_one(rate, label):
     workload = {"rate": rate, "peak": 3, "read_fraction": 0.6, "objects": 3e7, "object_bytes": 3000, "alpha": 0.7}

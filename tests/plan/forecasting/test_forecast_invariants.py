@@ -87,18 +87,20 @@ def check_steps(plan):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cassandra", "elasticsearch"])
 @pytest.mark.parametrize("system", STORES)
 def test_the_grown_plan_passes_until_it_runs_out(system):
     check_run_out(generated_plan(system, 0))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("system", list(STORES)[:3])
 def test_with_its_steps_a_plan_passes_in_every_month(system):
     check_steps(generated_plan(system, 1))
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["postgresql", "elasticsearch"])
 @pytest.mark.parametrize("system", list(STORES)[1:7])
 def test_a_store_runs_out_in_the_same_month_inside_a_system(system):
     plan = generated_plan(system, 2)

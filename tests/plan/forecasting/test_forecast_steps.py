@@ -32,7 +32,7 @@ def busy_primary(**tables):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_busy_primary_gets_the_next_machine_of_its_family():
     """70% of 85,000 requests/s are reached after ln(59.5 / 51) / ln(1.36) years, which is 6.02 months."""
     plan = busy_primary()
@@ -48,7 +48,7 @@ def test_a_busy_primary_gets_the_next_machine_of_its_family():
     assert plan.evaluate().advice.startswith("Change to r6i.8xlarge by 2027-05-01")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_step_takes_its_machine_from_explore():
     steps = busy_primary(explore={"machine": ["m6i.*"]}).forecast(months=36).to_dict()["steps"]
     machines = {step["change"]["cluster.machine"] for step in steps}
@@ -56,7 +56,7 @@ def test_a_step_takes_its_machine_from_explore():
     assert {machine.partition(".")[0] for machine in machines} == {"m6i"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_new_machine_comes_with_the_iops_of_its_volume():
     plan = Plan.of(
         system="postgresql",
@@ -69,7 +69,7 @@ def test_a_new_machine_comes_with_the_iops_of_its_volume():
     assert {"cluster.machine", "cluster.iops"} <= step["change"].keys()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_later_year_changes_neither_the_steps_nor_the_cost_of_the_first():
     one_year, four_years = (busy_primary().forecast(months) for months in (12, 48))
     first_step, *later_steps = four_years.to_dict()["steps"]
@@ -78,7 +78,7 @@ def test_a_later_year_changes_neither_the_steps_nor_the_cost_of_the_first():
     assert four_years.reasons[1].split(". ")[0] == one_year.reasons[1].split(". ")[0]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_full_volumes_grow_once():
     plan = Plan.of(
         system="postgresql",
@@ -93,7 +93,7 @@ def test_full_volumes_grow_once():
     assert needed_bytes <= plan.replace(**step["change"]).design.node.disk <= 1.1 * needed_bytes + 1e11
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_mysql_gets_larger_volumes_in_month_8():
     plan = Plan.of(
         system="mysql",
@@ -112,7 +112,7 @@ def keyspaces(**targets):
     return Plan.of(system="keyspaces", workload=workload | {"growth": "30%"}, targets=targets)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_budget_runs_out_like_any_other_target():
     """A table is billed by use, so its cost grows by 30% per year."""
     plan = keyspaces(cost=80_000)
@@ -123,7 +123,7 @@ def test_a_budget_runs_out_like_any_other_target():
     assert says(plan.evaluate().verdict.lower(), snapshot("the budget runs out in {} months"), 13)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_uncertain_growth_gives_the_budget_a_range_of_months():
     plan = keyspaces(cost=80_000).replace(growth={"p5": 0.2, "p50": 0.3, "p95": 0.5})
     numbers = plan.forecast(months=24).numbers
@@ -168,7 +168,7 @@ def test_spare_nodes_are_given_up_when_the_budget_runs_out_and_are_not_reserved(
     assert plan.replace(**step["change"]).forecast().numbers["runs_out"] is None
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_full_log_limits_the_headroom_and_the_forecast():
     plan = Plan.of(
         system="kafka",
@@ -189,7 +189,7 @@ def test_a_full_log_limits_the_headroom_and_the_forecast():
     assert numbers["limit"] == pytest.approx(600_000 * 80 / 70, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_system_names_the_component_of_each_step():
     queue = {"system": "kafka", "nodes": 12, "partitions": 120, "machine": "m5.2xlarge", "disk": "6 TB"}
     answer = Plan.of(
@@ -205,7 +205,7 @@ def test_a_system_names_the_component_of_each_step():
     assert "total nodes" not in str(answer)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_system_gives_the_reason_of_a_new_machine_rather_than_of_added_nodes():
     plan = Plan.of(
         workload={"growth": 0.8},
@@ -219,7 +219,7 @@ def test_a_system_gives_the_reason_of_a_new_machine_rather_than_of_added_nodes()
     assert (step["month"], step["reason"][-5:]) == ("+7", "of db")  # 12 ln(8.4 / 6) / ln(1.8) is 6.9
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_pool_that_runs_out_is_enlarged():
     """Five pools of 4 are 70% busy at 2,800 calls/s of 5 ms, which 2,000 calls/s reach after 5.8 months."""
     plan = Plan.of(
@@ -248,7 +248,7 @@ def test_nodes_are_not_reserved_before_they_are_added():
     assert f"Reserve 6 nodes now and {reserved - 6} more" in answer.reasons[1]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_history_above_the_limit_is_reported_and_its_spike_is_the_reason():
     plan = shared_plan(GROWING)
     answer = plan.forecast()
@@ -264,8 +264,7 @@ def run(*arguments):
     return CliRunner().invoke(main, list(map(str, arguments)))
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize("options", [(), ("--months", 24)])
 def test_the_command_fits_one_screen(options):
     text = run("forecast", GROWING, *options).output
@@ -274,7 +273,7 @@ def test_the_command_fits_one_screen(options):
     assert lines[0].startswith("Order 3 nodes by 2027-01-30 (provisional)")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_command_has_the_answer_of_the_question():
     answer = json.loads(run("forecast", GROWING, "--months", 6, "--on-demand", 2, "--json").output)
     assert answer == json.loads(run("ask", "forecast", GROWING, "-o", "months=6", "-o", "on_demand=2", "--json").output)

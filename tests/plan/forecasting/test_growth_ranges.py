@@ -26,7 +26,7 @@ def test_a_wide_range_does_not_fill_the_disks_today(p5):
 
 
 @pytest.mark.slow(after=2)
-@pytest.mark.weekly(after=6)
+@pytest.mark.weekly(unless=["0", "1", "4"])
 @pytest.mark.parametrize("seed", range(12))
 def test_the_median_runs_out_within_a_month_of_a_fixed_growth(seed):
     random = np.random.default_rng(seed)
@@ -43,8 +43,7 @@ def test_a_range_from_zero_keeps_its_percentiles_and_never_shrinks():
     assert Quantiles(0, 0, 1).quantile(shares) == pytest.approx([0, 0, 0, 1])
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize(("p50", "events"), [(0, {"Sale": {"times": 2, "in": "5 months"}}), (0.4, {})])
 def test_a_range_from_zero_is_sized_for_its_upper_end(p50, events):
     plan = ranged(0, p50, 2.3, events=events).with_values({"targets.disk": "80%"})  # or optimize keeps to 55%

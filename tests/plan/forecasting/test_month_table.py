@@ -55,7 +55,7 @@ def random_plan(kind, seed):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=6)
+@pytest.mark.weekly(unless=["growth-0", "events-0"])
 @pytest.mark.parametrize(("kind", "seed"), [(kind, seed) for seed in range(3) for kind in KINDS])
 def test_the_budget_is_the_sum_of_its_months(kind, seed):
     plan = random_plan(kind, seed)
@@ -100,7 +100,7 @@ def test_a_month_without_a_design_has_no_cost():
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(unless=["histories-0", "history-0"])
 @pytest.mark.parametrize(
     ("kind", "seed"), [(kind, seed) for seed in range(6) for kind in ("histories", "system", "history")]
 )
@@ -111,8 +111,7 @@ def test_a_plan_with_histories_recommends_its_largest_order(kind, seed):
     assert plan.with_values(recommended.change).forecast().steps.empty
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=1)
+@pytest.mark.weekly
 @pytest.mark.parametrize("months", [6, 18])
 def test_the_largest_order_is_that_until_the_horizon(months):
     plan = random_plan("histories", 0).with_values({"explore.horizon": f"{months} months"})
@@ -131,7 +130,7 @@ def test_an_order_that_only_both_risks_together_need_is_recommended():
     assert plan.compare(replicas=[1], sized=True).options[0].nodes == evaluation.recommended.nodes
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_orders_above_the_cost_target_do_not_end_with_a_smaller_one():
     plan = random_plan("histories", 0)
     nodes = plan.forecast().steps["nodes"].tolist()
@@ -139,7 +138,7 @@ def test_orders_above_the_cost_target_do_not_end_with_a_smaller_one():
     assert plan.forecast().steps["nodes"].tolist() == nodes
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_each_command_that_sizes_at_the_provisional_confidence_says_so():
     plan = random_plan("history", 0)
     for is_firm in (False, True):
@@ -191,7 +190,7 @@ def test_a_cumulative_risk_is_not_called_the_median():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_real_history_has_the_budget_of_its_steps_and_one_size():
     path = unpublished_file("load/pypi_linux_x86_64_daily.csv.gz").with_name("wikimedia_commonswiki_daily.csv.gz")
     views = pd.read_csv(path, index_col=0, parse_dates=True).iloc[:, 0][:"2016-10-19"].iloc[-364:]

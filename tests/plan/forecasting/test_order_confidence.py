@@ -57,7 +57,7 @@ def test_orders_for_random_series_fall_short_as_rarely_as_stated(case, lengths):
             assert 0.4 * risk <= share <= KNOWN_MISSES.get((case, confidence, months), 1.6 * risk), shares
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_orders_for_the_held_out_series_fall_short_as_the_manual_says(capsys):
     BACKTEST["orders"](unpublished_file("load/pypi_linux_x86_64_daily.csv.gz").parent, held_out=True)
     output = capsys.readouterr().out
@@ -72,7 +72,7 @@ def test_orders_for_the_held_out_series_fall_short_as_the_manual_says(capsys):
     assert f"fell short in {worst_percent['99%']}% of" in cluster(steady(60, 0.5), confidence="99%").evaluate().finding
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_orders_for_the_root_name_servers_fall_short_as_the_manual_says(capsys):
     BACKTEST["print_beside_spreadsheet"](unpublished_file("root_dns/dns_a_daily.csv.gz").parent)
     counts, table = capsys.readouterr().out.split("\n\n")
@@ -111,7 +111,7 @@ def test_twenty_weeks_of_steady_growth_give_both_rates():
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=5)
+@pytest.mark.weekly(unless=["4"])
 @pytest.mark.parametrize("seed", range(60))
 def test_a_short_answer_has_both_rates_exactly_if_they_differ_clearly(seed):
     rng = np.random.default_rng(seed)
@@ -136,7 +136,7 @@ def test_the_early_date_has_its_own_chance(weeks):
     assert f"({chance:.0%} chance by" in plan.evaluate().finding
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_confidence_that_the_backtests_do_not_confirm_gets_the_measured_share():
     history = steady(60, 0.2)
     texts = short_answers(cluster(history, confidence="99.9%"))

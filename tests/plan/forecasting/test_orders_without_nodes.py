@@ -16,6 +16,7 @@ def postgresql(lead_time="1 month", cpu="48%", rate=9000):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["1 month-2027-10-01"])
 @pytest.mark.parametrize(("lead_time", "order_by"), [("10 days", "2027-10-22"), ("1 month", "2027-10-01")])
 def test_another_machine_is_ordered_a_lead_time_before_the_cpu_runs_out(lead_time, order_by):
     # 48% grows to 70% after ln(70 / 48) / ln(1.5) years, which is 11.2 months.
@@ -26,7 +27,7 @@ def test_another_machine_is_ordered_a_lead_time_before_the_cpu_runs_out(lead_tim
     assert not any("add a measurement such as cpu" in note for note in forecast.notes)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_forecast_repeats_the_warning_about_an_implausible_observation():
     plan = postgresql(rate=90)
     (warning,) = (warning for warning in plan.evaluate().to_dict()["warnings"] if "observed.cpu" in warning)

@@ -5,6 +5,7 @@ from ordinary_clusters import CHANGING_SHAPES, SHAPES, score, scores, summary
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["monthly run"])
 @pytest.mark.parametrize("seed", range(len(SHAPES)), ids=SHAPES)
 def test_a_cluster_of_each_shape_gets_the_right_answers(seed):
     result = score(seed)

@@ -60,7 +60,7 @@ def test_check_names_the_spike(path):
     assert CliRunner().invoke(main, ["check", str(path)]).stdout.count(DAY) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_report_names_the_spike(path, monkeypatch):
     monkeypatch.chdir(path.parent)
     CliRunner().invoke(main, ["report", str(path)], catch_exceptions=False)
@@ -75,7 +75,7 @@ def test_the_factor_is_what_deleting_the_day_saves(times):
     assert plans[0].evaluate().outlook.spike_factor() == pytest.approx((nodes / calm_nodes).max(), rel=0.05)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("last_day", [DAY, "2024-03-14"])
 def test_the_order_keeps_its_size_until_the_high_days_are_deleted(last_day):
     history = load(last_day=last_day)

@@ -59,7 +59,7 @@ def test_a_forecast_says_when_to_forecast_again_and_what_the_median_needs(foreca
     assert forecast.cost_p50 < forecast.cost
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_stated_confidence_applies_to_every_month_and_a_percentile_keeps_its_meaning(forecast):
     firm = cluster(confidence="95%").forecast()
     assert firm.to_frame()["nodes"].tolist() == nodes_for(firm, 0.95).tolist()

@@ -68,6 +68,7 @@ def test_a_spike_is_not_called_a_short_history():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("weeks", [20, 60])
 def test_full_disks_depend_on_the_history_of_the_data(weeks):
     sizes = growing(weeks, 3.25e12).rename("bytes")

@@ -108,7 +108,7 @@ def summed(frame):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("seed", range(30))
 def test_a_missing_series_is_not_zero_unless_the_others_took_over(seed):
     random = np.random.default_rng(seed)

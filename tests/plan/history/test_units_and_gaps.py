@@ -313,6 +313,7 @@ def system_plan(path, **keys):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["system_plan"])
 @pytest.mark.parametrize("plan_of", [cluster_plan, system_plan])
 def test_answers_say_how_the_file_was_read(tmp_path, plan_of):
     plan = plan_of(write(tmp_path, table("Requests per 5 minutes", lambda rate: rate * 300)), burst=1)
@@ -342,6 +343,7 @@ def test_the_suggested_period_is_accepted(tmp_path):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["check", "forecast"])
 @pytest.mark.parametrize(
     "command", ["check", "evaluate", "forecast", "optimize", "sensitivity", "compare --vary nodes=6,9"]
 )

@@ -26,6 +26,7 @@ def test_code_does_not_supply_the_observed_size(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["size1-0.2"])
 @pytest.mark.parametrize(("size", "cpu"), [({}, 0.4), ({"nodes": 12}, 0.2)])
 def test_a_listing_supplies_the_observed_size(size, cpu, tmp_path):
     rows = [

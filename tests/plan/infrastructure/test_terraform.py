@@ -202,6 +202,7 @@ def test_naming_another_resource_replaces_all_values_of_the_first(file):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cluster3-tables3-drifted3", "cluster4-tables4-drifted4"])
 @pytest.mark.parametrize(
     ("cluster", "tables", "drifted"),
     [

@@ -68,6 +68,7 @@ def run(*arguments):
     return CliRunner().invoke(main, list(map(str, arguments)), catch_exceptions=False)
 
 
+@pytest.mark.weekly(unless=["kafka"])
 @pytest.mark.parametrize("job", JOBS)
 def test_observe_needs_no_names(prometheus, job):
     observed, figures = figures_of(prometheus, plan_of(job), where=f'job="{job}"')
@@ -144,6 +145,7 @@ def test_every_figure_that_is_missing_has_an_alert(prometheus):
     assert firing == {"RequestsMissing", "ErrorsMissing", "BucketMissing", "UtilisationMissing"}
 
 
+@pytest.mark.weekly(unless=["etcd"])
 @pytest.mark.parametrize("job", JOBS)
 def test_init_writes_a_plan_that_has_a_forecast(prometheus, job, tmp_path):
     path = tmp_path / "db.toml"
@@ -234,6 +236,7 @@ def first_plan(prometheus, folder, system, where):
     return tomllib.loads(path.read_text(encoding="utf-8"))
 
 
+@pytest.mark.weekly(unless=["mysql-rds"])
 @pytest.mark.parametrize(("job", "system"), [*SYSTEMS.items(), ("mysql", "rds")])
 def test_a_second_scrape_changes_no_figure(prometheus, tmp_path, job, system):
     once = first_plan(prometheus, tmp_path / "once", system, f'job="{job}"')
@@ -256,6 +259,7 @@ def test_a_second_scrape_doubles_no_machine(prometheus, tmp_path):
     assert "with 4 vCPUs" in (tmp_path / "db.toml").read_text(encoding="utf-8")
 
 
+@pytest.mark.weekly(unless=["full-elasticache-expected1", "evicting-redis-expected2"])
 @pytest.mark.parametrize(
     ("case", "system", "expected"),
     [
@@ -305,6 +309,7 @@ def test_the_machines_of_an_environment_are_not_those_of_a_remote_server(prometh
     assert "cpu" not in first_plan(prometheus, tmp_path, "postgresql", 'case="remote",env="live"')["observed"]
 
 
+@pytest.mark.weekly(after=8)
 @pytest.mark.parametrize(
     ("case", "system", "choice", "rate"),
     [
@@ -420,6 +425,7 @@ def test_init_reads_the_p99_of_a_histogram(prometheus, tmp_path, job):
     assert quantity(plan["observed"]["read_p99"], "seconds", "p99") == pytest.approx(0.005 * (1 + 9 / 9.5), rel=0.001)
 
 
+@pytest.mark.weekly
 def test_the_alert_on_the_load_has_the_tolerance_of_observe():
     rules = yaml.safe_load(export(plan_of("etcd"), "rules"))["groups"][0]["rules"]
     (query,) = (rule["expr"] for rule in rules if rule.get("alert") == "MoreLoadThanPlanned")

@@ -105,6 +105,7 @@ def test_equal_topics_gain_from_more_brokers(tmp_path):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["0", "1", "7"])
 @pytest.mark.parametrize("seed", range(12))
 def test_no_broker_is_less_busy_than_the_busiest_partition(tmp_path, seed):
     generator = random.Random(seed)

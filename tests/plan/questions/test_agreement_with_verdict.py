@@ -84,7 +84,7 @@ def test_a_backlog_that_outlasts_the_simulation_still_drains(outage, seconds):
     assert "never" not in str(answer)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_recovery_beyond_the_simulation_is_a_lower_bound():
     plan = Plan.of(
         workload={"rate": 800},

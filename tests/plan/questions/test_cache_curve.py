@@ -14,6 +14,7 @@ PLANS = {
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("name", PLANS)
 def test_each_point_has_the_cost_that_the_planner_finds(name):
     answer = ring(PLANS[name]).cache_size()

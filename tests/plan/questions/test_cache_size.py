@@ -38,7 +38,7 @@ def test_the_recommended_size_is_the_cheapest_in_the_table():
     assert answer.to_frame()["cost_per_year"].min() == pytest.approx(answer.numbers["cost"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_free_nodes_need_no_cache():
     answer = a_store(
         cluster={"nodes": 24, "zones": 3, "capacity": 10_000, "price": 0, "traffic_prices": {}}
@@ -56,7 +56,7 @@ def test_cache_hits_use_no_read_units():
     assert saved == pytest.approx(10_000 * 0.5 * 0.00013 * 8766, rel=1e-3)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_object_bytes_overrides_the_default_object_size():
     plan = read_plan(PLANS / "cassandra.toml")
     assert plan.cache_size().object_bytes == 1000
@@ -144,7 +144,7 @@ def test_an_assumed_object_size_is_priced_like_a_stated_one():
     assert plan.cache_size(object_bytes=5000)._analysis.cache_of(10**6).price == pytest.approx(price, abs=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_cache_lets_the_disks_fill_beyond_the_advice_of_the_vendor():
     """3.07 TB fill 12.4 disks of 450 GB to the advised 55%, or 15 in three zones. 9 would meet the limit of 80%."""
     answer = a_store(

@@ -79,7 +79,9 @@ def assert_checked(plan, answer):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["zones", "event"])
+@pytest.mark.weekly(
+    unless=["zones-consistency", "zones-replicas-and-zones", "event-tail-latency", "event-cold-cache", "event-recovery"]
+)
 @pytest.mark.parametrize("name", [name for name in QUESTIONS if name not in ("load-tests", "forecast")])
 @pytest.mark.parametrize("text", [TWO_REGIONS, TWO_ZONES, BLACK_FRIDAY], ids=["regions", "zones", "event"])
 def test_every_answer_fixes_a_plan_that_misses_its_targets(name, text):
@@ -149,7 +151,7 @@ def test_no_cache_helps_a_key_with_too_many_writes():
     assert_checked(plan, answer)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_overloaded_cluster_gets_nodes_and_no_speculative_reads():
     plan = plan_of(BLACK_FRIDAY)
     answer = plan.tail_latency(budget=0.15)
@@ -197,6 +199,7 @@ def test_a_cache_that_does_not_pay_is_removed_once_its_hits_are_measured():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["tail-latency"])
 @pytest.mark.parametrize("name", ["headroom", "tail-latency", "recovery"])
 def test_a_whole_system_gets_the_fix_of_its_verdict(name):
     plan = shared_plan(ROOT / "data" / "systems" / "shop.toml")

@@ -50,7 +50,7 @@ def test_overload_with_a_warm_cache_is_reported_first():
     assert answer.change["cluster.nodes"] == 2
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_plan_without_a_cache_uses_the_recommended_cache():
     plan = read_plan(PLANS / "cassandra.toml")
     answer, sized = plan.cold_cache(), plan.cache_size()

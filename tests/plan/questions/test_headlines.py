@@ -58,7 +58,7 @@ def test_an_option_that_passes_by_luck_yields_to_a_surer_one(
     assert roles[NODES.name] is nodes
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_all_commands_prefer_a_hot_key_cache_to_nodes_that_pass_half_of_the_time():
     plan = example("trending")
     evaluation = plan.evaluate()
@@ -75,7 +75,7 @@ def test_all_commands_prefer_a_hot_key_cache_to_nodes_that_pass_half_of_the_time
 # ---------------------------------------------------------------- a cache
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
     plan = example("products")
     answer = plan.cache_size()
@@ -88,7 +88,7 @@ def test_nodes_are_removed_only_after_the_new_hit_ratio_is_measured():
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(after=3)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("values", [{}, {"nodes": 30}, {"rate": 250_000}, {"rate": 40_000}, {"cache.price": 40_000}])
 def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit_ratio(values):
     answer = example("products").replace(**values).cache_size()
@@ -97,7 +97,7 @@ def test_a_headline_names_a_failure_exactly_if_its_cache_fails_at_the_lowest_hit
     assert ("If the hit ratio is only" in answer.decision) == fails
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_chart_of_an_observed_cache_shows_the_sizes_of_its_rule_and_its_table():
     answer = example("products").cache_size()
     assert answer.table["cache size"].iloc[-1] == "104 GB"
@@ -114,6 +114,7 @@ def test_the_chart_of_an_observed_cache_shows_the_sizes_of_its_rule_and_its_tabl
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cockroachdb"])
 @pytest.mark.parametrize("system", ["cassandra", "mongodb", "cockroachdb"])
 def test_a_busy_cpu_does_not_take_over_other_questions(system):
     plan = store(system, rate=60_000, alpha=0.5).with_values({"targets.utilisation": 0.7})

@@ -27,6 +27,7 @@ def cluster(rate=50_000, **more):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cassandra", "etcd"])
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_headroom_agrees_with_the_verdict(path):
     plan = shared_plan(path)
@@ -71,6 +72,7 @@ def test_the_share_of_timeouts_in_a_spike_is_reported():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["30000-6-clients0", "70000-3-clients1"])
 @pytest.mark.parametrize("clients", [{}, {"clients": {"timeout": 1.0, "attempts": 3}}])
 @pytest.mark.parametrize(("rate", "spike"), [(30_000, 6), (70_000, 3)])
 def test_a_spike_is_described_with_and_without_retries(rate, spike, clients):

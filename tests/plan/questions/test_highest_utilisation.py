@@ -37,7 +37,7 @@ def test_a_limit_below_the_idle_latency_leaves_no_load():
     assert full.alarm == snapshot("No alert threshold helps: change the design first.")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_plot_crosses_the_limit_at_the_reported_utilisation():
     full = max_utilisation(model(even()), LIMIT)
     ax = full.plot()

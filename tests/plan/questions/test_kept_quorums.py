@@ -7,6 +7,7 @@ from scalemodel import read_plan
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["quorum-systems"])
 @pytest.mark.parametrize("question", ["consistency", "quorum-systems"])
 def test_the_downtime_is_named_only_if_it_decides_that_no_quorum_is_enough(question):
     """The plan has 99.992% by default. It misses 99.99% with more downtime, and meets 99.995% with less."""

@@ -25,7 +25,7 @@ def cluster(growth=0.0, **more):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_fit_recovers_the_capacity_of_a_simulated_node():
     numbers = cluster().load_tests(str(LOG)).numbers
     assert numbers["capacity"] == pytest.approx(CAPACITY, rel=0.05)
@@ -42,7 +42,7 @@ def test_the_node_count_matches_a_hand_calculation():
     assert answer.plan.replace(**answer.change).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_verdict_is_that_of_the_plan_with_the_measured_node():
     plan = read_plan(ROOT / "tests/data/starter/orders.toml")
     answer = plan.load_tests(str(LOG))
@@ -82,7 +82,7 @@ def test_an_error_points_to_fit_only_if_an_option_of_fit_resolves_it(tmp_path, c
     assert ("run `scalemodel fit` instead" in str(error.value)) == needs_fit
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_command_reads_a_log():
     path = ROOT / "tests/data/starter/orders.toml"
     run = CliRunner().invoke(main, ["ask", "load-tests", str(path), "-o", f"log={LOG}", "-o", "tested=1"])

@@ -56,7 +56,7 @@ def test_with_random_tokens_the_fullest_disk_is_that_of_the_verdict(nodes, token
     assert plan.moving_data().disk_now == pytest.approx(plan.evaluate().model.disk_use, rel=0.03)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_data_of_a_failed_node_is_spread_over_its_zone():
     answer = a_store().moving_data()
     # 1 TB in each zone, on four nodes: 250 GB on disks of 400 GB, then 333 GB
@@ -66,14 +66,14 @@ def test_the_data_of_a_failed_node_is_spread_over_its_zone():
     assert answer.change == {}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_bootstrap_time_is_limited_by_the_new_node():
     # the fifth node of a zone gets a fifth of its terabyte, at half of the plan's bandwidth
     answer = a_store().moving_data(bandwidth=50e6)
     assert answer.numbers["growth_seconds"] == pytest.approx(1e12 / 5 / 50e6, rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_nodes_are_added_if_disks_cannot_absorb_a_failure():
     cluster = {"nodes": 12, "zones": 3, "capacity": 10_000, "disk": 3e11}
     placement = {"scheme": "rendezvous", "replicas": 3, "rebuilds": True}
@@ -84,7 +84,7 @@ def test_nodes_are_added_if_disks_cannot_absorb_a_failure():
     assert larger.moving_data().numbers["fullest_disk_after_a_failure"] <= 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_durations_are_per_terabyte_if_the_data_size_is_unknown():
     answer = a_store(workload={"rate": 20_000, "objects": 10**9}).moving_data()
     assert answer.numbers["data_bytes"] is None
@@ -101,7 +101,7 @@ def test_stores_without_rebalancing_get_a_reason(plan, why):
     assert why in answer.decision.lower()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize(("nodes", "zones", "replicas"), [(3, 1, 3), (3, 3, 3), (5, 3, 3), (2, 1, 2)])
 def test_a_node_is_replaced_if_no_other_can_hold_its_replicas(nodes, zones, replicas):
     """It has all data, 1 TB, which takes 1e12 / 100e6 s; in zones of 2, 2 and 1 node, so has the one that is alone."""

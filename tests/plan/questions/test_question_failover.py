@@ -72,7 +72,7 @@ def test_failover_needs_a_majority():
     assert says(plan.failover().reasons[-1], snapshot("With one zone down, some keys cannot fail over"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_recommended_timers_need_no_further_change():
     plan = read_plan(ROOT / "notebooks" / "configuration.toml")
     answer = plan.failover(pauses=0)

@@ -28,7 +28,7 @@ def test_one_replica_of_a_hot_key_serves_all_of_its_writes_and_quorum_reads():
     assert answer.to_frame()["key"].iloc[0] == "user:1"
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_key_beyond_the_limit_is_split_however_many_nodes_there_are():
     # 12,000 requests/s are as many operations on the busiest replica, and half of its 10,000 may be used
     for nodes in (12, 48):
@@ -54,7 +54,7 @@ def test_an_item_has_the_limits_of_one_partition():
     assert answer.pieces == 3
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_recommended_cache_gives_the_reported_utilisation():
     plan = read_plan(PLANS / "cassandra.toml")
     answer = plan.hot_keys(cached=10)

@@ -29,7 +29,7 @@ def answer_to(name, path):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["cassandra", "dynamodb", "etcd", "redis"])
+@pytest.mark.weekly(after=58)
 @each_question
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_the_command_prints_the_answer_of_the_method(name, path):
@@ -61,6 +61,7 @@ def test_the_command_prints_the_answer_of_the_method(name, path):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["leader-placement"])
 @each_question
 def test_json_has_the_same_numbers(name):
     found = CliRunner().invoke(main, ["ask", name, str(PLANS[0]), "--json"])

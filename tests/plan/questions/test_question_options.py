@@ -23,7 +23,7 @@ def read_heavy(**workload):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_questions_about_one_plan_mark_the_same_option():
     plan = shared_plan(ORDERS)
     recommended = plan.evaluate().recommended
@@ -55,7 +55,7 @@ def test_a_cheaper_cache_is_listed_beside_the_recommended_option():
     assert recommended.label in answer.decision
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_headroom_has_all_moves_of_a_cluster_and_of_a_system():
     for path in (ORDERS, ROOT / "data" / "systems" / "shop.toml"):
         plan = shared_plan(path)
@@ -80,7 +80,7 @@ def test_the_answers_about_a_plan_share_the_search_of_its_verdict(monkeypatch):
     assert len(choices) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     answer = read_heavy().cache_size()
     keep, cache = answer.options
@@ -90,14 +90,14 @@ def test_price_alone_does_not_make_a_new_cache_the_recommendation():
     assert says(answer.tradeoffs[0], snapshot("reads may be stale"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_saving_that_a_cold_cache_would_overload_is_not_recommended():
     answer = read_heavy().with_values({"cache.bytes": "100 MB"}).cache_size()
     assert answer.tradeoffs == ["requests fail with a cold cache"]
     assert answer.recommended.change == {}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_new_cache_must_save_five_percent():
     """A cache spares three cheap nodes, and none of the traffic that makes up most of the cost."""
     workload = {"rate": 20_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
@@ -115,7 +115,7 @@ def test_optimize_and_the_question_find_the_same_cache():
     assert plan.cache_size().cost == pytest.approx(plan.optimize().cost)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_no_design_is_called_the_cheapest_if_a_faster_volume_costs_less():
     data = {"objects": 10**9, "object_bytes": "500 B", "alpha": 0.9}
     plan = Plan.of(
@@ -130,7 +130,7 @@ def test_no_design_is_called_the_cheapest_if_a_faster_volume_costs_less():
     assert answer.cheapest.design.cache is None
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_nodes_behind_a_cache_last_until_the_horizon():
     plan = read_heavy(growth=2.0)
     answer = plan.cache_size()
@@ -145,7 +145,7 @@ def test_the_nodes_behind_a_cache_last_until_the_horizon():
     assert "sized for" not in " ".join(for_today.reasons)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_sizes_for_a_later_load_name_its_month():
     answer = shared_plan(ROOT / "notebooks" / "growing.toml").cache_size()
     assert says(answer.decision, snapshot("(now {}) for the load until November {}."), 9, 2027)

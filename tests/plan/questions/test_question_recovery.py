@@ -18,6 +18,7 @@ def cluster(rate=70_000, **clients):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["30000-1", "70000-1"])
 @pytest.mark.parametrize("attempts", [1, 3])
 @pytest.mark.parametrize("rate", [30_000, 70_000, 130_000])
 def test_agrees_with_the_target_of_the_plan(attempts, rate):
@@ -42,6 +43,7 @@ def test_without_retries_the_queue_drains(rate, outage):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("attempts", [2, 3, 4])
 def test_recovers_while_load_times_attempts_is_below_the_capacity(attempts):
     """The queue of 60 s of calls shrinks by what is left of the capacity, and 600 s are watched."""
@@ -53,6 +55,7 @@ def test_recovers_while_load_times_attempts_is_below_the_capacity(attempts):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["more1"])
 @pytest.mark.parametrize("more", [{}, {"budget": "tokens"}, {"processes": 200}])
 def test_the_recommended_change_gives_the_reported_recovery_time(more):
     plan = cluster(95_000, attempts=4, **more)

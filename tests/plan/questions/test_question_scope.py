@@ -26,6 +26,7 @@ def ring(**targets):
     )
 
 
+@pytest.mark.weekly(unless=["consistency"])
 @pytest.mark.parametrize(
     "question", ["hot-keys", "tail-latency", "consistency", "quorum-systems", "availability", "durability", "recovery"]
 )
@@ -45,6 +46,7 @@ def test_a_miss_on_the_subject_keeps_its_fix():
     assert f"Fix: {plan.evaluate().recommended.label}" in " ".join(plan.headroom().reasons)
 
 
+@pytest.mark.weekly
 def test_a_passing_availability_shows_the_downtime_that_misses_it():
     """Two of three replicas that are each down 1% of the time are down together 0.03% of the time."""
     caveat = example("baskets").replicas_and_zones().reasons[0]
@@ -62,6 +64,7 @@ def test_a_missed_availability_shows_the_downtime_that_meets_it():
     )
 
 
+@pytest.mark.weekly
 def test_a_latency_without_a_target_shows_the_higher_contention():
     plan = example("timelines")
     slower = plan.with_values({"latency.contention": 2}).tail_latency().worst_read_p99
@@ -80,6 +83,7 @@ def test_disk_operations_are_assumed_only_where_the_disk_can_be_the_limit(object
     assert ("observed.iops" in str(answer)) == disk_limits
 
 
+@pytest.mark.weekly
 def test_the_decision_on_hot_keys_opens_with_the_recommended_option():
     answer = example("trending").hot_keys()
     assert answer.decision.startswith(f"Use {answer.recommended.label}")

@@ -41,6 +41,7 @@ def test_more_nodes_are_recommended_for_an_overloaded_cassandra():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("system", ["etcd", "cassandra"])
 def test_a_cluster_below_saturation_has_a_finite_p99(system):
     found = cluster(system, 1_000).tail_latency()
@@ -48,7 +49,7 @@ def test_a_cluster_below_saturation_has_a_finite_p99(system):
     assert not any("misses" in reason for reason in found.reasons)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_speculative_reads_are_advised_only_where_the_targets_allow_their_load():
     plan = cluster("cassandra", 10_000).with_values({"latency.read": {"p50": 0.001, "p99": 0.008}})
     assert ends_with(
@@ -66,6 +67,7 @@ STALLS = {"latency.read": {"p50": "0.8 ms", "p97": "2.5 ms", "p98": "12 ms", "p9
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cassandra-ONE-named2-unnamed2", "custom-QUORUM-named3-unnamed3"])
 @pytest.mark.parametrize(
     ("system", "level", "named", "unnamed"),
     [
@@ -83,7 +85,7 @@ def test_the_advice_names_what_sends_the_speculative_reads(system, level, named,
     assert len(text.partition(" situation ")[0].replace(" - ", " ").split()) <= MAX_WORDS_OF_HEDGE_ADVICE
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_replica():
     plan = cluster("cassandra", 4_000).with_values(STALLS | {"targets.tolerate": "zone"})
     answer = plan.tail_latency()
@@ -97,7 +99,7 @@ def test_the_headline_says_that_speculative_reads_do_not_help_without_a_spare_re
     assert "spare" not in plan.with_values({"consistency.reads": "ONE"}).tail_latency().decision
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_much_greater_gain_just_beyond_the_budget_is_named():
     plan = cluster("cassandra", 10_000).with_values(STALLS | {"read_fraction": 0.9})
     p99_ms, budget = re.search(
@@ -113,7 +115,7 @@ def test_speculative_reads_are_not_advised_at_each_quorum():
     assert answer.speculative is None
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_unhedged_latency_differs_only_by_the_stated_assumptions():
     """Replicas that are slow by chance only, on nodes that are all as busy, give the latency of the plan."""
     plan = cluster("cassandra", 10_000)
@@ -200,7 +202,7 @@ def test_the_chart_of_speculative_reads_follows_the_model():
         assert late_shares == pytest.approx(1 - latency.cdf(seconds) ** reads, rel=0.01)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("budget", [0.07, 0.15])
 def test_the_chart_draws_the_advised_hedge(budget):
     answer = read_plan(ROOT / "notebooks/timelines.toml").tail_latency(budget=budget)

@@ -22,14 +22,14 @@ CHANGES = {
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["dynamodb", "etcd", "redis"])
+@pytest.mark.weekly(unless=["etcd"])
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_one_decision_for_each_store(path):
     agrees(shared_plan(path))
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["as it is", "two zones", "far too many nodes"])
+@pytest.mark.weekly(unless=["far too many nodes"])
 @pytest.mark.parametrize("change", CHANGES)
 def test_one_decision_for_each_cluster(change):
     agrees(shared_plan(ROOT / "tests/data/starter/orders.toml").with_values(CHANGES[change]))

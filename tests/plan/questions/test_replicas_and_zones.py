@@ -58,7 +58,7 @@ def test_the_advice_meets_the_target():
     assert small.with_values({"cluster.zones": 3}).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_unreachable_target_is_reported():
     answer = plan(targets={"availability": "99.9999999 %"}).replicas_and_zones()
     assert starts_with(answer.decision, snapshot("Replace failed nodes faster"))

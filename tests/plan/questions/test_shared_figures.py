@@ -56,7 +56,7 @@ def test_the_downtime_of_some_key_knows_the_partitions():
     assert 10 ** -reported(plan, "nines of the whole cluster") == pytest.approx(some_key)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_layouts_of_an_overloaded_ring_leave_out_timeouts_and_say_so():
     plan = ring(rate=100_000, latency=SLOW, availability="99.99%")
     plain = plan.replicas_and_zones()
@@ -68,7 +68,7 @@ def test_the_layouts_of_an_overloaded_ring_leave_out_timeouts_and_say_so():
         assert {"timeouts" in text for text in [answer.decision, *texts]} == {answer is timed}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_advised_layout_in_busy_regions_has_the_availability_of_its_row():
     regions = {"cluster.regions": ["us-east-1", "us-west-2"], "risks.down": {"node": 0.01, "region": 0.0005}}
     plan = ring(regions, rate=20_000, read_fraction=0.5, replicas=6, nodes=18, capacity=7_500, availability="99.99%")

@@ -72,6 +72,7 @@ def test_a_caveat_says_what_to_measure():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["4"])
 @pytest.mark.parametrize("seed", range(8))
 def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     generator = random.Random(seed)

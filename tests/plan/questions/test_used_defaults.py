@@ -29,6 +29,7 @@ def figures(answer):
     return repr(dict(answer.numbers)), answer.to_frame().to_csv()
 
 
+@pytest.mark.weekly(unless=["tables7-failover"])
 @pytest.mark.parametrize(
     ("tables", "question"),
     [*((RING, question) for question in RING_QUESTIONS), (RAFT, "leader-placement"), (RAFT, "failover")],

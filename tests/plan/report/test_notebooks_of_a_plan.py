@@ -23,7 +23,7 @@ def copied(folder, *more):
     return CliRunner().invoke(main, ["notebook", str(plan), "--to", str(folder / "asked"), *more])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_copied_notebooks_name_the_plan_and_have_no_outputs(tmp_path):
     run = copied(tmp_path)
     assert run.exit_code == 0, run.output
@@ -67,7 +67,7 @@ def test_the_notebooks_that_apply_are_listed_and_opened_first(tmp_path, monkeypa
     assert opened == ["10_how_many_nines.ipynb"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_edited_notebooks_are_not_overwritten(tmp_path):
     copied(tmp_path)
     first = min((tmp_path / "asked").glob("*.ipynb"))
@@ -144,7 +144,7 @@ def test_refresh_starts_no_more_kernels_than_the_process_has_cores(set_cores, mo
     assert len(threads) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_overrides_become_a_parameter_of_each_notebook(tmp_path):
     copied(tmp_path, "--set", "nodes=12")
     assert copied(tmp_path, "--set", "nodes=48", "--set", "as_of=2026-01-15").exit_code == 0

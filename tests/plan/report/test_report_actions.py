@@ -42,7 +42,7 @@ def test_each_example_system_has_a_cost(path):
     assert not verdict.bill.unpriced
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_page_1_of_a_system_has_its_cost_and_draws_the_situation_of_its_finding():
     plan = shared_plan(SYSTEMS / "shop.toml")
     first_page, rest = html.unescape(page(plan, plan.ask)).replace("\N{NO-BREAK SPACE}", " ").split("</header>")
@@ -76,7 +76,7 @@ def test_the_cache_of_a_growing_plan_is_a_dated_comparison_without_a_second_cost
     assert text.count("$") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_action_of_a_growing_plan_leaves_the_size_to_the_recommendation(growing):
     section = question_section(QUESTIONS["recovery"], growing.ask, growing.evaluate())
     assert (section.status, section.action.text) == (Status.UNSTATED, "Use a retry budget in the clients.")

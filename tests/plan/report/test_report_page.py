@@ -51,7 +51,7 @@ def text_between(written, start, end):
     return Page(written[written.index(start) : written.index(end, written.index(start))]).text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_decision_comes_first_and_then_each_question(page):
     verdict = evaluation_of(ORDERS)
     parts = [verdict.title, verdict.finding, "Recommendation:", "Options", "Actions", "Contents"]
@@ -144,7 +144,7 @@ def test_the_verdict_is_stated_once(page):
     assert "The plan misses its targets" not in page.text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_page_1_of_a_growing_plan_has_the_date_the_order_the_costs_and_one_chart():
     plan = shared_plan(ROOT / "notebooks" / "growing.toml")
     first, steps = summary(plan.evaluate(), plan.description), plan.forecast().to_dict()["steps"]
@@ -187,7 +187,7 @@ def test_the_page_has_accessible_markup(page):
     assert all(len(picture["alt"]) > 20 for picture in page.all("img"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_same_file_gives_the_same_page(written, tmp_path):
     copy = tmp_path / "orders.toml"
     copy.write_bytes(ORDERS.read_bytes())

@@ -53,7 +53,7 @@ def test_an_invalid_value_shows_an_error_message():
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_verdict_updates_at_once_and_the_advice_after_a_pause(monkeypatch):
     monkeypatch.setattr(sliders, "DEBOUNCE_SECONDS", 0.0)
     plan = read_plan(PLANS["redis"])

@@ -38,6 +38,7 @@ class Words(HTMLParser):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["$5 and $6", "a_b^c $ <b>bold</b> &amp;"])
 @pytest.mark.parametrize("text", TEXTS)
 def test_a_notebook_shows_the_text(text):
     found = plan(text)
@@ -49,7 +50,7 @@ def test_a_notebook_shows_the_text(text):
     assert f"{text}: " in pieces
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_report_shows_the_text():
     text = r"$\nofunction$ \(x\) $5 and $6 a_b^c <b>bold</b> &amp; \$x\$ %"
     found = plan(text)
@@ -57,6 +58,7 @@ def test_the_report_shows_the_text():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("text", TEXTS)
 def test_pictures_show_the_text(text):
     answer = plan(text).evaluate()
@@ -83,6 +85,7 @@ def test_an_answer_has_no_tags():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["leader-placement"])
 @pytest.mark.parametrize("question", ["cold-cache", "headroom", "hot-keys", "leader-placement", "moving-data"])
 def test_pictures_of_answers_show_names_in_full(question):
     """Names of keys, events, zones and regions have no formulas, do not overlap, and leave room for what is drawn."""

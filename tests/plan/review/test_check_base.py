@@ -25,7 +25,7 @@ def test_less_headroom_is_shown_and_can_be_limited():
     assert max(map(len, text.stdout.splitlines())) <= 80
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_higher_cost_is_shown_and_can_be_limited():
     change(("nodes = 60", "nodes = 600"))
     plan = review("--max-cost-increase", "10%")
@@ -52,6 +52,7 @@ def test_deleted_targets_fail():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=['read_p99 = "20 ms"-read_p99 = "0.02 s"-False', '-disk = "99 %"-True'])
 @pytest.mark.parametrize(
     ("old", "new", "weakened"),
     [
@@ -105,7 +106,7 @@ def test_a_folder_argument_checks_all_its_plans():
     assert (result.exit_code, result.stdout.splitlines()[-1]) == (2, "1 unreadable, 5 passed")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_named_files_are_read_at_the_revision():
     system = 'stores.db = "stores/db.toml"\nservices.web = { nodes = 3, capacity = 900, latency = "1 ms", price = 0 }\n'
     system += 'requests.get = { rate = 100, service = "web", calls = ["db"], p99 = "50 ms" }\n'

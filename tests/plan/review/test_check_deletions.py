@@ -78,6 +78,7 @@ def removed_targets(plan):
     return [target["name"] for target in plan["base"]["targets"] if target["weaker"]]
 
 
+@pytest.mark.weekly(unless=["cluster.cpu--"])
 @pytest.mark.parametrize(
     ("key", "old", "new"),
     [
@@ -124,6 +125,7 @@ def test_a_cluster_that_is_measured_without_its_cache_passes(review):
     assert plan["notes"] == []
 
 
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("retention", "holds"), [("4 days", True), ("14 days", False)])
 def test_a_deleted_disk_is_a_removed_target(review, retention, holds):
     new = edited(KAFKA, (', disk = "6 TB"', ""), ("4 days", retention))

@@ -49,7 +49,7 @@ def test_a_raised_fill_limit_is_a_weakened_target(old, new):
     assert review()["passed"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_fill_limit_of_a_store_in_a_system():
     commit({PLAN: SYSTEM, "plans/stores/db.toml": FULL})
     Path("plans/stores/db.toml").write_text(FULL + 'placement.max_fill = "95%"', encoding="utf-8")
@@ -57,6 +57,7 @@ def test_the_fill_limit_of_a_store_in_a_system():
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize(
     ("old", "new", "weakened"),
     [
@@ -128,7 +129,7 @@ def test_an_old_plan_gets_notes_and_passes(age, notes):
     assert re.findall("overdue|out of date", " ".join(json.loads(result.stdout)[0]["notes"])) == notes
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_hook_in_a_linked_worktree_stops_a_weaker_target(tmp_path):
     git("worktree", "add", "-q", "linked")
     hook = Path(".git/hooks/pre-commit")
@@ -223,7 +224,7 @@ def test_a_link_to_another_folder_is_compared_with_its_old_target():
     assert weaker(folder_review()[1]["plans/team/a.toml"]) == {"utilisation"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_annotations_have_paths_from_the_root_and_the_changed_plan_first(monkeypatch):
     commit({f"plans/a{number}.toml": SMALL for number in range(13)})
     change(("nodes = 6", "nodes = 9"), text=SMALL)

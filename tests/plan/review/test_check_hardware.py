@@ -78,6 +78,7 @@ def test_a_pod_with_a_quarter_of_the_cpus_is_four_times_as_busy(start):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["service"])
 @pytest.mark.parametrize(
     ("text", "old", "new", "utilisation"),
     [
@@ -99,7 +100,7 @@ def test_an_unchanged_measurement_is_judged_on_the_design_of_the_base(start, tex
     assert review()["passed"]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_new_measurement_of_the_disk_does_not_renew_that_of_the_cpu(start):
     text = MEDIA.replace('cpu = "41%"', 'cpu = "41%", disk = "5 GB"')
     start(text)
@@ -181,7 +182,7 @@ def is_busier(new, old):
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["RDS alone", "ECK", "KafkaTopic", "OpenSearch"])
+@pytest.mark.weekly(unless=["OpenSearch"])
 @pytest.mark.parametrize("name", SAMPLES)
 def test_half_of_any_hardware_is_judged_or_named_as_not_checked(tmp_path, name):
     sample = SAMPLES[name]

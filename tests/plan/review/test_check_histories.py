@@ -31,6 +31,7 @@ def checked(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=3)
 @pytest.mark.parametrize(
     ("old", "new"), [(PATH, TABLE), (TABLE, PATH), (DATA_PATH, DATA_TABLE), (DATA_TABLE, DATA_PATH)]
 )

@@ -44,6 +44,7 @@ def edit(tmp_path, monkeypatch):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["consistency", "mix of a store"])
 @pytest.mark.parametrize(
     ("text", "old", "new", "lines"),
     [
@@ -65,6 +66,7 @@ def test_an_edit_that_moves_a_correction_fails_until_the_named_lines_are_added(e
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["nodes = 6,-nodes = 9,", '"45%"-"55%"'])
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -109,8 +111,7 @@ def against(tmp_path, old, new, *options, in_own_file=False):
     return CliRunner().invoke(main, ["check", paths[1], "--base", paths[0], *options])
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(unless=["deleted", "new-cpu"])
+@pytest.mark.weekly
 @pytest.mark.parametrize(
     ("text", "deleted", "in_own_file"),
     [
@@ -138,7 +139,7 @@ def test_a_deleted_measurement_still_judges_the_plan(tmp_path, text, deleted, in
     assert re.search(rf"deletes\s+\S*observed\.{deleted.split()[0]}", result.stdout)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_deleted_measurements_of_a_cache_still_judge_the_plan(tmp_path):
     cached = UNMEASURED.replace("0.7,", "1.0, objects = 100_000, alpha = 0.9,") + 'cache.bytes = "1 GB"\n'
     cached = cached.replace("zones = 3,", "zones = 3, capacity = 1500,")

@@ -20,6 +20,7 @@ def uncertain_primary(**workload):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("workload", [{}, {"growth": "20%"}])
 def test_a_primary_with_uncertain_inputs_gets_hardware_for_the_confidence(workload):
     plan = uncertain_primary(**workload)
@@ -34,7 +35,7 @@ def test_a_primary_with_uncertain_inputs_gets_hardware_for_the_confidence(worklo
     assert evaluation.recommended.label in str(evaluation)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_options_for_uncertain_inputs_are_limited_like_any_others(monkeypatch):
     all_changes = [option.change for option in uncertain_primary().evaluate().options]
     monkeypatch.setattr(fixes, "MAX_OPTIONS", 1)
@@ -60,7 +61,7 @@ def test_a_plan_with_uncertain_inputs_can_miss_its_lead_time(system, rate, clust
     assert plan.replace(**evaluation.recommended.change).evaluate().holds
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_optimize_combines_more_zones_with_a_cache():
     plan = Plan.of(
         system="cassandra",
@@ -89,7 +90,7 @@ def test_the_best_design_of_a_system_says_whether_it_was_found(budget, is_found)
     assert best.found is best.to_dict()["found"] is is_found
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_faster_volume_competes_with_nodes_under_uncertain_inputs():
     rate = {"p5": 15_000, "p50": 22_000, "p95": 30_000}
     data = {"objects": 800_000_000, "object_bytes": "1.5 kB", "alpha": 0.65}

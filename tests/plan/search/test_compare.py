@@ -40,7 +40,7 @@ def assert_equal_to_evaluate(option, path):
     assert [check["value"] for check in option["checks"]] == pytest.approx(values)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_one_command_compares_the_alternatives_of_one_file(tmp_path):
     answer = json.loads(run("compare", written(tmp_path, SHOP), "--json").stdout)
     assert answer["best"] == "current"
@@ -78,7 +78,7 @@ def test_sized_options_have_their_fewest_nodes(tmp_path):
     assert list(comparison.checks) == list(comparison.to_frame()["name"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_files_and_varied_values(tmp_path):
     small, large = written(tmp_path, CLUSTER, "a.toml"), written(tmp_path, CLUSTER.replace("= 6", "= 12"), "b.toml")
     answer = sm.compare([read_plan(small), read_plan(large)]).to_dict()

@@ -148,7 +148,7 @@ def test_a_size_that_passes_is_found_although_larger_ones_fail():
     assert says(comparison.decision, snapshot("With {} nodes it fails"), 9)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_an_option_that_no_size_fixes_names_the_remaining_cause():
     plan = cassandra(WORKLOAD | {"objects": 2.5e9}, cluster=CLUSTER | {"nodes": 6})
     comparison = plan.compare(sized=True, replicas=[3, 5])

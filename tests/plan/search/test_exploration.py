@@ -40,6 +40,7 @@ def one_by_one(design, workload, targets, most=400):
 
 
 @pytest.mark.slow(after=2)
+@pytest.mark.weekly(unless=["2-None", "2-node", "3-None"])
 @pytest.mark.parametrize("survive", [None, "node", "zone"])
 @pytest.mark.parametrize("replicas", [2, 3, 5])
 def test_fewest_nodes_matches_an_exhaustive_search(replicas, survive):
@@ -147,6 +148,7 @@ def test_a_single_zone_misses_the_target_to_tolerate_a_zone_failure():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["changes2-storage and caches, but no network traffic-parts2"])
 @pytest.mark.parametrize(
     ("changes", "says", "parts"),
     [
@@ -283,7 +285,7 @@ def test_a_lost_quorum_fails_every_scenario():
     assert answer.table["needed"].isna().all()
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_many_more_nodes_are_tried_than_the_load_alone_needs():
     """Retries keep a cluster down above 32% utilisation, of which one hot key takes 20: six times the nodes help."""
     plan = Plan.of(

@@ -15,6 +15,7 @@ WORKLOAD = {"rate": 30_000, "read_fraction": 0.7, "objects": 400_000_000, "objec
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["cassandra-tables0-zone", "elasticsearch-tables4-zone"])
 @pytest.mark.parametrize(
     ("system", "tables", "lost"),
     [
@@ -40,6 +41,7 @@ def test_the_utilisation_of_all_machines_is_that_of_each_alone(system, tables, l
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(after=2)
 @pytest.mark.parametrize("seed", [0, 2, 3, 4], ids=lambda seed: KINDS[seed])
 def test_no_design_that_meets_the_targets_is_discarded_or_overpriced(seed, tmp_path):
     assert list(differences(random_plan(seed, tmp_path, machine_count=4))) == []

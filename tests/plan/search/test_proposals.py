@@ -25,6 +25,7 @@ def cassandra(workload=(), cluster=(), targets=(), **tables):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["tables1-choices1", "tables2-choices2"])
 @pytest.mark.parametrize(
     ("tables", "choices"),
     [
@@ -84,6 +85,7 @@ def test_a_required_confidence_applies_to_what_explore_recommends():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["2"])
 @pytest.mark.parametrize("limit", [300, 2])
 def test_the_front_starts_at_the_optimum(limit, monkeypatch):
     monkeypatch.setattr(pareto_front, "MAX_FRONT_DESIGNS", limit)

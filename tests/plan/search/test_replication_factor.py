@@ -46,6 +46,7 @@ def row(comparison, label):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["mongodb-nodes0-survived0-copies0", "kafka-nodes4-survived4-copies4"])
 @pytest.mark.parametrize(
     ("system", "nodes", "survived", "copies"),
     [
@@ -74,8 +75,7 @@ def test_four_replication_factors_have_figures_in_one_table(system, nodes, survi
     assert max(map(len, table.splitlines())) <= 80
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(after=2)
+@pytest.mark.weekly
 @pytest.mark.parametrize("name", ["aurora_launch", "mysql_on_azure", "opensearch_logs", "rds_multi_az"])
 def test_sizing_keeps_the_replicas_and_long_machine_names_fit_one_table(name):
     plan = read_plan(TEST_PLANS / "corpus" / f"{name}.toml")
@@ -120,7 +120,7 @@ def test_a_cheaper_option_that_can_lose_writes_is_a_remark():
     assert comparison.reasons[0].startswith('"replicas 2"')
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_five_replicas_offer_a_second_node_failure_and_four_do_not():
     comparison = plan_of("scylladb", nodes=6, tolerate="node", availability=None).compare(replicas=[3, 4, 5])
     assert row(comparison, "node failures survived") == ["1", "1", "2"]
@@ -223,6 +223,7 @@ growing_indices = pytest.mark.parametrize(
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["6-logs1-targets1-sizes1"])
 @growing_indices
 def test_growth_keeps_the_zone_failure_that_the_plan_survives(nodes, logs, targets, sizes):
     plan = Plan.of(
@@ -236,6 +237,7 @@ def test_growth_keeps_the_zone_failure_that_the_plan_survives(nodes, logs, targe
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @growing_indices
 def test_a_store_in_a_system_keeps_that_zone_failure_too(nodes, logs, targets, sizes):
     plan = Plan.of(
@@ -329,6 +331,7 @@ def test_rf_counts_per_region_if_it_cannot_be_the_total(system):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["cockroachdb"])
 @pytest.mark.filterwarnings("ignore:rf = . is read per region")
 @pytest.mark.parametrize("system", sorted(STORES.keys() - {"cassandra", "scylladb", "dynamodb", "custom"}))
 def test_rf_is_the_total_wherever_that_is_a_design(system):

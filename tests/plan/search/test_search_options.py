@@ -46,6 +46,7 @@ def results():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["pareto"])
 @pytest.mark.parametrize("command", ["optimize", "explore", "pareto"])
 def test_every_search_marks_the_option_that_evaluate_recommends(results, command):
     plan, searches = results
@@ -74,7 +75,7 @@ def test_the_text_of_optimize_fits_one_screen(results):
     assert text.splitlines().count("Notes:") == 1
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_search_of_all_machines_marks_the_same_option(results):
     plan = results[0]
     result = optimize_machines(plan)
@@ -82,7 +83,7 @@ def test_the_search_of_all_machines_marks_the_same_option(results):
     assert result.choices[0].change in [option["change"] for option in result.to_dict()["options"]]
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_optimize_finds_a_design_where_only_another_machine_helps():
     plan = Plan.of(
         system="etcd", workload={"rate": 60_000, "read_fraction": 0.9}, cluster={"nodes": 3, "machine": "m6i.large"}
@@ -95,7 +96,7 @@ def test_optimize_finds_a_design_where_only_another_machine_helps():
     assert limited.recommended == plan.evaluate().recommended
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
     """The cache spares three cheap nodes, and none of the traffic that makes up most of the cost."""
     workload = {"rate": 20_000, "peak": 3, "read_fraction": 0.8, "objects": 10**8, "object_bytes": "1 kB", "alpha": 0.9}
@@ -110,7 +111,7 @@ def test_a_cache_that_saves_little_is_added_only_if_the_search_space_lists_it():
         assert "cache" not in result.change
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_rule_applies_with_smaller_sizes_to_a_plan_that_lasts():
     plan = small_cluster(**{"cluster.nodes": 12})
     assert plan.evaluate().recommended.disruption == "none"
@@ -128,7 +129,7 @@ def test_only_named_machines_may_be_below_the_minimum_size():
     assert memory_of(["c6g.*"]) < 7e9 < memory_of(["*"])
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_sized_comparison_resizes_volumes_for_the_horizon():
     plan = slow_volumes(**{"workload.growth": "30%"})
     (option,) = compare(plan, sized=True).options

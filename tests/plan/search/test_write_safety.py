@@ -33,6 +33,7 @@ def review(tmp_path, text, change, *options):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["postgresql"])
 @pytest.mark.parametrize(
     ("text", "vary", "replicas", "writes"),
     [
@@ -98,7 +99,7 @@ def test_three_replicas_instead_of_five_are_a_warning_on_github(tmp_path):
     assert not any("Warning" in line for line in result.stdout.splitlines() if line.startswith("::notice"))
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 @pytest.mark.parametrize("text", [PARCELS, LOYALTY], ids=["scylladb", "cassandra"])
 def test_two_failed_nodes_need_five_replicas_and_not_level_one(text):
     plan = plan_from(text, tolerate="2 nodes")
@@ -149,8 +150,7 @@ def keeps_writes(plan, changed):
     )
 
 
-@pytest.mark.slow
-@pytest.mark.weekly(unless=["cassandra", "etcd", "postgresql"])
+@pytest.mark.weekly
 @pytest.mark.parametrize("system", one_of_each_kind(all_stores()))
 def test_no_recommendation_for_a_starter_loses_writes_that_a_listed_option_keeps(system):
     starter = Plan.of(**tomllib.loads(starter_plan("db", system, datetime.date(2026, 12, 1)))).replace(growth=0)
@@ -212,6 +212,7 @@ def test_a_weak_table_does_not_make_one_replica_the_best():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["zone-LOCAL_QUORUM-0"])
 @pytest.mark.parametrize(("tolerate", "level", "status"), [("region", "QUORUM", 1), ("zone", "LOCAL_QUORUM", 0)])
 def test_only_a_plan_that_must_survive_a_region_keeps_its_writes_through_one(tmp_path, tolerate, level, status):
     text = RING.replace("nodes = 18", f"nodes = 36, regions = {REGIONS}").replace('"70%"', f'"70%", {tolerate = }')
@@ -226,7 +227,7 @@ def test_only_a_plan_that_must_survive_a_region_keeps_its_writes_through_one(tmp
 SYNCHRONOUS = {"system": "postgresql", "nodes": 3, "consistency": {"writes": "sync"}}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_fix_and_the_optimum_give_a_fourth_server_its_own_zone():
     cluster = plan_from(LEDGER, tolerate="2 nodes")
     system = system_with(SYNCHRONOUS, targets={"tolerate": "2 nodes"})
@@ -251,6 +252,7 @@ def test_no_smaller_size_removes_the_standby():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["uncertain"])
 @pytest.mark.parametrize("rate", [9000, {"p5": 7000, "p50": 9000, "p95": 12_000}], ids=["known", "uncertain"])
 def test_a_search_passes_over_cheaper_designs_that_lose_writes(rate):
     plan = plan_from(RING + "explore = { replicas = [1, 3] }", rate=rate)

@@ -198,7 +198,7 @@ def test_the_price_basis_is_shown_and_an_assumed_price_is_marked(cluster, basis)
 GROWING = {"rate": 20_000, "growth": "100%", "read_fraction": 0.5, "objects": 1e8, "object_bytes": 1000}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_forecast_costs_what_its_advice_on_reservations_costs():
     cluster = {"nodes": 6, "zones": 3, "machine": "i4i.2xlarge", "capacity": 13_000}
     plan = Plan.of(system="cassandra", workload=GROWING, cluster=cluster, targets={"utilisation": 0.7})

@@ -15,7 +15,7 @@ def behind_a_service(store, request, **targets):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_primary_whose_queue_misses_a_latency_gets_a_larger_machine():
     """The primary is within its limit at 89%, and replicas take none of its reads."""
     store = {"system": "postgresql", "nodes": 3, "machine": "m6i.large", "disk": "100 GB", "data": "2 GB"}
@@ -54,7 +54,7 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
     assert 10_000 * system.evaluate().limit.factor == pytest.approx(max_rate, rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_store_gets_its_best_fix_within_the_budget_of_the_system():
     """Four nodes of r7g.4xlarge tie with twelve of today's machine, but only the twelve are within the budget."""
     data = {"objects": 17_000_000, "object_bytes": 4_000, "alpha": 0.5}
@@ -89,7 +89,7 @@ def test_a_store_loses_a_tie_that_exceeds_the_budget_of_the_system():
     assert as_only_store(plan).evaluate().recommended.change == {"stores.db.machine": "m6i.8xlarge"}
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_budget_takes_the_margin_of_a_volume_in_a_system_too():
     """Each of three brokers holds 586 GB, which needs 732 GB at a fill of 80%. With a margin, that would be 900 GB."""
     plan = Plan.of(

@@ -57,7 +57,7 @@ def test_a_continued_table_repeats_its_label_columns(shop):
     assert says(" ".join(shop.details().split()), snapshot("POST /order peak, {} zone down {} s"), 1, "1.2")
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_json_has_the_figures_of_requests_and_components():
     answer = json.loads(CliRunner().invoke(main, ["evaluate", "--json", str(SHOP)]).stdout)[0]
     assert answer["requests"][0] | {"p50": 0, "p99": 0, "availability": 0, "p999": 0} == {
@@ -143,7 +143,7 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
     assert plan.optimize().system.parts["api"].nodes == enough
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_many_components_grow_together():
     """Twelve stores in turn, each 75% busy: with 20 nodes in place of 10, p99 is 346 ms."""
     names = [f"s{number}" for number in range(12)]
@@ -198,6 +198,7 @@ def test_a_plan_of_a_store_is_read_beside_the_system(tmp_path):
 
 
 @pytest.mark.slow(after=1)
+@pytest.mark.weekly(unless=["command0-payment", "command4-Shop: meets its targets"])
 @pytest.mark.parametrize(
     ("command", "said"),
     [
@@ -222,7 +223,7 @@ def test_questions_about_one_store_are_refused():
         assert "Traceback" not in result.output
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_report_shows_the_system(tmp_path):
     page = tmp_path / "shop.html"
     assert CliRunner().invoke(main, ["report", str(SHOP), "-o", str(page)]).exit_code == 0
@@ -232,7 +233,7 @@ def test_a_report_shows_the_system(tmp_path):
     assert "shop.toml, last changed on" in text
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_a_report_has_formatted_values_and_labelled_cells():
     """Each value has its unit, and the name of its column for screens where a row is a card."""
     text = written(plan := shared_plan(SHOP), plan.ask)
@@ -353,6 +354,7 @@ def test_the_summary_of_the_best_design_is_no_warning():
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("rate", "nodes"), [(240, 3), (300, 3), (300, 4)])
 def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     """50 threads of a node are held for 604 ms each: 82.8 requests/s."""
@@ -364,7 +366,7 @@ def test_exhausted_threads_do_not_lower_the_reported_capacity(rate, nodes):
     assert found["requests_per_s"]["node"] == pytest.approx(82.8 * (nodes - 1), rel=0.02)
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_the_plan_in_the_documentation_is_accepted():
     text = (ROOT / "docs/guides/systems.md").read_text(encoding="utf-8")
     tables = tomllib.loads(text.partition("```toml\n")[2].partition("```")[0])
@@ -398,6 +400,7 @@ def test_nodes_are_added_only_where_they_help(system, helps):
 
 
 @pytest.mark.slow
+@pytest.mark.weekly(unless=["store3-3"])
 @pytest.mark.parametrize(
     ("store", "step"),
     [

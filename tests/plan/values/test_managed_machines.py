@@ -235,7 +235,7 @@ def test_rds_stays_on_volumes_and_names_the_link_as_the_limit():
     assert node.machine.offered
 
 
-@pytest.mark.slow
+@pytest.mark.weekly
 def test_msk_gets_only_its_own_brokers():
     kafka = plan("msk", "m5.large", nodes=3, rate=60_000, reads=0.66, objects=1.7e9, alpha=0, disk="2 TB")
     families = {row["machine"].partition(".")[0] for row in optimize_machines(kafka).to_dict()["designs"]}
