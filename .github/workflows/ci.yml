@@ -18,11 +18,11 @@ jobs:
           - part: lint
             command: ./dev run && ./dev lint
           - part: tests
-            command: ./dev test --durations=20
+            command: ./dev test
           - part: slow-plans
-            command: ./dev test -m slow --durations=20 tests/plan tests/planner
+            command: ./dev test -m slow tests/plan tests/planner
           - part: slow-others
-            command: ./dev test -m slow --durations=20 --ignore=tests/{plan,planner}
+            command: ./dev test -m slow --ignore=tests/{plan,planner}
           - part: elsewhere
             command: ./dev elsewhere 1
           - part: wheel
