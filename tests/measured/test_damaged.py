@@ -76,6 +76,7 @@ def test_a_damaged_file_is_read_or_refused_in_a_sentence(whole, tmp_path, which,
         (samples.K6_JSON, r'"time":\s*"[^"]*"', f'"time": {"9" * 30}'),  # a time that is no text
         ('<?xml version="1.0" encoding="UTF-8"?>\n<testResults version="1.2"/>', "UTF-8", "U-0.0"),
     ],
+    ids=["prometheus", "k6", "jmeter"],  # the scrape has the time of its creation, which differs between workers
 )
 def test_input_that_breaks_a_parser_is_rejected(tmp_path, text, place, instead):
     changed, times = re.subn(place, instead, text)
