@@ -203,8 +203,9 @@ def test_a_dask_column_is_refused_as_input():
 
 def test_uuids_keep_their_sizes_and_stay_off_a_ring():
     sizes = pd.Series({key: 1 + key.int for key in sorted(set(UUIDS))})
-    for keys in (UUIDS, UUIDS.value_counts()):
-        assert workload_and_sizes(keys, sizes, needs_sizes=True)[1].tolist() == (1 + KEYS.value_counts().index).tolist()
+    ranked_keys = KEYS.value_counts(sort=False).sort_values(ascending=False, kind="stable").index
+    for keys in (UUIDS, UUIDS.value_counts(sort=False)):  # pandas 2 sorts equal counts in no fixed order
+        assert workload_and_sizes(keys, sizes, needs_sizes=True)[1].tolist() == (1 + ranked_keys).tolist()
     for keys in (Trace(UUIDS).popularity(), Empirical.from_trace(UUIDS)):
         with pytest.raises(InputTypeError, match="UUID"):
             balance_report(HashRing(3), keys, seeds=2)
