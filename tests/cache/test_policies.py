@@ -165,7 +165,8 @@ def trace(request):
     return traces()[request.param]
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["zipf-objects"])
 @pytest.mark.parametrize("by", ["objects", "bytes"])
 def test_misses_match_libcachesim(trace, by):
     whole = trace.objects if by == "objects" else trace.footprint_bytes

@@ -145,7 +145,8 @@ def agree(ours, runs):
         assert its[name] == pytest.approx(np.mean(values), rel=0, abs=4 * error), name
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(
     ("rate", "queue", "timeout"), [(1.5, None, math.inf), (2.5, 5, math.inf), (2.5, None, 2.0), (2.2, 8, 3.0)]
 )

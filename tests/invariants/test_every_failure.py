@@ -96,7 +96,8 @@ def test_random_stores_inside_a_system(first_seed, tmp_path):
         assert_agrees(Plan.of(**keys), in_system(keys, tmp_path).evaluate().holds, seed)
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize("first_seed", range(0, 150, 5))
 def test_every_option_survives(first_seed):
     for seed in range(first_seed, first_seed + 5):

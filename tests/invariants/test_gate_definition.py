@@ -33,7 +33,6 @@ def test_the_status_the_figures_and_the_instructions_are_those_of_the_true_plan(
 
 
 @pytest.mark.slow
-@pytest.mark.weekly(unless=["6", "73", "200", "3339", "60060", "70199", "70739", "70788"])
 @pytest.mark.parametrize(
     "seed", [0, 6, 13, 33, 49, 73, 97, 117, 156, 166, 177, 198, 200, 3339, 60060, 70199, 70739, 70788]
 )

@@ -63,7 +63,8 @@ def test_stores_with_the_same_rules_do_not_share_a_verdict():
     assert not in_three_regions("Cloud SQL for PostgreSQL").evaluate().holds
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @pytest.mark.parametrize(("seed", "count"), [(0, 4), (1, len(SYSTEMS))])
 def test_the_order_of_evaluation_changes_no_figure(seed, count):
     order = random.Random(seed).sample(SYSTEMS, count)

@@ -386,7 +386,7 @@ def test_python_json_terminal_and_notebook_show_the_same_options():
     ]
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_released_names_keep_the_nodes_and_sentences_name_the_recommendation():
     cluster = machines(12, "m7i.4xlarge", disk="800 GB", iops=4_000)
     answer = planned("cassandra", cluster, (22_000, 1.8, 0.65), (800_000_000, "1.5 kB", 0.65)).evaluate()

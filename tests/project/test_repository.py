@@ -149,7 +149,7 @@ def test_the_first_answer_needs_no_more_than_is_declared():
     run_with_only(declared("scalemodel"), "evaluate", ROOT / "notebooks" / "orders.toml")
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
     steps = yaml.safe_load((ROOT / "data" / "check_plans.yml").read_text(encoding="utf-8"))["jobs"]["check"]["steps"]
     listed = re.findall(r'"([^"$]+)"', next(step["run"] for step in steps if "pip install" in step.get("run", "")))

@@ -130,7 +130,7 @@ def test_a_target_without_its_inputs_has_no_value_and_is_missed():
     assert alone["recovery"].verdict.endswith("set [clients].")
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_the_answer_is_strict_json_with_the_released_field_names():
     plan = orders(targets={"read_p99": "20 ms", "tolerate": "zone"}, events={"Black Friday": 3.0})
     answer = plan.evaluate().to_dict()

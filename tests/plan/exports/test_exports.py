@@ -60,7 +60,8 @@ def test_promtool_finds_no_fault_in_the_rules(tmp_path):
         assert checked.returncode == 0, checked.stdout + checked.stderr
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(after=1)
 @promtool
 @pytest.mark.parametrize(("slow", "alerts"), [(5, ["ticket"]), (20, ["page", "page", "ticket"]), (0, [])])
 def test_an_alert_fires_when_the_error_budget_burns(tmp_path, slow, alerts):

@@ -99,7 +99,7 @@ def test_prometheus_gives_alerts_the_title_as_a_label(tmp_path):
         assert run.returncode == 0, run.stdout + run.stderr
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
 def test_locust_loads_the_file(tmp_path):
     path = tmp_path / "locustfile.py"
     path.write_text(export(plan(" ".join(TEXTS)), "locust"), encoding="utf-8")

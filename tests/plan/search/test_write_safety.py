@@ -150,7 +150,8 @@ def keeps_writes(plan, changed):
     )
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["etcd"])
 @pytest.mark.parametrize("system", one_of_each_kind(all_stores()))
 def test_no_recommendation_for_a_starter_loses_writes_that_a_listed_option_keeps(system):
     starter = Plan.of(**tomllib.loads(starter_plan("db", system, datetime.date(2026, 12, 1)))).replace(growth=0)
