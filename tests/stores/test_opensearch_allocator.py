@@ -88,3 +88,15 @@ def test_a_rebuild_takes_half_to_twice_the_allocators_time(layout):
     copied = round(answer.failure_seconds * answer.bandwidth / answer.data * shard_count(layout), 6)
     real = runs_of(layout, "node")[["most_received", "most_sent"]].max(axis=1)
     assert real.min() / 2 <= copied <= 2 * real.max()
+
+
+@pytest.mark.parametrize(
+    ("layout", "most_sent"),
+    [(("4+3+3", 200, 2, 1), 39), (("7+7+6", 10, 2, 40), 40), (("34+33+33", 1000, 2, 1), 18)],
+    ids=["10 nodes", "20 nodes, rolling", "100 nodes"],
+)
+def test_one_partner_sends_nearly_all_shards_of_a_failed_node_in_a_large_cluster(layout, most_sent):
+    """The allocator of OpenSearch 2.19.1 pairs the nodes too. These are its most copies sent, in five failures."""
+    answer = plan_of(layout).moving_data()
+    copied = answer.failure_seconds * answer.bandwidth / answer.data * shard_count(layout)
+    assert copied == pytest.approx(most_sent, rel=0.12)
