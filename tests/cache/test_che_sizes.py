@@ -51,6 +51,12 @@ def test_ranks_of_any_type_stay_ranks_beside_integer_keys(dtype, name):
     assert hits(dict(counts.items()), sizes) == right_hits()
 
 
+def test_labels_of_text_are_keys_unless_they_are_named_rank():
+    counts = pd.Series(COUNTS, list("123456"), name="count")
+    assert hits(counts, pd.Series(SIZES, counts.index)) == right_hits()
+    assert hits(counts, pd.Series(RANKED_SIZES, counts.index.rename("rank"))) == right_hits()
+
+
 @pytest.mark.parametrize("form", [list, np.array, pd.Series])
 def test_sizes_without_keys_stay_in_rank_order(form):
     assert hits(pd.Series(COUNTS, list("abcdef"), name="count"), form(RANKED_SIZES)) == right_hits()
