@@ -106,6 +106,12 @@ def test_a_downloaded_original_does_not_pass_for_a_copy_of_another_plan():
     assert "news.toml" in result.output
 
 
+def test_a_downloaded_original_is_accepted_beside_a_plan_with_the_name_of_its_example():
+    shutil.copy(NOTEBOOKS.parent / "data" / "systems" / "shop.toml", ".")
+    shutil.copy(NOTEBOOKS / "16_whole_system.ipynb", ".")
+    assert CliRunner().invoke(main, ["notebook", "shop.toml", "16", "--to", "."]).exit_code == 0
+
+
 def test_the_first_notebook_names_the_missing_package_of_its_sliders(monkeypatch):
     monkeypatch.setattr("importlib.util.find_spec", lambda name: None)
     (source,) = (cell for cell in code(NOTEBOOKS / "00_your_cluster.ipynb") if ".interactive()" in cell)
