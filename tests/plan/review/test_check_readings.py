@@ -379,3 +379,12 @@ def test_the_scenarios_of_the_true_plan_count(gate):
     )
     assert not gate.review(old, new)["passed"]
     assert CliRunner().invoke(main, ["check", str(gate.plan)]).exit_code == 0
+
+
+@pytest.mark.slow
+def test_a_change_that_fits_only_at_the_median_is_not_said_to_fit(gate):
+    old = RING.replace("{ rate = 20_000", "{ rate = { p5 = 13_000, p50 = 17_000, p95 = 24_000 }")
+    review = gate.review(old, old.replace("read_fraction = 0.9", "read_fraction = 0.5"))
+    assert read_plan(gate.base).replace(read_fraction=0.5).evaluate().holds
+    assert not review["holds"]
+    assert "With the measured design, the plan fails" in " ".join(review["problems"])
