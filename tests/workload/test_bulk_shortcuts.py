@@ -11,11 +11,15 @@ import pytest
 from scalemodel._sweeps.value_digest import library_digest
 from scalemodel._tables import Table
 from scalemodel._tables.text import _split_lines
+from scalemodel.cache import simulate
+from scalemodel.errors import InputError
 from scalemodel.hashing import key_bytes
 from scalemodel.placement import CassandraRing, HashRing, Ketama, RedisSlots, Rendezvous, balance
-from scalemodel.workload import Empirical, Trace
+from scalemodel.workload import Empirical, Trace, formats
 from scalemodel.workload._kernels.monitor import FIELDS, find_fields
 from scalemodel.workload._kernels.numbering import by_slot
+from scalemodel.workload._kernels.records import oracle_columns
+from scalemodel.workload.file_runs import SortedRun
 from scalemodel.workload.logs import _substrings
 from scalemodel.workload.trace import _with_ttls_of_writes
 
@@ -97,6 +101,43 @@ def test_keys_that_stay_in_arrow_look_like_any_others():
 def test_keys_that_stay_in_arrow_reach_the_same_nodes(placement):
     lazy, plain = (balance(placement, popularity).to_frame() for popularity in popularities())
     assert lazy.equals(plain)
+
+
+@pytest.mark.parametrize("convert", [oracle_columns._run, oracle_columns.few], ids=["kernel", "few"])
+def test_binary_records_keep_their_values_and_offsets_across_pieces(tmp_path, monkeypatch, convert):
+    monkeypatch.setattr(formats, "oracle_columns", convert)
+    monkeypatch.setattr(formats, "CACHED_RECORDS", 4)
+    monkeypatch.setattr(formats, "BLOCK_RECORDS", 12)
+    records = np.zeros(30, [("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])
+    records["time"] = 2**32 - 30 + np.arange(30)
+    records["id"] = np.arange(30) % 7 - 3
+    records["size"] = 2**32 - 1 - np.arange(30)
+    records["next"] = 1 + np.arange(30)
+    path = tmp_path / "t.oracleGeneral"
+    records.tofile(path)
+    assert Trace.read(path).to_frame().to_records(index=False).tolist() == records[["id", "size", "time"]].tolist()
+    for row, field, value in [(16, "time", 0), (17, "time", 0), (21, "next", 21), (0, "next", 0)]:
+        damaged = records.copy()
+        damaged[field][row] = value
+        damaged.tofile(path)
+        with pytest.raises(InputError, match=f"the record at byte {24 * row} has .* after position {row}$"):
+            Trace.read(path)
+
+
+@pytest.mark.parametrize("ticks", [1, 2, 40])
+def test_sampled_rows_have_their_moments_in_the_whole_run(ticks):
+    random = np.random.default_rng(0)
+    run = SortedRun({"times": np.sort(random.integers(0, ticks, 300)).astype(float)}, 300)
+    rows = np.flatnonzero(random.random(300) < 0.3)
+    assert run.take(rows).columns["moments"].tolist() == run.take(None).columns["moments"][rows].tolist()
+
+
+@pytest.mark.parametrize("warmup", [0, 1, 250, 499])
+def test_compulsory_misses_and_missed_bytes_are_the_plain_sums(warmup):
+    sizes = np.random.default_rng(0).integers(1, 2**50, len(KEYS))
+    result = simulate(Trace(KEYS, sizes), "lru", 20, warmup=warmup)
+    assert result.compulsory_misses == len(set(KEYS[warmup:]) - set(KEYS[:warmup]))
+    assert result.bytes_missed == sum(sizes[warmup:][result.hit[warmup:] == 0].tolist())
 
 
 def test_few_integers_are_numbered_as_the_kernel_does():

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.arrays import Floats
+from .._base.arrays import Floats, Ints
 from .columns import Columns, checked_columns
 from .file_set import blocks_of_part, form_of, hashes_of, naming
 from .time_columns import MIN_UNIX_TIME, are_midnights
@@ -62,6 +62,13 @@ class SortedRun(NamedTuple):
     end: float = 0.0
     longest_pause: float = 0.0
 
+    def take(self, rows: Ints | None) -> "SortedRun":
+        """Return some rows of a whole run with their moments. None stands for all rows."""
+        columns = self.columns if rows is None else {name: values[rows] for name, values in self.columns.items()}
+        if "times" in columns:
+            columns = columns | {"moments": _moments(self.columns["times"], rows)}
+        return self._replace(columns=columns)
+
 
 @dataclass
 class TraceFile:
@@ -87,11 +94,17 @@ class FileReader(NamedTuple):
             return next((_head_of(path, block) for block in blocks), None)
 
     def read(
-        self, path: Path, number: Callable[[Any], NDArray], begin: Callable[[FileHead], None]
+        self,
+        path: Path,
+        number: Callable[[Any], NDArray],
+        begin: Callable[[FileHead], None],
+        *,
+        with_moments: bool = True,
     ) -> Iterator[tuple[TraceFile, SortedRun]]:
         """Yield each run of a file, with the file as far as it was read.
 
-        `number` replaces keys by integers. `begin` gets the head first, and can refuse the file.
+        `number` replaces keys by integers. `begin` gets the head first, and can refuse the file. A sampler leaves out
+        the moments, because `SortedRun.take` adds those of its rows.
         """
         with closing(self._checked_blocks(path)) as blocks:
             with naming(path):
@@ -108,7 +121,7 @@ class FileReader(NamedTuple):
                     file.end = max(file.end, run.end)
                     file.longest_pause = max(file.longest_pause, run.longest_pause)
                     file.ignored = file.ignored.union(*(block.ignored for block in group))
-                    yield file, run
+                    yield file, run.take(None) if with_moments else run
 
     def _checked_blocks(self, path: Path) -> Generator[Columns, None, None]:
         """Yield blocks with the checks of `Trace`. Beside `keys_only`, a missing time or size is no fault."""
@@ -160,39 +173,44 @@ def _groups(blocks: Iterable[Columns]) -> Iterator[list[Columns]]:
 
 
 def _run_of(blocks: list[Columns]) -> SortedRun:
-    requests = Columns.joined(blocks)
+    requests = Columns.joined(blocks) if len(blocks) > 1 else blocks[0]
     if requests.times is None:
         return SortedRun(requests.by_name(), len(requests.keys))
     if not is_in_order(requests.times):
         requests = requests.take(arrival_order(requests.times))
     times = requests.times
-    pauses = np.diff(times)
     return SortedRun(
-        columns=requests.by_name() | {"moments": _moments(pauses)},
+        columns=requests.by_name(),
         requests=len(times),
         start=float(times[0]),
         end=float(times[-1]),
-        longest_pause=float(pauses.max(initial=0)),
+        longest_pause=float(np.diff(times).max(initial=0)),
     )
 
 
-def _moments(pauses: Floats) -> NDArray[np.float32]:
-    """Spread the requests of each tick evenly, given the pauses between them.
+def _moments(times: Floats, rows: Ints | None) -> NDArray[np.float32]:
+    """Spread the requests of each tick evenly, and return the moments of some rows, or of all.
 
     A run begins late in its first tick, and ends early in its last. So if a log is rotated within a second, the new
     file still follows the old one.
 
     Examples
     --------
-    >>> _moments(np.diff([7, 8, 8, 9])).astype(float).round(2)
+    >>> _moments(np.array([7, 8, 8, 9]), None).astype(float).round(2)
     array([0.83, 0.25, 0.75, 0.17])
     """
-    edges = np.flatnonzero(np.concatenate([[True], pauses > 0, [True]]))
+    edges = np.flatnonzero(np.concatenate([[True], times[1:] > times[:-1], [True]]))
     counts = np.diff(edges)
-    moments = (np.arange(edges[-1]) - np.repeat(edges[:-1] - 0.5, counts)) / np.repeat(counts, counts)
+    if rows is None:
+        rows = np.arange(len(times))
+        moments = (rows - np.repeat(edges[:-1] - 0.5, counts)) / np.repeat(counts, counts)
+    else:
+        ticks = np.searchsorted(edges, rows, "right") - 1
+        moments = (rows - (edges[ticks] - 0.5)) / counts[ticks]
     if len(counts) == 1:
         moments = (moments + 1) / 3
     else:
-        moments[: edges[1]] = (moments[: edges[1]] + 2) / 3
-        moments[edges[-2] :] /= 3
+        first_end, last_start = np.searchsorted(rows, edges[[1, -2]])
+        moments[:first_end] = (moments[:first_end] + 2) / 3
+        moments[last_start:] /= 3
     return moments.astype(np.float32)

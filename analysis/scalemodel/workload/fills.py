@@ -21,8 +21,16 @@ MIN_FILLS_PER_WRITE = 0.5
 
 def is_cache_log(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> bool:
     """Return whether requests in arrival order have a form of ``set``, only the commands of a cache, or fills."""
-    if (operations == SET).any() or not (operations & FOREIGN).any():
-        return True
+    return has_cache_commands(operations) or has_fills(ids, operations)
+
+
+def has_cache_commands(operations: NDArray[np.uint8]) -> bool:
+    """Return whether some operation is a form of ``set``, or all are commands of a cache."""
+    return bool((operations == SET).any() or not (operations & FOREIGN).any())
+
+
+def has_fills(ids: NDArray[np.integer], operations: NDArray[np.uint8]) -> bool:
+    """Return whether the writes among the first requests look like fills. A sample would hide their short pauses."""
     return _are_fills(ids[:EXAMINED_REQUESTS], operations[:EXAMINED_REQUESTS] & COUNTS == 0)
 
 
