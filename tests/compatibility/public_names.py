@@ -143,7 +143,8 @@ def _parameter(parameter: inspect.Parameter, where: dict[str, Any]) -> inspect.P
     words, default = _words(parameter.annotation, where), parameter.default
     if default is not parameter.empty and default is not ... and not isinstance(default, PLAIN):
         default = _Written("...")
-    return parameter.replace(annotation=words or parameter.empty, default=default)
+    # The library's own class of parameters would print the words without quotes.
+    return inspect.Parameter(parameter.name, parameter.kind, annotation=words or parameter.empty, default=default)
 
 
 def _words(annotation: Any, where: dict[str, Any]) -> list[Any]:

@@ -40,6 +40,7 @@ RELEASES = [
         "3b126576",
         "6de9bde2",
         "f6e1c58b",
+        "a3d6b281",
     )
 ]
 """Unpacked folders with what earlier releases offered and stored, oldest first; `write.py` makes them."""
@@ -100,7 +101,27 @@ def sweeps() -> dict[str, Callable[..., Any]]:
         studies |= _sweeps_of_interpreted_inputs()
     if Path("series_study.py").exists():
         studies |= _sweeps_of_observed_series()
+    if Path("own_study.py").exists():
+        studies |= _sweeps_of_own_code()
     return studies
+
+
+def _sweeps_of_own_code() -> dict[str, Callable[..., Any]]:
+    """Return the studies whose manifests hold the digests of a user's code, or a random variable of SciPy."""
+    import own_study
+
+    from scalemodel.placement import Custom
+
+    def sweep_axis(function: Callable[..., Any], grid: dict[str, list[Any]], store: Path) -> pd.DataFrame:
+        return sweep(function, grid, None, store=store, progress=False).select_dtypes("number")
+
+    schemes = [Custom(nodes, own_study.modulo) for nodes in (3, 4)]
+    laws = [own_study.variable(), 2 * own_study.variable()]
+    return {
+        "own_policy": partial(sweep_axis, own_study.misses, {"policy": [own_study.Oldest], "size": [5, 10]}),
+        "own_scheme": partial(sweep_axis, own_study.busiest, {"scheme": schemes}),
+        "variables": partial(sweep_axis, own_study.median, {"law": laws}),
+    }
 
 
 def _sweeps_of_observed_series() -> dict[str, Callable[..., Any]]:

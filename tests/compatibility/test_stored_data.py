@@ -69,7 +69,8 @@ def shows_its_inputs(folder):
         keys = stated_keys(getattr(import_module("series_study"), folder.name)())
         return recorded_keys.items() <= (keys | {"class": "Plan"}).items()
     has_object_of_method = isinstance(manifest["bound"].get("0"), dict)
-    return "stated" in manifest or has_object_of_method or folder.name in ("scalars", "laws")
+    has_records = "stated" in manifest or "own_code" in manifest
+    return has_records or has_object_of_method or folder.name in ("scalars", "laws")
 
 
 def contents_of(folder):
@@ -178,6 +179,16 @@ def test_observed_series_are_read_as_they_were_meant(release):
         assert (calibration.design.nodes, calibration.design.machine.name) == (6, "i4i.xlarge")
         assert samples["rate"].min() <= calibration.design.rate <= samples["rate"].max()
         assert samples["cpu"].min() <= calibration.of("cpu").observed <= samples["cpu"].max()
+
+
+@releases_with("written.toml")
+def test_a_plan_from_to_toml_is_read_as_it_was_meant(release):
+    plan = read_plan("written.toml")
+    assert plan.workload.load.mean() == pytest.approx(6000, rel=0.01)
+    assert plan.workload.popularity.n == pd.concat(map(pd.read_csv, ["server_a.csv", "server_b.csv"]))["key"].nunique()
+    targets = plan.promises
+    limits = (targets.read_p90, targets.read_p95, targets.write_p90, targets.write_p95)
+    assert limits == pytest.approx((0.02, 0.03, 0.04, 0.05))
 
 
 @releases_with("confident.toml")
