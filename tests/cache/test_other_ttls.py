@@ -1,5 +1,7 @@
 """Options beside the TTLs of a cache's log, beside a sweep's own options, and beside sampling."""
 
+from contextlib import nullcontext
+
 import numpy as np
 import pandas as pd
 import pytest
@@ -83,7 +85,8 @@ def test_a_common_option_warns_if_it_replaces_another_value():
 def test_adaptsize_is_sampled_only_if_it_never_adapts(interval, method):
     trace = READS.assign(size=np.random.default_rng(0).lognormal(7, 2, 501).astype(int)[KEYS] + 1)
     options = {"by": "bytes", "admission": AdaptSize(interval)}
-    curve = miss_ratio_curve(trace, "minisim", sizes=[200_000], rate=0.2, **options)
+    with pytest.warns(UserWarning, match="not the smaller cache of a sample") if method == "minisim" else nullcontext():
+        curve = miss_ratio_curve(trace, "minisim", sizes=[200_000], rate=0.2, **options)
     assert curve.method == method
     if method == "exact":
         assert curve.at(200_000) == pytest.approx(simulate(trace, "lru", 200_000, **options).miss_ratio)

@@ -25,7 +25,7 @@ SUCCESSORS = {
 }
 
 SPLIT = {
-    "cache.curve": ("cache.trace_curve", "cache.exact_curves", "cache.sampled_curves"),
+    "cache.curve": ("cache.trace_curve", "cache.loaded_curves", "cache.exact_curves", "cache.sampled_curves"),
     "plan.cluster_model.design.design": ("plan.cluster_model.design.risks",),
 }
 """The modules that took over a part of one that still exists. It imports their members, or asks `moved_member`."""

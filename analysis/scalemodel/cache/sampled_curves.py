@@ -1,23 +1,25 @@
 """Estimated miss ratio curves: from samples of the objects (SHARDS and miniature simulations), or from reuse times."""
 
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any, NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
 from .._base.lazy import scipy
+from .._base.progress import steps
 from ..errors import InputError
 from ..hashing import hash_keys
 from ..workload import Trace
+from ..workload.operations import COUNTS
 from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
 from .admission import AdaptSize, as_admission
 from .curve import MissRatioCurve
-from .exact_curves import curve_maker, default_sizes, smallest_size
+from .exact_curves import curve_maker, curve_of_reads, default_sizes, smallest_size
 from .policies import PolicyLike
-from .replay import MAX_CACHE_SIZE, By, CacheTooSmall, simulate, warmup_length
+from .replay import MAX_CACHE_SIZE, By, CacheTooSmall, simulate
 
 MIN_SAMPLING_RATE = 1e-9
 """Smallest fraction of the objects that can be sampled."""
@@ -27,6 +29,9 @@ MIN_SAMPLE_OBJECTS = 10
 
 DEFAULT_SAMPLING_RATE = 0.01
 
+SCANNED_REQUESTS = 2**16
+"""Number of requests looked up at a time, because numpy first widens their object numbers to 64 bits."""
+
 
 class Sampling(NamedTuple):
     """The disjoint samples of a curve, each of which has the share `rate` of the objects."""
@@ -34,6 +39,27 @@ class Sampling(NamedTuple):
     sample_count: int = 1
     rate: float = 1.0
     has_fixed_size: bool = False
+
+
+class Samples(NamedTuple):
+    """The samples of a trace, which serve all policies and sizes.
+
+    Attributes
+    ----------
+    traces : list of Trace
+    warmups : list of int
+        The number of each sample's requests that lie within the warm-up of the whole trace.
+    share : float
+        The share of the objects that a sample is expected to have.
+    counted : int
+        The requests of the whole trace after its warm-up, or only its reads if `counts_reads`.
+    """
+
+    traces: list[Trace]
+    warmups: list[int]
+    share: float
+    counted: int
+    counts_reads: bool = False
 
 
 def checked_sampling(trace: Trace, rate: float, samples: int | None, salts: int) -> Sampling:
@@ -54,39 +80,32 @@ def sampling_at(rate: float, salts: int) -> Sampling:
     return Sampling(min(_check.whole(salts, "salts", 1, 10_000), int(1 / rate + 1e-9)), rate)
 
 
-def sampled_curve(
-    trace: Trace,
-    method: str,
-    policy: PolicyLike,
-    by: By,
-    sizes: Ints | None,
-    sampling: Sampling,
-    seed: int,
-    options: dict[str, Any],
-) -> MissRatioCurve | None:
-    """Return the mean curve of the samples with its band, or None if the exact curve must take their place."""
+def adapts_within(requests: int, options: Mapping[str, Any]) -> bool:
+    """Return whether AdaptSize adapts within a trace. To adapt as often, a sample would cost as much."""
     admission = as_admission(options.get("admission"))
-    if isinstance(admission, AdaptSize) and admission.interval < trace.requests:
-        return None  # to adapt as often as the whole trace does, each sample would cost as much
-    make_curve = curve_maker(trace, method, policy, by, warmup_length(options.get("warmup", 0), trace.requests))
-    subtraces = _draw_samples(trace, sampling, seed)
-    sampling_rate = subtraces[0][1]
-    if round(sampling_rate * trace.objects, 6) < MIN_SAMPLE_OBJECTS or not all(sample[2] for sample, _ in subtraces):
-        return None
-    if (curve_sizes := sizes) is None:
-        size_per_object = 1.0 if by == "objects" else float(trace.object_sizes.mean())
-        curve_sizes = resolvable_sizes(default_sizes(trace, policy, by, options), size_per_object, sampling_rate)
-    if curve_sizes[0] * sampling_rate < 1:
-        problem = f"a cache of {curve_sizes[0]} {by} is too small for a sampling rate of {sampling_rate:.3g}"
-        raise CacheTooSmall(f"{problem}; use sizes of at least {1 / sampling_rate:.0f}, or a higher rate")
-    estimates = np.array(
-        [
-            _sample_miss_ratios(trace, sample, share, curve_sizes, method, policy, by, seed, options)
-            for sample, share in subtraces
-        ]
-    )
-    ratios, low, high = mean_with_band(estimates)
-    return make_curve(curve_sizes, ratios, low=low, high=high)
+    return isinstance(admission, AdaptSize) and admission.interval < requests
+
+
+def estimated_miss_ratios(
+    samples: Samples, method: str, policy: PolicyLike, by: By, sizes: Ints, seed: int, options: dict[str, Any]
+) -> tuple[Floats, Floats | None, Floats | None]:
+    """Return the mean miss ratios of the samples, with the bounds of their band."""
+    if sizes[0] * samples.share < 1:
+        problem = f"a cache of {sizes[0]} {by} is too small for a sampling rate of {samples.share:.3g}"
+        raise CacheTooSmall(f"{problem}; use sizes of at least {1 / samples.share:.0f}, or a higher rate")
+    scaled_sizes = np.maximum(np.rint(sizes * samples.share), 1).astype(np.int64)
+    expected_requests = samples.share * samples.counted
+    estimates = []
+    for trace, warmup in steps(zip(samples.traces, samples.warmups, strict=True), "Samples", len(samples.traces)):
+        if samples.counts_reads:
+            misses = _read_misses(trace, warmup, policy, by, scaled_sizes, seed, options)
+            estimates.append(misses / expected_requests)
+        else:
+            # The requests that a sample lacks, or has in excess, are those of hot keys, and so are hits (SHARDS_adj).
+            missing_requests = expected_requests - (trace.requests - warmup)
+            hits = _hits(trace, warmup, method, policy, by, scaled_sizes, seed, options)
+            estimates.append(1 - (hits + missing_requests) / expected_requests)
+    return mean_with_band(np.array(estimates))
 
 
 def mean_with_band(estimates: Floats) -> tuple[Floats, Floats | None, Floats | None]:
@@ -110,56 +129,67 @@ def resolvable_sizes(grid: Ints, size_per_object: float, share: float) -> Ints:
     return sizes if len(sizes) else np.array([max(grid[-1], int(np.ceil(1 / share)))])
 
 
-def _draw_samples(
-    trace: Trace, sampling: Sampling, seed: int
-) -> list[tuple[tuple[Ints, NDArray[np.int32], int], float]]:
-    """Return the requests of each sample, and its share of the objects."""
-    sample_count, rate, has_fixed_size = sampling
+def draw_samples(trace: Trace, sampling: Sampling, seed: int, warmup: int) -> Samples | None:
+    """Return the samples of a loaded trace, from one pass over it. Return None if they have too few objects."""
+    sample_count, share, has_fixed_size = sampling
     hashes = hash_keys(np.arange(trace.objects, dtype=np.int64), seed=_check.whole(seed, "seed", 0, 2**63))
     if not has_fixed_size:
-        sample_of_object = np.minimum(hashes / 2.0**64 / rate, 2**30).astype(np.int32)
-        shares = [rate] * sample_count
+        sample_of_object = np.minimum(hashes / 2.0**64 / share, 2**30).astype(np.int32)
     else:  # fixed-size samples take the objects in order of their hashes
-        objects_per_sample = round(rate * trace.objects)
+        objects_per_sample = round(share * trace.objects)
         sample_of_object = np.empty(trace.objects, np.int32)
         sample_of_object[np.argsort(hashes)] = (np.arange(trace.objects) // objects_per_sample).astype(np.int32)
-        shares = [objects_per_sample / trace.objects] * sample_count
-    scratch = np.empty(trace.objects, np.int32)
-    return [
-        (stack.of_class(trace.ids, sample_of_object, index, scratch), shares[index]) for index in range(sample_count)
-    ]
+        share = objects_per_sample / trace.objects
+    if round(share * trace.objects, 6) < MIN_SAMPLE_OBJECTS:
+        return None
+    is_sampled = sample_of_object < sample_count
+    positions = np.concatenate(
+        [
+            start + np.flatnonzero(is_sampled.take(trace.ids[start : start + SCANNED_REQUESTS]))
+            for start in range(0, trace.requests, SCANNED_REQUESTS)
+        ]
+    )
+    groups = [positions[rows] for rows in rows_by_sample(sample_of_object[trace.ids[positions]], sample_count)]
+    if not all(map(len, groups)):
+        return None
+    warmups = [int(np.searchsorted(group, warmup)) for group in groups]
+    return Samples([*map(trace.take, groups)], warmups, share, trace.requests - warmup)
 
 
-def _sample_miss_ratios(
-    trace: Trace,
-    sample: tuple[Ints, NDArray[np.int32], int],
-    share: float,
-    sizes: Ints,
-    method: str,
-    policy: PolicyLike,
-    by: By,
-    seed: int,
-    options: dict[str, Any],
-) -> Floats:
-    """Return the miss ratios of one sample, counting its missing requests as hits."""
-    positions, ids, objects = sample
-    warmup = warmup_length(options.get("warmup", 0), trace.requests)
-    sample_warmup = int(np.searchsorted(positions, warmup))
-    expected_requests = share * (trace.requests - warmup)
-    missing_requests = expected_requests - (len(ids) - sample_warmup)
-    scaled_sizes = np.maximum(np.rint(sizes * share), 1).astype(np.int64)
+def rows_by_sample(sample_indices: Any, sample_count: int) -> list[Ints]:
+    """Return the rows of each sample in ascending order, given the sample of each row."""
+    indices = sample_indices.astype(np.uint16)  # which numpy sorts in linear time
+    ends = np.cumsum(np.bincount(indices, minlength=sample_count))
+    return np.split(np.argsort(indices, kind="stable"), ends[:-1])
+
+
+def _hits(
+    sample: Trace, warmup: int, method: str, policy: PolicyLike, by: By, sizes: Ints, seed: int, options: dict[str, Any]
+) -> Ints:
+    """Return the hits of a sample after its warm-up, at each size."""
     if method == "shards":
-        distance_counts = stack.object_distances(ids, objects)
-        hits = np.cumsum(distance_counts[1:])[np.minimum(scaled_sizes, objects) - 1]
-    else:
-        sample_trace = trace.take(positions)
-        min_size = smallest_size(sample_trace, policy, by, options)
-        replays = (
-            simulate(sample_trace, policy, max(size, min_size), by, seed=seed, **options | {"warmup": 0})
-            for size in scaled_sizes.tolist()
-        )
-        hits = np.array([np.count_nonzero(replay.hit[sample_warmup:]) for replay in replays])
-    return 1 - (hits + missing_requests) / expected_requests
+        distance_counts = stack.object_distances(sample.ids, sample.objects)
+        return np.cumsum(distance_counts[1:])[np.minimum(sizes, sample.objects) - 1]
+    min_size = smallest_size(sample, policy, by, options)
+    replays = (
+        simulate(sample, policy, max(size, min_size), by, seed=seed, **options | {"warmup": 0})
+        for size in sizes.tolist()
+    )
+    return np.array([np.count_nonzero(replay.hit[warmup:]) for replay in replays])
+
+
+def _read_misses(
+    sample: Trace, warmup: int, policy: PolicyLike, by: By, sizes: Ints, seed: int, options: dict[str, Any]
+) -> Ints:
+    """Return the reads that miss in a sample of a cache's log after its warm-up, at each size."""
+    assert sample.operations is not None
+    reads = sample.operations & COUNTS > 0
+    if not reads[warmup:].any():
+        return np.zeros(len(sizes), np.int64)
+    sizes = np.maximum(sizes, smallest_size(sample, policy, by, options))
+    misses = curve_of_reads(sample, reads, policy, by, sizes, seed, **options | {"warmup": warmup}).misses
+    assert misses is not None
+    return misses
 
 
 def aet_curve(trace: Trace, sizes: Ints | None) -> MissRatioCurve:

@@ -1,32 +1,17 @@
-"""The miss ratio curve of a trace: its arguments, and the choice between the exact and the sampled methods."""
+"""The miss ratio curve of a trace: its arguments, and the choice between a loaded trace and samples of files."""
 
-from collections.abc import Iterable, Mapping
-from functools import partial
-from typing import Any, Literal, get_args
-
-import numpy as np
+from collections.abc import Iterable, Sequence
+from typing import Any
 
 from .._base import check as _check
-from ..errors import InputError, InputTypeError
-from ..workload import Trace
+from ..errors import InputTypeError
 from ..workload.popularity import Popularity
 from ..workload.trace import TraceLike, as_trace
-from .curve import MissRatioCurve, with_limits
-from .exact_curves import LruSteps, curve_of_reads, curve_of_requests, exact_lru_misses, smallest_size
+from .curve import MissRatioCurve
+from .loaded_curves import CurveSettings, LoadedCurves, Method, warn_of_unused_ttls
 from .policies import PolicyLike, find_policy, label_of
-from .replay import By, cache_sizes, warmup_length
-from .replay_limits import check_ttls, first_reads
-from .sampled_curves import (
-    DEFAULT_SAMPLING_RATE,
-    Sampling,
-    aet_curve,
-    checked_sampling,
-    in_place_of_samples,
-    sampled_curve,
-)
-from .served import distances_of, has_logged_ttl, keeps_logged_ttls, logged_rows
-
-Method = Literal["exact", "shards", "aet", "minisim"]
+from .replay import By
+from .sampled_curves import DEFAULT_SAMPLING_RATE
 
 
 def miss_ratio_curve(
@@ -114,13 +99,31 @@ def miss_ratio_curve(
     """
     if isinstance(trace, Popularity):
         raise InputTypeError("a popularity is not a trace: call che_curve(popularity), or draw a trace with irm_trace")
-    trace = as_trace(trace)
-    warn_of_unused_ttls(trace, options)
+    curves = curves_of(trace, [policy], method, by, rate=rate, samples=samples, salts=salts, seed=seed, **options)
     if method == "exact":
         _warn_of_hidden_options(policy, rate, samples)
-    return curve_of(
-        trace, method, policy, by, sizes=sizes, rate=rate, samples=samples, salts=salts, seed=seed, **options
-    )
+    curve = curves.curve(policy, sizes)
+    curves.warn_of_samples(policy, curve, has_default_sizes=sizes is None)
+    return curve
+
+
+def curves_of(
+    trace: TraceLike,
+    policies: Sequence[PolicyLike],
+    method: Method,
+    by: By,
+    /,
+    *,
+    rate: float = DEFAULT_SAMPLING_RATE,
+    samples: int | None = None,
+    salts: int = 10,
+    seed: int = 0,
+    **options: Any,
+) -> LoadedCurves:
+    """Return what computes the curves of some policies. The arguments are those of `miss_ratio_curve`."""
+    trace = as_trace(trace)
+    warn_of_unused_ttls(trace, options)
+    return LoadedCurves(trace, CurveSettings(method, by, rate, samples, salts, seed, options))
 
 
 def _warn_of_hidden_options(policy: PolicyLike, rate: float, samples: int | None) -> None:
@@ -130,60 +133,3 @@ def _warn_of_hidden_options(policy: PolicyLike, rate: float, samples: int | None
             _check.warn(
                 f"{name} applies only to sampled curves: to set the option of {label_of(policy)}, use cache.sweep"
             )
-
-
-def warn_of_unused_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
-    """Warn if a cache's log has TTLs that its curve cannot apply, unless the options replace them."""
-    if trace.operations is not None and options.get("ttl") is None:
-        check_ttls(logged_rows(trace, "objects"))
-    if options.get("renew") and keeps_logged_ttls(options.get("ttl")) and has_logged_ttl(trace).any():
-        _check.warn("renew has no effect on the TTLs of a cache's log: pass the TTL in seconds, as in ttl=60")
-
-
-def curve_of(
-    trace: Trace,
-    method: Method,
-    policy: PolicyLike,
-    by: By,
-    lru_steps: LruSteps | None = None,
-    /,
-    *,
-    sizes: Iterable[int] | None = None,
-    rate: float = DEFAULT_SAMPLING_RATE,
-    samples: int | None = None,
-    salts: int = 10,
-    seed: int = 0,
-    **options: Any,
-) -> MissRatioCurve:
-    """Return the `miss_ratio_curve` without its warnings, which a search would repeat at each size."""
-    if method not in get_args(Method):
-        raise InputError(f"method must be one of {', '.join(get_args(Method))} (got {_check.quoted(method)})")
-    if by == "bytes" and trace.sizes is None:
-        raise InputError("by='bytes' needs a trace with object sizes; add sizes, or use by='objects'")
-    policy_name = find_policy(policy)[0].name
-    requested_sizes = None if sizes is None else cache_sizes(sizes)
-    if method in ("shards", "aet") and (policy_name != "lru" or by != "objects" or options):
-        raise InputError(
-            f"method {method!r} supports only LRU, sized in objects and without options; use 'minisim' or 'exact'"
-        )
-    sampling = checked_sampling(trace, rate, samples, salts) if method in ("shards", "minisim") else Sampling()
-    if trace._reads is None:
-        lru_steps = lru_steps or partial(exact_lru_misses, trace, by)
-        curve = None
-        if method == "aet":
-            curve = aet_curve(trace, requested_sizes)
-        elif method != "exact":
-            curve = sampled_curve(trace, method, policy, by, requested_sizes, sampling, seed, options)
-        if curve is None:
-            curve = curve_of_requests(trace, policy, by, requested_sizes, seed, options, lru_steps)
-            curve = in_place_of_samples(curve, sampling)
-        curve = curve if trace.operations is None else with_limits(curve, trace._ignored, 0)
-    else:
-        curve = curve_of_reads(trace, trace._reads, policy, by, requested_sizes, seed, **options)
-        first_rows = first_reads(logged_rows(trace, by), distances_of(trace, by), np.zeros(trace.objects, np.bool_))
-        is_counted = first_rows >= warmup_length(options.get("warmup", 0), trace.requests)
-        curve = with_limits(in_place_of_samples(curve, sampling), trace._ignored, int(is_counted.sum()))
-    is_replayed = curve._misses_at is not None
-    if by == "bytes" and (is_replayed or (curve.steps and curve.count == "reads")):
-        vars(curve)["_min_size"] = smallest_size(trace, policy, by, options)
-    return curve

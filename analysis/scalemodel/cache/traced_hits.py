@@ -1,4 +1,4 @@
-"""The hit ratio of a plan's cache, from a replay of the plan's trace, and a warning if the trace is too short."""
+"""The hit ratio of a plan's cache, from a replay of the plan's trace, and warnings on the length of that trace."""
 
 import math
 from dataclasses import replace
@@ -10,8 +10,8 @@ from .._base.arrays import Bools, Floats
 from .._base.same_time import just_under
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
-from ..workload import ObjectSize, Trace
-from ..workload.traced import Traced
+from ..workload import ObjectSize, Trace, traced
+from ..workload.traced import Recording, Traced
 from ._kernels import copies
 from .che_model import CheResult, che
 from .expiring import expiring_lru
@@ -24,6 +24,8 @@ MAX_FILLING_MISSES = 0.02
 
 Above it, a trace is too short.
 """
+
+_LONG_TRACE_ADVICE = "For the hit ratio of a longer trace, run scalemodel mrc --stream --method minisim."
 
 
 def replayed_hits(
@@ -96,10 +98,28 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
         reason = f"its {format_count(trace.objects)} keys never fill the cache"
     else:
         reason = "the cache starts empty"
+    recording = popularity.recording
+    name = recording.name if recording.complete else f"The first part of {recording.name}"
+    needed_requests = min(objects, popularity.n) / MAX_FILLING_MISSES
+    advice = f"Record {format_count(needed_requests)} requests or more."
+    if needed_requests > traced.MAX_REQUESTS:
+        advice = (
+            f"It takes {format_count(needed_requests)} requests, but a plan reads only "
+            f"{format_count(traced.MAX_REQUESTS)}. {_LONG_TRACE_ADVICE}"
+        )
     return (
-        f"{popularity.recording.name} is too short for a cache of {format_count(objects)} objects: {reason}, "
-        f"so the hit ratio may be up to {100 * fill_miss_share:.0f} points too low. Record "
-        f"{format_count(min(objects, popularity.n) / MAX_FILLING_MISSES)} requests or more."
+        f"{name} is too short for a cache of {format_count(objects)} objects: {reason}, "
+        f"so the hit ratio may be up to {100 * fill_miss_share:.0f} points too low. {advice}"
+    )
+
+
+def partial_trace_warning(recording: Recording) -> str:
+    """Return a warning if a plan has read only the start of its trace, or else an empty string."""
+    if recording.complete:
+        return ""
+    return (
+        f"Warning: only the first {format_count(recording.trace.requests)} requests of {recording.name} were read, and "
+        f"later ones may have other hot keys and fewer hits. {_LONG_TRACE_ADVICE}"
     )
 
 

@@ -15,6 +15,7 @@ from paths import ROOT
 from wording import says, starts_with
 
 from scalemodel.cache import POLICIES, che, freshness, simulate
+from scalemodel.cache.traced_hits import short_trace_warning
 from scalemodel.cli import main
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.cluster_model.state.state import Model
@@ -203,7 +204,26 @@ def test_a_comparison_and_the_json_keep_the_warning_of_a_short_trace(path):
 def test_a_long_trace_is_read_up_to_the_limit(path, tmp_path, monkeypatch):
     monkeypatch.setattr(traced, "MAX_REQUESTS", 500)
     (tmp_path / "long.txt").write_bytes(path.read_bytes())
-    assert "its first 500 requests" in trace_note(plan_of(tmp_path / "long.txt").workload)
+    plan = plan_of(tmp_path / "long.txt")
+    assert "its first 500 requests" in trace_note(plan.workload)
+    (warning,) = (text for text in plan.evaluate().to_dict()["warnings"] if "long.txt" in text)
+    assert says(warning, snapshot("only the first {} requests of long.txt were read"), 500)
+
+
+def test_a_trace_that_ends_at_the_limit_draws_no_warning(path, tmp_path, monkeypatch):
+    monkeypatch.setattr(traced, "MAX_REQUESTS", REQUESTS)
+    (tmp_path / "whole.txt").write_bytes(path.read_bytes())
+    assert "only the first" not in str(plan_of(tmp_path / "whole.txt").evaluate().to_dict()["warnings"])
+
+
+def test_a_short_trace_is_not_advised_to_grow_past_the_limit(path, monkeypatch):
+    monkeypatch.setattr(traced, "MAX_REQUESTS", 2 * REQUESTS)
+    popularity = plan_of(path).workload.popularity
+    assert short_trace_warning(popularity, 800).endswith("Record 40k requests or more.")
+    assert says(
+        short_trace_warning(popularity, 1000), snapshot("It takes {} requests, but a plan reads only"), "50k"
+    )
+    assert "--stream --method minisim" in short_trace_warning(popularity, 1000)
 
 
 @pytest.mark.slow
