@@ -15,7 +15,7 @@ from typing import Any
 
 import scalemodel
 from scalemodel.display import Shown
-from scalemodel.plan import Plan, SystemPlan
+from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.values.taught import Taught
 
@@ -76,7 +76,7 @@ def write_api(sources: Path) -> None:
             write(page.with_suffix("") / f"{task.file_name}.rst", _docstring_page(task, guide, name_by_id))
         entries = [f"{page.stem}/{task.file_name}" for task in tasks[page]]
         if page.stem == "plan":
-            write(page.with_suffix("") / "results.rst", _results_page(guide))
+            write(page.with_suffix("") / "results.rst", _results_page(guide, name_by_id))
             entries.insert(1, "plan/results")
         write(page, _with_docstring_links(text, page, tasks[page]) + toctree(entries))
 
@@ -218,17 +218,18 @@ def _taught_directive(name: str, member: type[Taught]) -> str:
     return f".. autoclass:: {name}()\n   :members: {names}\n   :member-order: alphabetical\n"
 
 
-def _results_page(guide: str) -> str:
+def _results_page(guide: str, name_by_id: dict[int, str]) -> str:
     """Document the classes that the methods of plans return, and that no subject exports."""
     cluster_names = ("compare", *(question.method for question in QUESTIONS.values()))
     methods = {f"plan.{name}()": getattr(Plan, name) for name in cluster_names}
-    system_names = ("evaluate", "tail_latency", "headroom", "recovery", "failures")
+    methods["plan.evaluate().explain()"] = Evaluation.explain
+    system_names = ("evaluate", "optimize", "pareto", "tail_latency", "headroom", "recovery", "failures")
     methods |= {f"plan.{name}() of a system": getattr(SystemPlan, name) for name in system_names}
     blocks = [_opening("Results of a plan", guide, ["plan"])]
     for call, method in methods.items():
         result = _result_class(method)
         blocks.append(f"{call}\n{'-' * len(call)}\n\n.. currentmodule:: {result.__module__}\n")
-        blocks.append(_taught_directive(result.__name__, result))
+        blocks.append(_class_directive(result.__name__, result, name_by_id))
     return "\n".join(blocks)
 
 
