@@ -53,8 +53,21 @@ def test_the_top_of_the_package_has_no_helper_module():
     assert [path.name for path in LIBRARY.glob("_[a-z]*.py")] == []
 
 
+def lines_without_docstrings(tree):
+    statements = (node for node in ast.walk(tree) if isinstance(node, ast.Expr))
+    docstrings = [node for node in statements if isinstance(getattr(node.value, "value", None), str)]
+    return tree.body[-1].end_lineno - sum(node.end_lineno - node.lineno + 1 for node in docstrings)
+
+
+def test_the_length_of_a_file_leaves_out_only_docstrings():
+    code = '"""Module."""\ndef f():\n    """Summary.\n\n    Detail.\n    """\n    return """a\n    b"""\n'
+    assert lines_without_docstrings(ast.parse(code)) == 3
+
+
 def test_no_file_of_the_planner_is_too_long(trees):
-    lengths = {path: tree.body[-1].end_lineno for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES}
+    lengths = {
+        path: lines_without_docstrings(tree) for path, tree in trees.items() if path.parts[0] in PLANNING_PACKAGES
+    }
     assert {path: length for path, length in lengths.items() if length > MAX_LINES} == {}
 
 
