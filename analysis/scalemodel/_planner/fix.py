@@ -301,7 +301,7 @@ def on_sufficient_machines(fixes: Sequence[Fix[M]]) -> list[Fix[M]]:
 
 
 def search_of(options: Sequence[Fix[M]], cheapest: Fix[M] | None = None) -> Search[M]:
-    """Return the result of a search with some options, the recommended one first."""
+    """Build a `Search`. `options[0]` is the recommendation, but `fix` prefers a resize that is as safe for writes."""
     resizes = (option for option in options if option.only_resizes and option.change)
     fix = next((resize for resize in resizes if not _risks_more_writes(resize, options[0])), options[0])
     if not options[0].change:
