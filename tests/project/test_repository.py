@@ -40,6 +40,16 @@ def test_conda_and_pip_ask_for_the_same():
     assert set(listed) == wanted
 
 
+def test_the_citation_and_the_changelog_have_the_version():
+    project = PYPROJECT["project"]
+    citation = yaml.safe_load((ROOT / "CITATION.cff").read_text(encoding="utf-8"))
+    assert (citation["version"], citation["license"]) == (project["version"], project["license"])
+    listed = re.findall(r"^## (.+)$", (ROOT / "CHANGELOG.md").read_text(encoding="utf-8"), re.MULTILINE)
+    assert listed[0] == project["version"]
+    releases = (ROOT / "docs" / "compatibility.md").read_text(encoding="utf-8")
+    assert listed == re.findall(r"^\| (\d+\.\d+\.\d+) \|", releases, re.MULTILINE)
+
+
 def test_conda_names_the_extras_that_the_tests_import():
     extras = re.search(r'pip install -e "\.\[(.*)\]"', (ROOT / "environment.yml").read_text(encoding="utf-8"))[1]
     assert {"notebooks", *extras.split(",")} == set(PYPROJECT["project"]["optional-dependencies"])

@@ -17,6 +17,7 @@ CONTENTS = ("methods.md", "accuracy.md", "stores.md", "api.md", "developing.md")
 """The pages that list further pages. A page belongs to the first that links to it at the start of a table row."""
 
 OUTSIDE_DOCS = (
+    "CHANGELOG.md",
     "CONTRIBUTING.md",
     "data/ATTRIBUTION.md",
     "analysis/README.md",
