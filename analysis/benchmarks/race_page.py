@@ -49,14 +49,14 @@ def publish(results: Sequence[Result], page: Path = PAGE) -> None:
 
 
 def summary(results: Sequence[Result]) -> str:
-    """Count the wins, the losses and the floors that are met."""
+    """Count the wins and the losses."""
     races = against_fastest_peers(results).values()
     losses = sum(result.ratio < 1 for result in races)
     timings = sum(result.peer == REFERENCE for result in results)
     return (
         f"Against the fastest peer of each race, scalemodel wins {len(races) - losses} and loses {losses}. "
         f"[races.csv](../../analysis/benchmarks/races.csv) also has the slower peers, and {timings} timings of work "
-        f"without a peer. {sum(result.met for result in results)} of its {len(results)} rows meet their floors."
+        "without a peer."
     )
 
 

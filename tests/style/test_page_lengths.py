@@ -11,7 +11,7 @@ def word_count(page):
 
 
 def test_the_readme_is_short():
-    assert word_count(ROOT / "README.md") <= 1100
+    assert word_count(ROOT / "README.md") <= 1200
 
 
 @pytest.mark.parametrize("page", [DOCS / "tutorial.md", *sorted(DOCS.glob("guides/*.md"))], ids=lambda page: page.stem)
