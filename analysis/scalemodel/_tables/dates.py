@@ -15,9 +15,10 @@ from ..errors import InputError
 ORDERS = ("day first", "month first")
 
 _MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+_ZONE = r"Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?"
 _CLOCK = (
     r"(?P<hour>\d{1,2}):(?P<minute>\d{2})(?::(?P<second>\d{2}(?:[.,]\d+)?))?"
-    r"(?:\s?(?P<half>[AaPp])\.?[Mm]\.?)?(?:\s?(?P<zone>Z|UTC|GMT|[+-]\d{2}:?(?:\d{2})?))?"
+    rf"(?:\s?(?P<half>[AaPp])\.?[Mm]\.?)?(?:\s?(?P<zone>{_ZONE}))?"
 )
 _MONTH_NAME = r"(?P<month>[A-Za-z]{3})[a-z]*"
 _FORMAT_PATTERNS = {
@@ -33,6 +34,7 @@ _FORMAT_PATTERNS = {
 """The pattern of each date format. In ``dots``, the day always comes first."""
 
 _NUMERIC_DATE = re.compile(r"\s*(\d{1,2})[-/](\d{1,2})[-/](?:\d{4}|\d\d)(?!\d)")
+_ISO_TIME = re.compile(rf"\d{{4}}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d{{1,9}})?)?(?P<zone> ?(?:{_ZONE}))?", re.ASCII)
 
 
 def is_date(text: str) -> bool:
@@ -102,6 +104,36 @@ def seconds(column: Any, form: str) -> Floats:
     [86401.5, 3600.0]
     """
     text = pc.utf8_trim_whitespace(column)
+    iso_seconds = _iso_seconds(text) if form == "year" else None
+    return _matched_seconds(text, form) if iso_seconds is None else iso_seconds
+
+
+def _iso_seconds(text: Any) -> Floats | None:
+    """Convert ISO 8601 times of one zone by Arrow's cast, which is faster than a pattern. Return None for any others.
+
+    The terms are added in the order of `_matched_seconds`, so that both return the same bits.
+    """
+    if not len(text) or text.null_count or not (first := _ISO_TIME.fullmatch(text[0].as_py())):
+        return None
+    zone = first["zone"] or ""
+    if zone:
+        if not pc.all(pc.ends_with(text, zone)).as_py():
+            return None
+        text = pc.utf8_slice_codeunits(text, 0, -len(zone))
+    # Arrow also accepts an hour without minutes, and its nanoseconds cover only the years from 1678 to 2261.
+    earliest, latest = pc.min_max(text).as_py().values()
+    if pc.min(pc.binary_length(text)).as_py() < len("2026-12-22T09:00") or earliest < "1678" or latest >= "2262":
+        return None
+    try:
+        local_times = text.cast(pa.timestamp("ns"))
+    except pa.ArrowInvalid:
+        return None
+    minutes, nanoseconds = np.divmod(np.asarray(local_times.cast(pa.int64())), 60 * 10**9)
+    return 60.0 * minutes + nanoseconds / 1e9 - _utc_offset(zone.strip())
+
+
+def _matched_seconds(text: Any, form: str) -> Floats:
+    """Convert dates by the pattern of their format."""
     matches = pc.extract_regex(text, f"^(?:{_FORMAT_PATTERNS[form]})$")
     is_mismatch = pc.and_(pc.is_null(matches), pc.greater(pc.utf8_length(text.fill_null("")), 0))
     if pc.any(is_mismatch).as_py():
