@@ -1,15 +1,27 @@
 """The digest by which plans are compared: of what they built, and not of how it was written."""
 
-from collections.abc import Iterable, Mapping
-from dataclasses import replace
+import hashlib
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import fields, replace
 from numbers import Real
-from typing import Any
+from typing import TYPE_CHECKING, Any
+from weakref import WeakKeyDictionary
 
-from ...._sweeps.value_digest import _ValueWalk
+from numpy.typing import NDArray
+
+from ...._sweeps.value_digest import _ValueWalk, uncached_state
 from ....stores.listings import Listing
 from ....workload.traced import Recording
 from ...cluster_model.design.calibration import Calibration
 from ...history.history import History
+
+if TYPE_CHECKING:
+    from ....workload import Trace
+
+VALUES_PER_BLOCK = 2**16
+
+_TRACE_DIGESTS: WeakKeyDictionary["Trace", bytes] = WeakKeyDictionary()
+"""Changed copies of a plan share its trace, which can have millions of keys."""
 
 
 class _BuiltValueWalk(_ValueWalk):
@@ -29,8 +41,30 @@ class _BuiltValueWalk(_ValueWalk):
         if isinstance(value, Listing):
             value = replace(value, notes=())
         if isinstance(value, Recording):
-            value = replace(value, name="")
+            return [self.digest(uncached_state(value) | {"name": "", "trace": _trace_digest(value.trace)})]
         return super()._parts(value)
+
+
+def _trace_digest(trace: "Trace") -> bytes:
+    """Return the digest of a trace's requests and keys, column by column."""
+    if trace not in _TRACE_DIGESTS:
+        digest = hashlib.sha256()
+        for column in fields(trace):
+            for part in _column_parts(getattr(trace, column.name)):
+                digest.update(part)
+        _TRACE_DIGESTS[trace] = digest.digest()
+    return _TRACE_DIGESTS[trace]
+
+
+def _column_parts(values: NDArray[Any] | None) -> Iterator[bytes]:
+    """Yield the type, the length and the values of a column. Blocks limit the memory of the copies."""
+    if values is None:
+        yield b"None"
+        return
+    yield f"{values.dtype}{values.shape}".encode()
+    for start in range(0, len(values), VALUES_PER_BLOCK):
+        block = values[start : start + VALUES_PER_BLOCK]
+        yield ascii(block.tolist()).encode() if block.dtype.hasobject else block.tobytes()
 
 
 def built_digest(parts: tuple[Any, ...]) -> bytes | None:
