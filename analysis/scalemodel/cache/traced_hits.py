@@ -2,17 +2,20 @@
 
 import math
 from dataclasses import replace
+from typing import NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from .. import streams
+from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Floats
 from .._base.same_time import just_under
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace, traced
 from ..workload.traced import Recording, Traced
-from ._kernels import copies
+from ._kernels import copies, stack
 from .che_model import CheResult, che
 from .expiring import expiring_lru
 from .policies import find_policy
@@ -53,25 +56,30 @@ def replayed_hits(
     if by_bytes:
         trace = as_stored(trace, overhead)
     capacity = min(max(round((size if by_bytes else objects) / popularity.growth), 1), MAX_CACHE_SIZE)
-    is_write = _write_mask(trace, recording.read_fraction, read_fraction)
 
     model_size = min(objects, popularity.n)  # the model would reject a much larger size as being in bytes
     model: CheResult
     if policy == "lru":
-        hit, stale_share = _replay_lru(trace, is_write, capacity, by_bytes, ttl * rate, writes)
+        stores_on_write, drops_on_write, _ = strategy_of(writes)
+        # One pass gives the hits of every size, unless copies expire, differ in size or go stale.
+        if math.isinf(ttl) and not by_bytes and (stores_on_write or drops_on_write):
+            lru_hits = _lru_hits(recording, read_fraction, drops_on_write)
+            reads, hits, stale_share = lru_hits.reads, lru_hits.at(capacity), 0.0
+        else:
+            is_write = _write_mask(trace, recording.read_fraction, read_fraction)
+            hit, stale_share = _replay_lru(trace, is_write, capacity, by_bytes, ttl * rate, writes)
+            reads, hits = _by_group(recording, ~is_write), _by_group(recording, hit)
         expiring_model = expiring_lru(popularity, model_size, rate, read_fraction=read_fraction, ttl=ttl, writes=writes)
         model = replace(expiring_model, stale_share=stale_share)
     else:
         eviction, options = find_policy(policy)
         capacity = max(capacity, eviction.smallest(options, smallest_object(trace, "bytes" if by_bytes else "objects")))
         requests = trace._with_columns(operations=None)  # a plan has its own warnings
-        hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool) & ~is_write
+        hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool)
+        is_read = ~_write_mask(trace, recording.read_fraction, read_fraction)
+        reads, hits = _by_group(recording, is_read), _by_group(recording, hit & is_read)
         model = che(popularity, model_size)
 
-    group_of = recording.groups[2]
-    reads, hits = (
-        np.bincount(group_of, np.bincount(trace.ids[mask], minlength=trace.objects)) for mask in (~is_write, hit)
-    )
     hit_ratio = float(hits.sum() / max(reads.sum(), 1))
     group_hit_ratios = _scaled_to_mean(hits / np.maximum(reads, 1), model.counts * model.probabilities, hit_ratio)
     return replace(
@@ -133,6 +141,38 @@ def _write_mask(trace: Trace, recorded_fraction: float | None, read_fraction: fl
     if read_fraction < recorded_fraction:
         return is_write | (draws >= read_fraction / recorded_fraction)
     return is_write & (draws < (1 - read_fraction) / (1 - recorded_fraction))
+
+
+def _by_group(recording: Recording, mask: Bools) -> Floats:
+    """Count some requests of a recording in each of its groups of keys."""
+    trace = recording.trace
+    return np.bincount(recording.groups[2], np.bincount(trace.ids[mask], minlength=trace.objects))
+
+
+class _LruHits(NamedTuple):
+    """The reads of each group of keys, and their hits in LRU caches of all sizes. It takes two bytes per read."""
+
+    reads: Floats
+    hit_groups: NDArray[np.uint16]
+    """The group of each read that can hit, in the order of the smallest cache in which it does."""
+    hit_counts: NDArray[np.int32]
+    """The number of hits for each size of the cache, up to that of all objects."""
+
+    def at(self, capacity: int) -> Floats:
+        """Return the hits of each group in a cache of `capacity` objects."""
+        hits = np.zeros(len(self.reads), np.int64)
+        stack.count_labels(self.hit_groups[: self.hit_counts[min(capacity, len(self.hit_counts) - 1)]], hits)
+        return hits.astype(float)
+
+
+@array_cache(maxsize=8)
+def _lru_hits(recording: Recording, read_fraction: float, drops_on_write: bool) -> _LruHits:
+    trace = recording.trace
+    is_write = _write_mask(trace, recording.read_fraction, read_fraction)
+    reads = _by_group(recording, ~is_write)
+    distances = stack.read_distances(trace.ids, is_write, drops_on_write, trace.objects)
+    group_of = recording.groups[2].astype(np.uint16)  # more groups would take over 2**31 requests
+    return _LruHits(reads, *stack.sort_by_distance(distances, trace.ids, group_of))
 
 
 def _replay_lru(
