@@ -104,12 +104,22 @@ class Schedule:
     @cached_property
     def today(self) -> Size:
         """The current plan. Its limits are exact in the months in which the demand passes them."""
+        return self._today_for(self.paths.peak.shape[1])
+
+    def _today_for(self, months: int) -> Size:
+        """Return `today`, with its limits refined for at least the first months. Each month is refined once."""
         size = self.size_of(Fix(self.model, self.model, {}))
-        for month in range(0 if self.is_certain else self.paths.peak.shape[1]):
-            self._refine(size, month, 0.95 if month < self.months else 0.5)
+        for month in range(0 if self.is_certain else months):
+            if month not in self._refined_months:
+                self._refine(size, month, 0.95 if month < self.months else 0.5)
+                self._refined_months.add(month)
             if self.exceeded(size, month + 1)[:, :, month].any(axis=0).mean() > 0.5:
                 break
         return size
+
+    @cached_property
+    def _refined_months(self) -> set[int]:
+        return set()
 
     def over_budget(self, size: Size) -> Any:
         """Return whether the cost has been above its target, in each path and by the end of each month."""
@@ -207,14 +217,24 @@ class Schedule:
             return first_failing_month(partial(self._serves, size, confidence=confidence), months.start, months.stop)
         return next((month for month in months if not self._serves(size, month, confidence)), None)
 
+    def falls_short_within(self, months: int, confidence: float) -> bool:
+        """Return whether the `first_shortage` of today's size is in the first months, without refining later ones."""
+        if self.is_certain:
+            month = self.first_shortage(self.today, 0, confidence)
+            return month is not None and month < months
+        return not all(self._limits_serve(self._today_for(month + 1), month, confidence) for month in range(months))
+
     def _serves(self, size: Size, month: int, confidence: float) -> bool:
         """Return whether a size meets all targets except the cost in a share of the paths. One path is checked."""
         if self.is_certain:
             model = self.at(size.model, self.levels(month, confidence), month)
             return holds(model, without_cost(model))
-        share = self.required_share(month, confidence)
         if size is not self.today:
-            self._refine(size, month, share)
+            self._refine(size, month, self.required_share(month, confidence))
+        return self._limits_serve(size, month, confidence)
+
+    def _limits_serve(self, size: Size, month: int, confidence: float) -> bool:
+        share = self.required_share(month, confidence)
         return self._served_share(size, self.paths.highest[:, :, month], np.array([month])) >= share - 1e-9
 
     def _served_share(self, size: Size, demand: Floats, months: Ints) -> float:
