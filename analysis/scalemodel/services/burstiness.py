@@ -11,6 +11,7 @@ calls over time and remove high frequencies. Each queue responds to the remainde
   1975).
 """
 
+import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import cached_property
@@ -69,7 +70,7 @@ class Pool:
         work = part.latency.mean()
         if part.rules is not None or not work or not rate or not nodes or rate >= nodes * part.node_rate:
             return None
-        groups = nodes if part.routing == "key" else 1
+        groups = nodes if part._has_separate_queues else 1
         return cls(work, service_scv(part), groups, nodes * part.workers // groups, rate / (nodes * part.node_rate))
 
     @property
@@ -121,6 +122,12 @@ def erlang_c(workers: int, utilisation: float) -> float:
     for count in range(1, workers + 1):
         blocking = utilisation * workers * blocking / (count + utilisation * workers * blocking)
     return blocking / (1 - utilisation * (1 - blocking))
+
+
+def interpolated_erlang_c(workers: float, utilisation: float) -> float:
+    """Return `erlang_c` for a number of workers that need not be whole."""
+    lower, upper = (erlang_c(count, utilisation) for count in (math.floor(workers), math.ceil(workers)))
+    return float(lower ** (1 - workers % 1) * upper ** (workers % 1))
 
 
 def service_scv(part: Part) -> float:

@@ -265,7 +265,7 @@ class ClosedResponseTimes(ResponseTimes):
         calls = self._callers.calls[part.name]
         if np.isinf(self._callers.max_concurrent[part.name][calls > 0]).all():
             return super()._thread_queue(part, holding_time)
-        groups = self.nodes[part.name] if part.routing == "key" else 1
+        groups = self.nodes[part.name] if part._has_separate_queues else 1
         threads = (part.threads or 1) * self.nodes[part.name] // groups
         reached = {part.name: 1.0}
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
@@ -275,14 +275,7 @@ class ClosedResponseTimes(ResponseTimes):
         if math.isinf(bottleneck_seconds):
             return None  # the busiest component has no nodes, so threads are held forever
         bottleneck_wait = reached[busiest.name] * self.mean(self.wait(busiest))
-        holding_scv = (
-            2
-            * holding_time.step**2
-            * float(np.arange(len(holding_time.survival)) @ holding_time.survival)
-            / holding_time.mean**2
-            - 1
-        )
-        scv = holding_scv if bottleneck_seconds * threads < holding_time.mean else service_scv(busiest)
+        scv = holding_time.scv if bottleneck_seconds * threads < holding_time.mean else service_scv(busiest)
         previous_seconds = self._mean_times.get((part.name, "thread"), holding_time.mean)
 
         def queue_for(seconds: float, kind: int | None = None) -> FiniteSourceQueue:

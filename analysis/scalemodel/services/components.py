@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from typing import Literal, NamedTuple, Protocol, TypeVar, runtime_checkable
+from typing import Literal, NamedTuple, Protocol, TypeVar, get_args, runtime_checkable
 
 from .._base import check as _check
 from .._base.mapping import FrozenMapping
@@ -17,9 +17,11 @@ from ..errors import InputError
 from ..latency import Constant, Latency
 from ..latency.data import convert_latencies, is_latency_like
 from ..stores.connection_limits import Pools
+from .key_skew import KeySkew
+from .traced_cache import TracedCache
 
 Kind = Literal["service", "store", "cache", "queue"]
-Routing = Literal["least", "key", "shared"]
+Routing = Literal["least", "round robin", "random", "key", "shared"]
 Level = Literal["node", "zone", "region"]
 
 
@@ -232,9 +234,10 @@ class Part:
         The call that handles a queue's message, after the queue has acknowledged the message.
     partitions : int, optional
         The partitions of a queue, each read in order by one worker. By default, all workers share one queue.
-    routing : {"least", "key", "shared"}, optional
-        How calls are routed: to the node with the fewest open requests (default for services), by key (default for
-        stores, caches and queues), or through one queue for all nodes (consumers of a queue without partitions).
+    routing : {"least", "round robin", "random", "key", "shared"}, optional
+        How calls are routed. One load balancer picks the node with the fewest open requests (default for services),
+        each node in turn, or a node at random. Stores, caches and queues route by key, and the consumers of a queue
+        without partitions share one queue.
     price : float, optional
         Yearly price of a node.
     down : float, optional
@@ -264,6 +267,10 @@ class Part:
         Whether `threads` only says that a consumer waits for its calls.
     _on_demand_ratio : float
         The list price on demand over `price`.
+    _trace : TracedCache, optional
+        The replay that gives the `hits` of a cache.
+    _skew : KeySkew, optional
+        How unequal the keys are by which calls are routed. By default, all nodes receive the same load.
     """
 
     name: str
@@ -297,6 +304,8 @@ class Part:
     has_derived_workers: bool = field(default=False, repr=False)
     _has_default_threads: bool = field(default=False, repr=False)
     _on_demand_ratio: float = field(default=1.0, compare=False, repr=False)
+    _trace: TracedCache | None = field(default=None, compare=False, repr=False)
+    _skew: KeySkew | None = field(default=None, repr=False)
 
     def __post_init__(self) -> None:
         for name in ("latency", "usual_latency", "delivery_delay"):
@@ -316,6 +325,17 @@ class Part:
         object.__setattr__(self, "calls", tuple(map(tuple, self.calls)))
         if self.routing is None:
             object.__setattr__(self, "routing", "least" if self.kind == "service" else "key")
+        elif self.routing not in get_args(Routing):
+            _check.warn(
+                f"the routing of {self.name} is {self.routing!r}, which is read as 'random': choose from "
+                f"{', '.join(map(repr, get_args(Routing)))}"
+            )
+            object.__setattr__(self, "routing", "random")
+
+    @property
+    def _has_separate_queues(self) -> bool:
+        """Whether a call may wait at one node although another is idle."""
+        return self.routing not in ("least", "shared")
 
     @cached_property
     def node_rate(self) -> float:

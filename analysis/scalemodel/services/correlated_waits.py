@@ -131,7 +131,7 @@ def _correlation_factor(model: NetworkView, part: Part, visits: int, gap_seconds
     (_, queue) = max(model.queues(part), key=lambda entry: entry[0])
     work = model.occupied(part)
     utilisation = min(model.utilisation(part), MAX_UTILISATION)
-    nodes = model.groups(part)[0] if part.routing == "key" else 1
+    nodes = model.groups(part)[0] if part._has_separate_queues else 1
     exit_probability = 1 - nodes * (1 - 1 / queue.mean_visits)  # other requests also return to these nodes
     calls_elsewhere = min(nodes, (visits + 1) / 3) - 1  # calls at other nodes in between
     gap_seconds += calls_elsewhere * (gap_seconds + work.mean + model.mean(model.wait(part)))
@@ -160,7 +160,7 @@ def _correlation_factor(model: NetworkView, part: Part, visits: int, gap_seconds
 def mean_visits(model: NetworkView, part: Part, repeat_rate: float) -> float:
     """Return the mean number of sequential visits of a request to the same node of a component."""
     calls = model.arrivals[part.name].rate
-    return 1 / (1 - min(repeat_rate / calls, 0.99) / (model.groups(part)[0] if part.routing == "key" else 1))
+    return 1 / (1 - min(repeat_rate / calls, 0.99) / (model.groups(part)[0] if part._has_separate_queues else 1))
 
 
 def repeat_rates(model: NetworkView) -> dict[str, float]:
@@ -269,7 +269,7 @@ def _correlation(model: NetworkView, step: tuple[Call, ...], outcomes: list[Outc
         arrivals = model.arrivals[call.to]
         has_queue = part.rules is None and not call.every_node and model.nodes[call.to] and call.share
         if has_queue and (seconds := model.mean(model.wait(part))) > 0:
-            groups = model.groups(part)[0] if part.routing == "key" else 1
+            groups = model.groups(part)[0] if part._has_separate_queues else 1
             calls = call.share * call.times / groups
             rate = arrivals.rate / groups
             variance = 1 + max(arrivals.burstiness.effective, 0.0) / groups + service_scv(part)

@@ -90,6 +90,11 @@ class ServiceTime(ArrayHolder):
         """The transform of the service time."""
         return transform(_mass(self.limited_mean, self.step))
 
+    @property
+    def scv(self) -> float:
+        """The squared coefficient of variation."""
+        return 2 * self.step**2 * float(np.arange(len(self.survival)) @ self.survival) / self.mean**2 - 1
+
     def faster(self, servers: int) -> Transform:
         """Return the transform of the service time divided by `servers`."""
         return transform(_mass(_sped_up(self.limited_mean, servers), self.step))

@@ -1,7 +1,6 @@
 """The response time of each component of a system, including its queues and its downstream calls."""
 
 import math
-from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, reduce
@@ -21,7 +20,7 @@ from .correlated_waits import (
 )
 from .fork_join import calls_per_node, last_of_balanced, last_of_group, slowest_node, split_wait
 from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
-from .losses import nodes_left
+from .losses import busiest_share, nodes_left, regions_left
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative
 from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing
 from .queueing import (
@@ -32,13 +31,11 @@ from .queueing import (
     isolated_queue,
     open_requests,
 )
+from .round_robin import dealt, round_robin_queue
 from .traffic import Arrivals, common_wait_share, dispersion_factor, miss_ratio, never_queues, regularity_factor
 
 FULL = 0.999
 """A component counts as overloaded from this utilisation on, because a steady state would take hours."""
-
-BALANCED_WAIT_SHARE = 0.8
-"""Share of the wait that nodes behind a load balancer have in common, because it keeps their queues equally long."""
 
 IN_ORDER_SHARE = 0.8
 """Share of the wait in a shared downstream queue that hides nothing from a load balancer. Fitted to simulations."""
@@ -276,7 +273,12 @@ class ResponseTimes:
 
     def loads(self, part: Part) -> list[tuple[float, float]]:
         """Return the mean busy workers of each kind of group, with the share of the calls that such groups receive."""
-        return self._dealt(part, self.arrivals[part.name].rate / part.node_rate * part.workers)
+        calls = self.arrivals[part.name]
+        busy_workers = calls.rate / part.node_rate * part.workers
+        if part._skew is None or (nodes := self.nodes[part.name]) < 2 or part.name in self._partitioned:
+            return self._dealt(part, busy_workers)
+        share = calls.broadcast_share / nodes + (1 - calls.broadcast_share) * busiest_share(part, self._lost)
+        return [(busy_workers * share, share), (busy_workers * (1 - share) / (nodes - 1), 1 - share)]
 
     def _dealt(self, part: Part, busy_workers: float) -> list[tuple[float, float]]:
         groups, _ = self.groups(part)
@@ -305,10 +307,11 @@ class ResponseTimes:
         if part.name not in self.shared.queues:
             groups, workers = self.groups(part)
             blocking = self._blocking_factor(part)
+            calls = self.arrivals[part.name]
             if part.routing == "least" and part.name not in self._partitioned:
                 ((load, _),) = self.loads(part)
                 downstream = self._out_of_order_seconds(part) / (part.latency.mean() or math.inf)
-                queue = balanced_queue(groups, workers, load, downstream, self._batch_sizes(part, 1))
+                queue = balanced_queue(groups, workers, load, downstream, calls.batch_sizes(1))
                 full_service_share = 1 - 1 / groups if service_scv(part) > 1 else 0.0
                 queues = [
                     (
@@ -320,11 +323,14 @@ class ResponseTimes:
                         ),
                     )
                 ]
+            elif self._in_turn(part) > 1:
+                ((load, _),) = self.loads(part)
+                queues = [(1.0, round_robin_queue(self._in_turn(part), workers, load, service_scv(part), calls))]
             else:
-                sizes = self._batch_sizes(part, groups)
+                sizes = calls.batch_sizes(groups)
                 queues = [(share, isolated_queue(workers, blocking * load, sizes)) for load, share in self.loads(part)]
             utilisation = min(blocking * self.utilisation(part), FULL)
-            factor = regularity_factor(part, self.arrivals[part.name], groups, workers, utilisation)
+            factor = regularity_factor(part, calls, groups, workers, utilisation)
             visits = mean_visits(self, part, self._repeat_rates[part.name])
             self.shared.queues[part.name] = [
                 (share, replace(queue.scaled(factor), mean_visits=visits)) for share, queue in queues
@@ -335,17 +341,10 @@ class ResponseTimes:
     def _repeat_rates(self) -> Mapping[str, float]:
         return repeat_rates(self)
 
-    def _batch_sizes(self, part: Part, groups: int) -> dict[int, float]:
-        """Return the share of the batches at one group of workers that have each size."""
-        rates: dict[int, float] = defaultdict(float)
-        for size, rate in self.arrivals[part.name].batches.items():
-            for count, probability in enumerate(calls_per_node(groups, size)):
-                if count and probability:
-                    rates[count] += rate * float(probability)
-        for size, rate in self.arrivals[part.name].broadcasts.items():
-            rates[size] += rate
-        total = sum(rates.values())
-        return {size: rate / total for size, rate in rates.items()} if total else {1: 1.0}
+    def _in_turn(self, part: Part) -> int:
+        """Return the number of nodes that receive calls in turn, which are those of a region; 1 without round robin."""
+        is_round_robin = part.routing == "round robin" and part.name not in self._partitioned
+        return self.nodes[part.name] // regions_left(part, self._lost) if is_round_robin else 1
 
     def wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a worker."""
@@ -496,6 +495,8 @@ class ResponseTimes:
         load = rate * holding_time.mean / (1 if is_shared else nodes)
         if load / threads >= FULL:
             return None
+        if self._in_turn(part) > 1 and load:
+            return round_robin_queue(self._in_turn(part), threads, load, max(holding_time.scv, 0.0))
         return (
             balanced_queue(nodes, threads, load, 0.0)
             if part.routing == "least"
@@ -529,9 +530,8 @@ class ResponseTimes:
         """Return the outcome of the parallel copies of a call."""
         if not self.nodes[part.name]:
             return Outcome(NEVER, NO_DELAY)
-        groups = self.groups(part)[0]
         wait = self.wait(part)
-        copies = call.times * (groups if call.every_node else 1)
+        copies = self._copies(part, call)
         if not wait.any() or wait is NO_DELAY:
             return all_of_identical(self._single_call(part), copies) if wait.any() else OVERLOADED
         downstream = self.downstream(part)
@@ -553,35 +553,32 @@ class ResponseTimes:
         work = self.occupied(part)
         queue = self.queues(part)[0][1]
         own_latency = discretize(part.latency, self.width).transform
-        if call.every_node or groups == 1:
-            calls_at_node = [call.times]
+        node_counts = []  # of calls that are dealt evenly, the nodes that receive each number
+        if call.every_node or groups == 1 or self._in_turn(part) > 1:
+            calls_at_node, node_counts = map(list, zip(*dealt(self._copies(part, call), groups), strict=True))
         elif part.routing != "least" or part.name in self._partitioned:
             calls_at_node = list(range(1, len(calls_per_node(groups, call.times))))
         else:
             unqueued_response = own_latency * downstream
             ((load, _),) = self.loads(part)
             downstream_ratio = min(self._out_of_order_seconds(part) / part.latency.mean(), MAX_DOWNSTREAM_RATIO)
-            requests = open_requests(
-                groups, part.workers, load, downstream_ratio, self._batch_sizes(part, 1), within_batch=False
-            )
+            sizes = self.arrivals[part.name].batch_sizes(1)
+            requests = open_requests(groups, part.workers, load, downstream_ratio, sizes, within_batch=False)
             return from_cumulative(last_of_balanced(requests, work, unqueued_response, call.times, queue.fresh_share))
-        common_wait, independent_wait = split_wait(wait, self._common_share(part, groups) if groups > 1 else 0.0)
+        common_share = common_wait_share(part, self.arrivals[part.name], groups) if groups > 1 else 0.0
+        common_wait, independent_wait = split_wait(wait, common_share)
         node_cdfs = [
             cumulative(independent_wait * last_of_group(queue, work, own_latency, downstream, n)) for n in calls_at_node
         ]
         cdfs = np.clip(node_cdfs, 0.0, 1.0)
-        cdf = cdfs[-1] ** (groups if call.every_node else 1)
-        if groups > 1 and not call.every_node:
-            cdf = slowest_node(groups, call.times, cdfs)
+        cdf = np.prod(cdfs.T**node_counts, axis=1) if node_counts else slowest_node(groups, call.times, cdfs)
         return common_wait * from_cumulative(cdf)
+
+    def _copies(self, part: Part, call: Call) -> int:
+        """Return the number of parallel copies of a call."""
+        return call.times * (self.groups(part)[0] if call.every_node else 1)
 
     def wait_correlation(self, name: str) -> float:
         """Return the share of the wait that simultaneous calls to a component have in common."""
         groups = self.groups(part := self.system.parts[name])[0]
-        return 1 / groups + (1 - 1 / groups) * self._common_share(part, groups)
-
-    def _common_share(self, part: Part, groups: int) -> float:
-        """Return the share of a node's wait that is common to all nodes, because the same requests load them all."""
-        if part.routing == "least":
-            return BALANCED_WAIT_SHARE
-        return common_wait_share(part, self.arrivals[part.name], groups)
+        return 1 / groups + (1 - 1 / groups) * common_wait_share(part, self.arrivals[name], groups)

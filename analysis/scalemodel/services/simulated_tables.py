@@ -18,7 +18,7 @@ from ..latency.draws import quantile_tables
 from ._kernels import requests as kernels
 from .call_mix import own_store_latency
 from .components import Call, Part, Steps, System
-from .losses import nodes_left
+from .losses import busiest_share, nodes_left, regions_left
 from .pools import PoolName, pool_loads
 from .situations import SystemSituation
 from .traffic import arrivals
@@ -201,7 +201,7 @@ class SimulationTables:
             row["first_node"] = first_nodes[part.name]
             row["first_pooled"] = first_nodes[part.name]
             row["nodes"] = pool.queues
-            row["partitions"] = pool.queues if part.routing == "key" else 0
+            row["partitions"] = pool.queues if part._has_separate_queues else 0
             if part.name in self._pools_per_caller:
                 row["partitions"] = -self._pools_per_caller[part.name]
             elif operation.queue:
@@ -212,6 +212,10 @@ class SimulationTables:
                 row["first_node"] = first_nodes[part.name] + operation.node
                 row["nodes"] = 1
                 row["partitions"] = 0
+            elif part.routing == "round robin":
+                row["balancers"] = regions_left(part, self.situation.lost)
+            elif part._skew is not None and pool.queues > 1:
+                row["hot"] = (busiest_share(part, self.situation.lost) * pool.queues - 1) / (pool.queues - 1)
         return rows
 
     @cached_property

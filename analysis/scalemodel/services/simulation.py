@@ -19,7 +19,7 @@ from ..workload import ConstantLoad
 from .components import System
 from .simulated_run import MAX_JOBS, SystemRun
 from .simulated_tables import Outage, SimulationTables
-from .situations import SystemSituation, scaled
+from .situations import SystemSituation, adapted
 
 DEFAULT_CALLS = 10_000_000
 """Mean number of calls in a run."""
@@ -118,9 +118,10 @@ def simulate(
     Stores with their own rules respond as their model predicts. Autoscaled consumers have the nodes that the load
     needs throughout the run.
 
-    Users pause for an exponentially distributed time. A call to a service goes to the node with the fewest requests in
-    flight, and any other call to a random node. With `partitions`, each worker of a consumer reads its own. A request
-    waits for all its parallel calls, even if one has failed.
+    Users pause for an exponentially distributed time. A call goes to the node that the `routing` of its component
+    picks. By key, that is a random node, and the node with the hot key of a cache's trace more often. With
+    `partitions`, each worker of a consumer reads its own. A request waits for all its parallel calls, even if one has
+    failed.
 
     Parameters
     ----------
@@ -152,7 +153,7 @@ def simulate(
     >>> low < 0.230 < high  # M/M/1: 10 ms x ln(100) / (1 - 0.8)
     True
     """
-    system = scaled(system, situation.load, situation.lost)
+    system = adapted(system, situation)
     if any(request.users for request in system.requests):
         system = situation.of(system).asked
     tables = SimulationTables(system, situation, outage)

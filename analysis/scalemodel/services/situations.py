@@ -8,6 +8,7 @@ from .._planner import situations as planner
 from .._planner.situations import LEVELS, Demand
 from .components import Level, Part, System
 from .losses import nodes_left
+from .passed_keys import with_passed_keys
 from .state import SystemState
 
 TARGET_UTILISATION = 0.8
@@ -69,7 +70,12 @@ def demand_of(system: System) -> Demand:
 def state_in(system: System, situation: planner.Situation) -> SystemState:
     """Return the state of a system in a situation."""
     cold_caches = frozenset(name for name, part in system.parts.items() if part.hits and situation.cold)
-    return SystemState(scaled(system, situation.load, situation.lost), situation.load, situation.lost, cold_caches)
+    return SystemState(adapted(system, situation), situation.load, situation.lost, cold_caches)
+
+
+def adapted(system: System, situation: planner.Situation) -> System:
+    """Return the system with the consumer nodes that a situation needs, and the keys that its caches let through."""
+    return scaled(with_passed_keys(system, cold=situation.cold), situation.load, situation.lost)
 
 
 def scaled(system: System, load: float, lost: tuple[Level, ...] = ()) -> System:

@@ -5,14 +5,18 @@ from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from .burstiness import Burstiness, burstiness_by_component, erlang_c, service_scv
+from .burstiness import Burstiness, burstiness_by_component, erlang_c, interpolated_erlang_c, service_scv
 from .components import Call, Part, Steps, System
+from .fork_join import calls_per_node
 
 POISSON = Burstiness(0.0, 0.0)
 """The burstiness of Poisson arrivals."""
 
 NEGLIGIBLE_PEERS = 1e-6
 """Fewer calls of the same request than this are ignored."""
+
+BALANCED_WAIT_SHARE = 0.8
+"""Share of the wait that nodes behind a load balancer have in common, because it keeps their queues equally long."""
 
 
 @dataclass
@@ -69,6 +73,31 @@ class Arrivals:
     def peers_in_long_waits(self) -> float:
         """Mean number of peers that a call meets in a long queue, whose memory lasts longer."""
         return max(self.correlation * (self.burstiness.total - self.batch_peers), self.nearby_peers)
+
+    def batch_sizes(self, groups: int) -> dict[int, float]:
+        """Return the share of the batches that have each size, at one of some groups that are picked at random."""
+        rates: dict[int, float] = defaultdict(float)
+        for size, rate in self.batches.items():
+            for count, probability in enumerate(calls_per_node(groups, size)):
+                if count and probability:
+                    rates[count] += rate * float(probability)
+        for size, rate in self.broadcasts.items():
+            rates[size] += rate
+        total = sum(rates.values())
+        return {size: rate / total for size, rate in rates.items()} if total else {1: 1.0}
+
+    def dealt_batches(self, groups: int) -> dict[int, float]:
+        """Return the batches per second by their size, with a call to every group as a batch of that many."""
+        rates = defaultdict(float, self.batches)
+        for size, rate in self.broadcasts.items():
+            rates[size * groups] += rate
+        return rates
+
+    @property
+    def broadcast_share(self) -> float:
+        """The share of the calls that go to every node."""
+        other_calls = sum(size * rate for size, rate in self.batches.items())
+        return max(1 - other_calls / self.rate, 0.0) if self.broadcasts and self.rate else 0.0
 
     def apply_burstiness(self, burstiness: Burstiness) -> None:
         """Adjust the batches for calls that arrive close together, or more regularly than Poisson."""
@@ -210,7 +239,9 @@ def regularity_factor(part: Part, calls: Arrivals, groups: int, workers: int, ut
     The variances of arrivals and service times add up (Allen and Cunneen). Regular arrivals find a free worker as
     often as Poisson arrivals would with more, slower workers (Hayward).
     """
-    if part.routing != "key":
+    if part.routing == "round robin" and groups > 1:  # its queue includes the regularity
+        return 1.0
+    if not part._has_separate_queues:
         workers = groups * workers
         groups = 1
     wait_probability = erlang_c(workers, utilisation) if calls.variance_deficit else 0.0
@@ -221,11 +252,7 @@ def regularity_factor(part: Part, calls: Arrivals, groups: int, workers: int, ut
     deficit = max(calls.variance_deficit / groups / poisson_variance, -1.0)
     service_variance_ratio = calls.rate * service_scv(part) / poisson_variance
     factor = 1 + deficit / (1 + service_variance_ratio)
-    equivalent_workers = workers / factor
-    lower, upper = (
-        erlang_c(count, utilisation) for count in (math.floor(equivalent_workers), math.ceil(equivalent_workers))
-    )
-    return float(factor * lower ** (1 - equivalent_workers % 1) * upper ** (equivalent_workers % 1) / wait_probability)
+    return factor * interpolated_erlang_c(workers / factor, utilisation) / wait_probability
 
 
 def dispersion_factor(part: Part, calls: Arrivals, groups: int) -> float:
@@ -241,6 +268,11 @@ def dispersion_factor(part: Part, calls: Arrivals, groups: int) -> float:
 
 def common_wait_share(part: Part, calls: Arrivals, groups: int) -> float:
     """Return the share of a node's wait that is caused by requests that load all nodes at the same moment."""
+    if part.routing == "least":
+        return BALANCED_WAIT_SHARE
+    if part.routing == "round robin":  # all nodes have the same arrivals, and differ only in their service times
+        common_variance = sum(size**2 * rate for size, rate in calls.dealt_batches(groups).items()) / groups
+        return common_variance / (common_variance + calls.rate * service_scv(part)) if calls.rate else 0.0
     covariance = variance = 0.0
     for size, rate in calls.batches.items():
         pair_rate = rate * size * (size - 1) / groups**2

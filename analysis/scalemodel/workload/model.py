@@ -13,6 +13,9 @@ from .load import Load, as_load
 from .popularity import Popularity, PopularityLike, as_popularity
 from .sizes import ConstantSize, ObjectSize
 
+EarlierCaches = tuple[tuple[float, tuple[float, ...]], ...]
+"""Shares of a store's reads, each with the hit ratios of the caches that it has missed, in order."""
+
 
 @dataclass(frozen=True)
 class Workload(Shown):
@@ -78,6 +81,8 @@ class Workload(Shown):
     """Whether the objects follow from the retention. Otherwise the size of the data was stated or observed."""
     _billed_share: float = field(default=1.0, repr=False)
     """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
+    _earlier_caches: EarlierCaches = field(default=(), repr=False)
+    """For a store of a system. `rate` counts only the misses of these caches, but `popularity` is that before them."""
 
     def __post_init__(self) -> None:
         if not isinstance(self.rate, Load):

@@ -11,6 +11,7 @@ from scalemodel.plan.file.tables.components import (
     ComponentTable,
     QueueTable,
     ScaleTable,
+    ServiceTable,
 )
 from scalemodel.plan.file.tables.system_tables import RequestTable, SystemTables
 from scalemodel.plan.file.tables.vendor_queues import VENDOR_KEYS, VendorQueueTable
@@ -22,7 +23,7 @@ from .cluster import TABLE_NAMES, UNITS_BY_KEY, current_key
 from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, merged, rows_of, table_text
 
 COMPONENTS: dict[str, type[ComponentTable]] = {
-    "services": ComponentTable,
+    "services": ServiceTable,
     "caches": CacheComponentTable,
     "stores": ComponentTable,
     "queues": QueueTable,

@@ -26,6 +26,7 @@ from ...capacity import MOST_TIMES
 from ...services.availability import reached
 from ...services.components import Part, System
 from ...services.losses import nodes_left
+from ...services.passed_keys import with_passed_keys
 from ...services.queue_rules import QueueRules
 from ...services.traffic import skipped_after_timeouts
 from ..cluster_model.design.connections import POOL
@@ -102,7 +103,7 @@ class SystemModel(MeasuredSystem):
 
     def having(self, system: System) -> Self:
         """Return the model of a changed system."""
-        return self if system is self.system else type(self)(system, only_sizes=self.only_sizes)
+        return self if system is self.system else type(self)(with_passed_keys(system), only_sizes=self.only_sizes)
 
     def with_parts(self, parts: Mapping[str, Part]) -> Self:
         """Return the model with other versions of some components."""
@@ -485,6 +486,8 @@ class SystemModel(MeasuredSystem):
             name, key = split_size_name(self.system, size_name)
             if not isinstance(self.system.parts[name].rules, StoreRules):
                 change[file_key(self.system.parts[name], key)] = size
+            if (cache := self.system.parts[name])._trace is not None and cache.routing == "random":
+                change[file_key(cache, f"hits.{cache._trace.by}")] = round(cache._trace.size)  # each node has its own
         for name, part in self.system.parts.items():
             if isinstance(part.rules, StoreRules) and isinstance(
                 current_rules := original.system.parts[name].rules, StoreRules

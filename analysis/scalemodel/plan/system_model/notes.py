@@ -147,14 +147,15 @@ def _max_empty_nodes(system: System, heaviest: SystemSituation, name: str) -> in
 def _failure_risk(system: System) -> str:
     """Return a warning if a tolerated failure empties enough of the caches to push a component over its limit.
 
-    Each cache node holds different items. Caches with a store's rules have replicas and are skipped.
+    Each cache node holds different items. Caches with a store's rules have replicas, and the nodes of a cache with
+    random routing all hold the same items, so both are skipped.
     """
     if not system.survive:
         return ""
     surviving_shares = {
         name: nodes_left(part, system.survive) / part.nodes
         for name, part in system.parts.items()
-        if part.hits and part.rules is None and not part.hosted
+        if part.hits and part.rules is None and not part.hosted and part.routing == "key"
     }
     partly_empty_caches = {
         name: replace(system.parts[name], hits=system.parts[name].hits * share)

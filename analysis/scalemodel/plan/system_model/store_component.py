@@ -1,7 +1,7 @@
 """The adapter that makes a cluster model a store component of a whole system."""
 
 import math
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from functools import lru_cache
 from typing import Any
@@ -12,10 +12,13 @@ from ..._base.array_cache import array_cache
 from ...capacity import Smooth
 from ...latency import Histogram, Latency
 from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries
+from ...services.passed_keys import MissedCaches
 from ...services.saturation import without_queueing_delay
 from ...services.state import FULL
 from ...services.traffic import arrivals
-from ...workload import ConstantLoad, DiurnalLoad, Load, Workload
+from ...workload import ConstantLoad, DiurnalLoad, Empirical, Load, Workload
+from ...workload.model import EarlierCaches
+from ...workload.traced import Traced
 from ..cluster_model.checks.measurements import MeasuredCluster
 from ..cluster_model.checks.situations import domains
 from ..cluster_model.checks.targets import Targets
@@ -57,12 +60,15 @@ class StoreRules:
         For a small store whose plan names no zones, the zones that it has by default when it has enough nodes.
     _caller_region : int
         The region from which latencies are seen.
+    _has_measured_keys : bool
+        Whether the popularity is that of the store's own reads, whatever caches come before it.
     """
 
     design: Design = field(repr=False)
     workload: Workload = field(repr=False)
     spreads_to: int = 0
     _caller_region: int = field(default=0, repr=False)
+    _has_measured_keys: bool = field(default=False, repr=False)
 
     @property
     def step(self) -> int:
@@ -90,6 +96,28 @@ class StoreRules:
             self.workload, rate=load_shape(rate / peak, peak), read_fraction=reads / rate if writes else 1.0
         )
         return Model(split_further(self.design), workload).under(rate, lost or None)
+
+    def behind(self, reads: Sequence[MissedCaches]) -> "StoreRules":
+        """Return the store with the popularity of the reads that some caches let through."""
+        earlier_caches = tuple((share, self._hit_ratios(caches)) for share, caches in reads)
+        if not any(hit_ratios for _, hit_ratios in earlier_caches):
+            earlier_caches = ()
+        if earlier_caches == self.workload._earlier_caches:
+            return self
+        return replace(self, workload=replace(self.workload, _earlier_caches=earlier_caches))
+
+    def _hit_ratios(self, caches: Sequence[Part]) -> tuple[float, ...]:
+        """Return the hit ratios of those caches before which the store's popularity applies.
+
+        A trace counts as recorded at the store, unless a cache replays the same one.
+        """
+        popularity = self.workload.popularity
+        if popularity is None or self._has_measured_keys or isinstance(popularity, Empirical):
+            return ()
+        if isinstance(popularity, Traced):
+            is_same = [cache._trace and cache._trace.has_requests_of(popularity.recording) for cache in caches]
+            caches = caches[is_same.index(True) :] if any(is_same) else ()
+        return tuple(cache.hits for cache in caches if cache.hits)
 
     def idle_latencies(self, lost: tuple[Level, ...]) -> tuple[Latency, Latency]:
         """Return the latency of a read and of a write without queueing, including the wait for other replicas."""
@@ -254,6 +282,16 @@ def is_burstable(part: Part) -> bool:
 def _rules_of(store: Part) -> StoreRules:
     assert isinstance(store.rules, StoreRules)
     return store.rules
+
+
+def earlier_caches_of(store: Part) -> EarlierCaches:
+    """Return the caches that the reads of a store have missed."""
+    return _rules_of(store).workload._earlier_caches
+
+
+def with_measured_keys(part: Part) -> Part:
+    """Return a store whose popularity no earlier cache changes."""
+    return replace(part, rules=replace(_rules_of(part), _has_measured_keys=True))
 
 
 def with_peak(part: Part, peak: float) -> Part:

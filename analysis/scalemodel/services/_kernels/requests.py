@@ -40,7 +40,7 @@ PART = _record("timeout stall resume occupied worked held", "workers threads att
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed", "part work think first_call end_call message first_node nodes partitions first_pooled"
+    "hits handed hot", "part work think first_call end_call message first_node nodes partitions first_pooled balancers"
 )
 """An operation of a component. The first operations are those that clients and queues start.
 
@@ -52,14 +52,17 @@ OPERATION = _record(
 - first_node, nodes: the range of its nodes.
 - first_pooled: the first node of its component, from which the owners of pools are counted.
 - partitions: the number of partitions over these nodes; 0 routes to the node with the fewest open jobs.
-  A negative number is for connection pools: each node of the caller has that many of these nodes to itself."""
+  A negative number is for connection pools: each node of the caller has that many of these nodes to itself.
+- hot: the share of jobs that go to the first node for its hot keys. The other jobs pick any node.
+- balancers: the round-robin load balancers, each with its own part of the nodes; 0 for any other routing."""
 
 CALL = _record("share", "operation times last")
 """A call: the share of jobs that make it (-1: the same jobs as the previous call), its operation, the number of
 parallel copies, and whether it is the last call of its step."""
 
-NODE = _record("", "open held busy first last first_out last_out")
-"""A node: open jobs, held threads and busy workers; the ends of the worker queue and of the thread queue."""
+NODE = _record("", "open held busy first last first_out last_out turn")
+"""A node: open jobs, held threads and busy workers; the ends of the worker queue and of the thread queue. The first
+node of a round-robin load balancer counts its turns."""
 
 JOB = _record("came due accepted", "operation node caller root attempt call missing failed behind earlier later")
 """A job.
@@ -106,6 +109,13 @@ def share(clock):
 def choose(operation, nodes, clock):
     """Return the node that performs an operation."""
     first, n = operation.first_node, operation.nodes
+    if operation.balancers:
+        balancer = np.int64(share(clock) * n) % operation.balancers  # node i belongs to balancer i % balancers
+        own_nodes = (n - balancer - 1) // operation.balancers + 1
+        nodes[first + balancer].turn += 1
+        return first + balancer + operation.balancers * (nodes[first + balancer].turn % own_nodes)
+    if operation.hot > 0 and share(clock) < operation.hot:
+        return first
     if operation.partitions:
         return first + np.int64(share(clock) * operation.partitions) % n
     fewest, equals = nodes[first].open, 1

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Literal, NamedTuple, Self
 from ....cache.observed_hits import ObservedHits
 from ....cluster.resources import ResourceDemand
 from ....stores.resources import NETWORK_EFFICIENCY, CpuCost
+from ....workload.model import EarlierCaches
 from ...values.catalogue import MachineType
 from ...values.pickled import OfOneRelease
 from .machine_families import architecture_of, family_of, generation_of, is_successor
@@ -198,6 +199,8 @@ class Calibration(OfOneRelease):
     _imbalances : tuple of GuessedImbalance
     _uncertain_keys : tuple of str
         The keys for which `plan_tables` has the median of a range.
+    _earlier_caches : tuple
+        The caches of a system that the reads of an observed store had missed.
     """
 
     design: ObservedDesign
@@ -217,6 +220,7 @@ class Calibration(OfOneRelease):
     _has_idle_fetches: bool = field(default=False, repr=False)
     _imbalances: tuple[GuessedImbalance, ...] = field(default=(), repr=False)
     _uncertain_keys: tuple[str, ...] = field(default=(), compare=False, repr=False)
+    _earlier_caches: EarlierCaches = field(default=(), compare=False, repr=False)
 
     @property
     def _hits_in_force(self) -> ObservedHits | None:

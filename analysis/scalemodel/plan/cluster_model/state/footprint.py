@@ -17,6 +17,7 @@ from .cache_hits import CacheLoad, cache_hits, observed_hits
 from .connection_load import missing_connection_keys
 from .costs import costs_of, volume_cost
 from .hot_keys import KnownKeys
+from .missed_reads import behind_caches
 from .resources import (
     DISK_SPACE,
     MEMORY,
@@ -65,7 +66,17 @@ class Footprint:
             has no popularity.
         """
         load = self._cache_load(rate)
-        return None if load is None else cache_hits(load, observed_hits(self.design))
+        observed = observed_hits(self.design)
+        hits = None if load is None else cache_hits(load, observed)
+        earlier_caches = self.workload._earlier_caches
+        if not earlier_caches or self.popularity is None or (hits is not None and observed is not None):
+            return hits
+        return behind_caches(self.popularity, earlier_caches, hits)
+
+    @property
+    def _has_cache(self) -> bool:
+        """Whether reads pass a cache: that of the design, or those before a store of a system."""
+        return self.design.cache is not None or bool(self.workload._earlier_caches)
 
     def _cache_load(self, rate: float) -> CacheLoad | None:
         workload = self.workload

@@ -69,6 +69,7 @@ def system_variations(
         *_observed_variations(system, observed),
         *map(_together, groups.values()),
         *_retry_variations(system, stated),
+        *_routing_variations(system, stated),
     ]
     if guessed := guessed_downtimes(system.down, stated):
         store_downtime = next((variation for variation in variations if variation.name == "downtime"), None)
@@ -95,6 +96,21 @@ def _retry_variations(system: System, stated: Stated) -> Iterator[Variation[Syst
             components=keys,
             affects_verdict=False,
         )
+
+
+def _routing_variations(system: System, stated: Stated) -> Iterator[Variation[SystemModel]]:
+    """Yield the guess of the load balancer, for the services that do not state theirs. It has no value to list."""
+    consumers = {part.consumer.to for part in system.parts.values() if part.consumer is not None}
+    services = stated("services") or {}
+    names = [name for name, table in services.items() if table.get("routing") is None and name not in consumers]
+    if keys := {name: file_key(system.parts[name], "routing") for name in names}:
+        end = End("random routing", partial(_varied, dict.fromkeys(keys, _routed_at_random)))
+        has_timeouts = any(math.isfinite(part.timeout) for part in system.parts.values())
+        yield Variation("routing", None, end, components=keys, affects_timeouts=has_timeouts)
+
+
+def _routed_at_random(part: Part) -> Part:
+    return part.routed("random") if part.nodes > 1 or part.scale else part
 
 
 def _with_retries(part: Part) -> Part:

@@ -121,7 +121,7 @@ def missing_context(calibration: Calibration, values: Mapping[str, Any]) -> dict
 
     def moves_correction(change: Mapping[str, Any]) -> bool:
         try:
-            new_calibration = CALIBRATOR.measured(
+            new_calibration = CALIBRATOR._replace(earlier_caches=calibration._earlier_caches).measured(
                 with_context(old_tables, change), calibration.design.rate, measurements
             )
         except InputError:

@@ -3,7 +3,7 @@
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import replace
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from pydantic import Field
 
@@ -11,6 +11,7 @@ from ...._base import check as _check
 from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
+from ....services.traced_cache import TracedCache
 from ...cluster_model.design.node import Node, on_demand_ratio
 from ...values.managed_machines import component_system, system_machine
 from ...values.names import system_name
@@ -19,7 +20,7 @@ from .connections import ConnectionCount, PoolerTable
 from .latency import DistributionTable, distribution_of
 from .limits import MAX_STATED_NODES
 from .observed import ObservedCacheTable, ObservedCpuTable
-from .trace import TracedHitsTable
+from .trace import TracedHitsTable, read_trace
 from .values import Amount, CodeTable, Count, Down, Share, StrictTable, Whole, Within
 
 Rate = Annotated[float, Amount("rate", above=True)]
@@ -183,24 +184,43 @@ class ComponentTable(CallersTable):
         return {}
 
 
+class ServiceTable(ComponentTable):
+    """A service, behind one load balancer."""
+
+    routing: Literal["least", "round robin", "random"] = "least"
+
+    def _specific_arguments(self, stores: Collection[str]) -> dict[str, Any]:
+        return {"routing": self.routing}
+
+
 class CacheComponentTable(ComponentTable):
     """A cache. Only misses go on to the components that it calls."""
 
     hits: Share | TracedHitsTable | None = None
     observed: ObservedCacheTable | None = None  # type: ignore[assignment]
     system: str | None = None
+    routing: Literal["key", "random"] = "key"
 
     @property
     def _machine_system(self) -> str:
         return component_system(self.system)
 
     def build(self, name: str, kind: Kind, stores: Collection[str]) -> Part:
-        """Return the cache, with the hit ratio of its trace if it has one."""
+        """Return the cache, whose trace is replayed once its callers are known."""
         if self.hits is None:
             raise InputError(f'caches.{name}.hits is missing: set it, such as hits = "87%", or set observed.hits')
-        hits = self.hits.replay(f"caches.{name}.hits")[0] if isinstance(self.hits, TracedHitsTable) else self.hits
         cache = super().build(name, kind, stores)
-        return replace(cache, hits=hits, server=cache.server._replace(system=system_name(self.system or "")))
+        cache = replace(
+            cache, routing=self.routing, server=cache.server._replace(system=system_name(self.system or ""))
+        )
+        if not isinstance(self.hits, TracedHitsTable):
+            return replace(cache, hits=self.hits)
+        key = f"caches.{name}.hits"
+        self.hits.replay(key)
+        size = self.hits.objects or self.hits.bytes or 0.0
+        recording = read_trace(self.hits.trace, f"{key}.trace")
+        trace = TracedCache(recording, size, "objects" if self.hits.objects else "bytes", self.hits.policy, cache.nodes)
+        return replace(cache, _trace=trace)
 
 
 class QueueTable(ComponentTable):

@@ -10,6 +10,7 @@ from ...._base.mapping import FrozenMapping
 from ....errors import InputError
 from ....failures import USUAL_NODE, USUAL_ZONE
 from ....services.components import Level, Part, Request, System
+from ....services.passed_keys import with_passed_keys
 from ....services.queue_rules import QueueRules
 from ...values.round_trips import default_round_trips
 from .cluster import TripTable
@@ -20,6 +21,7 @@ from .components import (
     ComponentTable,
     QueueTable,
     Rate,
+    ServiceTable,
     TargetKeys,
     steps_of,
 )
@@ -134,7 +136,7 @@ class SystemTables(StrictTable):
     regions: Annotated[tuple[str, ...], AfterValidator(_distinct)] = ()
     round_trips: tuple[TripTable, ...] = ()
     requests: dict[str, RequestTable]
-    services: dict[str, ComponentTable] = Field(default_factory=dict)
+    services: dict[str, ServiceTable] = Field(default_factory=dict)
     caches: dict[str, CacheComponentTable] = Field(default_factory=dict)
     stores: dict[str, ComponentTable] = Field(default_factory=dict)
     queues: dict[str, AnyQueue] = Field(default_factory=dict)
@@ -200,6 +202,13 @@ class SystemTables(StrictTable):
                 if isinstance(part.rules, QueueRules)
             }
         consumers = {part.consumer.to for part in parts.values() if part.consumer is not None}
+        for table in ("services", "caches"):
+            for name, component in getattr(self, table).items():
+                if name in consumers and "routing" in component.model_fields_set:
+                    raise InputError(
+                        f"{table}.{name}.routing has no effect, because a consumer takes its messages from its queue: "
+                        "remove it"
+                    )
         for part in parts.values():
             if part.scale is not None and part.kind != "service" and part.name not in consumers:
                 raise InputError(
@@ -234,7 +243,7 @@ class SystemTables(StrictTable):
             cost=self.promises.cost,
             down=self.risks.all_down,
         )
-        return with_connections(system, self._pools)
+        return with_connections(with_passed_keys(system), self._pools)
 
     @property
     def _pools(self) -> dict[str, int | Mapping[str, int]]:
