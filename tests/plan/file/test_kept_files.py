@@ -1,17 +1,27 @@
 """A plan keeps what it has read from its files, and a user's change sees a file that has changed."""
 
+import hashlib
+import multiprocessing
 import os
 import pickle
 import shutil
+import sys
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
+import yaml
 from code_files import SECRET
 from plans_with_files import CLUSTER, PLANS, write_history, write_plans, write_prices
 
 from scalemodel import compare, read_plan
+from scalemodel._io.kept_file import KeptFile
 from scalemodel._sweeps.stated import stated_keys
+from scalemodel.plan import evaluate
+from scalemodel.plan.file.inputs.kept_files import kept_files
 
+OLD_CONTENT = r"traffic\.csv has changed since the plan was read, but this answer uses the old content"
 OBSERVED = 'observed = { rate = 9000, nodes = 3, cpu = "40%" }\n'
 STORE_PLAN = "workload.rate = 1000\n" + CLUSTER
 
@@ -85,9 +95,116 @@ def test_a_search_and_a_pickle_use_what_was_kept(folder):
     expected = read_plan("history.toml").evaluate().recommended.change
     plan = read_plan("history.toml")
     write_history("traffic.csv", 3)
-    assert plan.evaluate().recommended.change == expected
-    copy = outdated_copy_of(plan)
-    assert mean_rate(copy_of(copy).replace(nodes=6)) == mean_rate(plan)
+    with pytest.warns(UserWarning, match=OLD_CONTENT):
+        assert plan.evaluate().recommended.change == expected
+    assert mean_rate(outdated_copy_of(plan)) == mean_rate(plan)
+
+
+ANSWERS = {
+    "evaluate": lambda plan: str(plan.evaluate()),
+    "function": lambda plan: str(evaluate(design=plan)),
+    "optimize": lambda plan: plan.optimize("nodes").design.nodes,
+    "explore": lambda plan: str(plan.explore(replicas=[3])),
+    "sensitivity": lambda plan: str(plan.sensitivity()),
+    "forecast": lambda plan: str(plan.forecast()),
+    "question": lambda plan: str(plan.load_balance()),
+    "compare": lambda plan: str(compare([plan, read_plan("prices.toml")])),
+}
+
+
+@pytest.mark.slow(after=3)
+@pytest.mark.parametrize("answer", ANSWERS.values(), ids=ANSWERS)
+def test_each_answer_from_old_content_warns_once_and_keeps_its_figures(folder, answer):
+    plan = read_plan("history.toml")
+    expected = answer(plan)
+    write_history("traffic.csv", 3)
+    with pytest.warns(UserWarning, match=OLD_CONTENT) as caught:
+        assert answer(plan) == expected
+    assert [warning.filename for warning in caught] == [__file__]
+
+
+def test_a_system_warns_about_the_file_of_its_store(folder):
+    plan = read_plan("store.toml")
+    write_history("traffic.csv", 3)
+    with pytest.warns(UserWarning, match=OLD_CONTENT):
+        plan.evaluate()
+
+
+def test_a_copy_from_before_an_export_keeps_its_figures_and_warns(folder):
+    copy = copy_of(read_plan("history.toml"))
+    write_history("traffic.csv", 3)
+    changed = copy.replace(nodes=6)
+    with pytest.warns(UserWarning, match=OLD_CONTENT):
+        assert changed.evaluate().holds
+    with pytest.warns(UserWarning, match=OLD_CONTENT):
+        assert copy.sweep("nodes", [6]).evaluations[0].holds
+
+
+def test_a_copy_from_after_an_export_is_changed_as_its_original_is(folder):
+    plan = read_plan("history.toml")
+    write_history("traffic.csv", 3)
+    copy = copy_of(outdated_copy_of(plan))
+    assert copy.replace(nodes=6) == plan.replace(nodes=6)
+    assert not copy.replace(nodes=6).evaluate().holds
+    write_history("traffic.csv", 0.1)  # as on a worker that has an older export
+    assert mean_rate(copy.replace(nodes=6)) == mean_rate(plan)
+
+
+def holds_with(plan, nodes):
+    return plan.replace(nodes=nodes).evaluate().holds
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="a fork starts quickly")
+@pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
+def test_a_process_pool_fails_a_change_that_fails_locally(folder):
+    plan = read_plan("history.toml")
+    write_history("traffic.csv", 3)
+    with ProcessPoolExecutor(1, multiprocessing.get_context("fork")) as pool, pytest.warns(UserWarning, match="pickle"):
+        assert pool.submit(holds_with, plan, 6).result() is holds_with(plan, 6) is False
+
+
+@pytest.mark.parametrize(
+    "action",
+    [
+        lambda path: path.chmod(0o600),
+        lambda path: os.utime(path, (1000, 1000)),
+        lambda path: shutil.move(shutil.copy(path, "export.tmp"), path),
+        Path.unlink,
+        lambda path: leave(Path.cwd()),
+    ],
+    ids=["chmod", "touch", "same export", "deleted", "chdir"],
+)
+def test_a_file_without_other_content_draws_no_warning_and_is_not_parsed_again(folder, action):
+    plan = read_plan("history.toml")
+    copy = copy_of(plan)
+    action(Path("traffic.csv"))
+    for same_plan in (plan, copy, copy_of(plan)):
+        changed = same_plan.replace(nodes=6)
+        assert changed.evaluate().holds
+        assert next(kept_files(dict(changed._tables))) is next(kept_files(dict(same_plan._tables)))
+
+
+def test_each_version_of_a_file_is_digested_once(folder, monkeypatch):
+    plan = read_plan("history.toml")
+    digest = Mock(wraps=hashlib.file_digest)
+    monkeypatch.setattr(hashlib, "file_digest", digest)
+    assert holds_with(plan, 6)
+    assert digest.call_count == 0
+    os.utime("traffic.csv", (1000, 1000))
+    assert holds_with(plan, 6)
+    assert holds_with(copy_of(plan), 9)
+    assert digest.call_count == 1
+
+
+def test_a_comparison_has_the_name_of_a_file_as_plain_text(folder):
+    write_history("more.csv", 2)
+    plan = read_plan("history.toml")
+    comparison = compare([plan, plan.replace(history="more.csv")])
+    frame = comparison.to_frame()
+    for changes in (comparison.options[1].changes, frame["changes"].iloc[1]):
+        assert yaml.safe_dump(dict(changes)) == "workload.history: more.csv\n"
+    assert not [cell for cell in frame.to_numpy().flat if isinstance(cell, KeptFile)]
 
 
 def test_the_plans_of_two_exports_can_be_compared(folder):
@@ -101,8 +218,11 @@ def test_a_users_change_reads_an_edited_price_list(folder):
     plan = read_plan("prices.toml")
     write_prices("prices.csv", 20_000)
     assert plan.replace(nodes=12).evaluate().cost == 240_000
-    assert outdated_copy_of(plan).replace(nodes=12).evaluate().cost == 12_000
-    assert outdated_copy_of(plan).replace(machine="large").evaluate().cost == 9000
+    copy = outdated_copy_of(plan)
+    assert copy.replace(nodes=12).evaluate().cost == 240_000
+    Path("prices.csv").unlink()
+    assert copy.replace(nodes=12).evaluate().cost == 12_000
+    assert copy.replace(machine="large").evaluate().cost == 9000
 
 
 @pytest.mark.parametrize("keeps_time", [False, True])
@@ -140,7 +260,7 @@ def test_a_users_change_reads_a_stores_own_plan_and_the_files_that_it_names(fold
     assert store_of(plan).nodes == 4
     Path("history.toml").write_text(STORE_PLAN.replace("nodes = 3", "nodes = 12"), "utf-8")
     assert store_of(plan).nodes == 12
-    assert store_of(outdated_copy_of(plan)).nodes == 3
+    assert store_of(outdated_copy_of(plan)).nodes == 12
 
 
 def test_a_new_observation_is_calibrated_with_the_overwritten_trace(folder):

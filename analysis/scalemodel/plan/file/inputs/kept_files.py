@@ -6,7 +6,9 @@ from operator import getitem
 from pathlib import Path
 from typing import Any
 
+from ...._base.check import warn
 from ...._io.kept_file import KeptFile, kept
+from ...values.text import listed
 from .reading import read_tables
 
 FILE_KEYS = ("machines", "from", "history", "data_history", "trace", "file")
@@ -59,8 +61,25 @@ def kept_files(value: Any) -> Iterator[KeptFile]:
 
 
 def has_outdated_files(value: Any) -> bool:
-    """Return whether a file that this process has read for some tables has changed since."""
-    return any(not file.is_copy and file.has_changed for file in kept_files(value))
+    """Return whether a user's change of some tables reads one of their files again."""
+    return any(file.is_outdated for file in kept_files(value))
+
+
+def warn_about_changed_files(value: Any) -> None:
+    """Warn once if an answer from some tables rests on the old content of files.
+
+    Plans that hold both the old and the new content of a file compare its versions, and get no warning.
+    """
+    files = list(kept_files(value))
+    changed_files = [file for file in files if file.has_changed]
+    if not changed_files:
+        return
+    current_places = {file.place for file in files if not file.has_changed}
+    if names := list(dict.fromkeys(str(file) for file in changed_files if file.place not in current_places)):
+        warn(
+            f"{listed(names)} {'has' if len(names) == 1 else 'have'} changed since the plan was read, but this answer "
+            "uses the old content: read the plan again"
+        )
 
 
 def with_current_files(value: Any) -> Any:
@@ -75,7 +94,7 @@ def with_current_files(value: Any) -> Any:
             return text.renewed()
         if not isinstance(text, KeptFile) or not has_outdated_files(text):
             return text
-        if text.has_changed:
+        if text.is_outdated:
             return text.renewed()
         return text.with_results(text.results | {STORE_PLAN: with_current_files(text.results[STORE_PLAN])})
 

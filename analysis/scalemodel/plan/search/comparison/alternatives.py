@@ -16,6 +16,7 @@ from ...evaluation.display.speed_wording import scaled_note, unscaled_note
 from ...file.inputs.differences import alternatives_of, current_name, differences, inputs_of, value_text
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
+from ...file.inputs.kept_files import with_plain_names
 from ...file.inputs.normalise import as_in_a_file
 from ...file.inputs.stated_hits import memory_changes
 from ...file.inputs.stated_speeds import machine_changes, scaled_keys
@@ -159,7 +160,7 @@ def options_of_plans(plans: Mapping[str, BaseDescription] | Sequence[BaseDescrip
         ComparedOption(
             str(name),
             plan,
-            {key: new_value for key, (_, new_value) in differences(inputs[0], plan_inputs).items()},
+            {key: with_plain_names(value) for key, (_, value) in differences(inputs[0], plan_inputs).items()},
             speed_notes=(
                 *map(unscaled_note, machine_changes(first_plan._speeds, plan._speeds)),
                 *map(unscaled_note, memory_changes(first_plan._stated_hits, plan._stated_hits)),

@@ -10,6 +10,7 @@ from ...._planner.moves import RESIZES
 from ....errors import InputTypeError
 from ...file.inputs.differences import inputs_of
 from ...file.inputs.editing import BaseDescription
+from ...file.inputs.kept_files import warn_about_changed_files
 from .alternatives import ComparedOption, check_count, options_of_plans, with_alternatives, with_varied_values
 from .comparison import MAX_COLUMNS, Comparison
 from .option_sizes import resizes_for
@@ -79,6 +80,7 @@ def comparison_of(
     elif vary or len(candidates) == 1:  # plans that are only compared with each other may be versions of one file
         candidates = [plan._with_current_files() for plan in candidates]
     options = options_of_plans(candidates)
+    warn_about_changed_files([dict(option.plan._tables) for option in options])
     skipped_notes = list[str]()
     first_plan = options[0].plan
     plan_names = {_name_of(option.plan) for option in options}
