@@ -112,3 +112,12 @@ def test_the_limit_on_designs_is_that_of_a_search_without_a_confidence(monkeypat
     with pytest.raises(StopIteration) as caught:
         plan_with().optimize(confidence=0.9, **arguments)
     assert caught.value.value == limit
+
+
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize(("stated", "asked"), [(None, None), (0.95, None), (0.6, 0.95), (0.99, 0.95)])
+def test_the_recommended_option_is_sized_for_the_confidence_of_the_title(stated, asked):
+    hedge = plan_with(**{"confidence": stated} if stated else {}).optimize(confidence=asked)
+    assert hedge.design.nodes == nodes_for(1.645)
+    assert hedge.recommended.change["cluster.nodes"] == hedge.design.nodes
+    assert min(option.nodes for option in hedge.options) == hedge.design.nodes
