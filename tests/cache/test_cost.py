@@ -16,8 +16,8 @@ def test_the_best_size_minimises_total_cost():
     assert cost.best == curve.sizes[int(np.argmin(sums))]
     assert cost.total.min() == pytest.approx(min(sums))
     assert cost.best in cost.to_frame()["size_objects"].tolist()
-    assert cache_cost(curve, 50, 0, 0.5).best == curve.size_for(curve.miss_ratios[-1])
-    assert cache_cost(curve, 50, 3.0, 0.5, sizes=[10, 100]).sizes.tolist() == [10, 100]
+    assert cache_cost(curve, 50, 0, 0.5, 1).best == curve.size_for(curve.miss_ratios[-1])
+    assert cache_cost(curve, 50, 3.0, 0.5, 1, sizes=[10, 100]).sizes.tolist() == [10, 100]
     assert "per month" in cost.title
     assert cost.plot().get_ylabel() == "cost per month"
 
@@ -34,7 +34,15 @@ def test_a_modelled_curve_has_no_compulsory_misses():
     trace = irm_trace(law, 200_000)
     first = miss_ratio_curve(trace).compulsory
     assert 0.05 < first < 0.1
-    assert f"{100 * first:.2g}% of requests are compulsory" in cache_cost(miss_ratio_curve(trace), 50, 3, 0.5).title
+    assert f"{100 * first:.2g}% of requests are compulsory" in cache_cost(miss_ratio_curve(trace), 50, 3, 0.5, 1).title
+
+
+def test_objects_without_a_size_draw_a_warning_and_keep_their_price():
+    curve = che_curve(Uniform(10_000))
+    with pytest.warns(UserWarning, match="each is priced as 1 byte of memory: pass bytes_per_object"):
+        cost = cache_cost(curve, 500, 4.0, 0.4)
+    assert cost.least == cache_cost(curve, 500, 4.0, 0.4, bytes_per_object=1.0).least
+    assert cost.memory[-1] == pytest.approx(4.0 * cost.sizes[-1] / 2**30)
 
 
 def test_memory_that_costs_more_than_it_saves_is_not_bought():
