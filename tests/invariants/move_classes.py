@@ -51,6 +51,8 @@ def _key_class(names, old_value, value, design, changed_design):
         return "resize" if family_of(old_value) == family_of(value) else "migrate"
     if name == "machine":
         return _machine_class(design, changed_design)
+    if name == "spread" and design is not None and design.placing.reads_from == "all_shards":
+        return "resize"
     if name == "spread" or (name == "regions" and design and design.regions[:1] != changed_design.regions[:1]):
         return "migrate"
     if name in ("zones", "regions") and isinstance(value, dict | list):  # the sites by name, perhaps with their nodes

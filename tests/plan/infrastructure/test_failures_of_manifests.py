@@ -247,3 +247,79 @@ def test_node_sets_that_an_autoscaler_sizes_need_the_nodes_in_the_plan(file, dat
     with pytest.raises(ValueError, match=r"nodeSets\[0\].count` .* is not set, so set cluster.nodes"):
         cluster_plan(file)
     assert values_of(cluster_plan(file, nodes=5), "nodes", "vcpu") == (5, 4)
+
+
+def spellings(words, value):
+    """Yield a setting in each mix of dots and nesting."""
+    yield {".".join(words): value}
+    for count in range(1, len(words)):
+        yield from ({".".join(words[:count]): inner} for inner in spellings(words[count:], value))
+
+
+@pytest.mark.parametrize(("attributes", "knows_zones"), [("zone", True), ("k8s_node_name", False)])
+def test_the_awareness_of_eck_is_read_in_every_spelling(file, attributes, knows_zones):
+    configs = list(spellings(AWARENESS.split("."), attributes))
+    assert len(configs) == 16
+    for config in configs:
+        write(file, eck(both=6, data=0, config={"cluster": {"name": "logs"}} | config))
+        plan = Plan.of(workload={"rate": 400}, cluster={"from": str(file), "zones": 3})
+        assert plan.design.placing.apart == knows_zones, config
+
+
+def unaware_index(file, **placement):
+    write(file, eck(both=12, data=0))
+    return Plan.of(
+        workload={"rate": 400},
+        cluster={"from": str(file), "zones": 3, "capacity": 1000},
+        placement={"partitions": 12} | placement,
+        targets={"tolerate": "zone"},
+    )
+
+
+def test_an_index_that_only_lacks_its_zones_is_told_so_and_keeps_its_copies(file):
+    evaluation = unaware_index(file).evaluate()
+    assert "does not know its zones" in evaluation.verdict
+    assert evaluation.recommended.change == {"placement.spread": "zone"}
+    assert "zoneAwareness" in str(evaluation)
+
+
+def test_the_zones_are_not_blamed_for_a_single_copy(file):
+    evaluation = unaware_index(file, replicas=1).evaluate()
+    assert not evaluation.holds
+    assert "does not know its zones" not in evaluation.finding
+
+
+@pytest.mark.slow
+def test_a_sized_comparison_of_spreads_keeps_them(file):
+    options = unaware_index(file).compare(spread=["none", "zone"], sized=True).options
+    assert [option.plan.design.placing.apart for option in options] == [False, True]
+
+
+@pytest.mark.parametrize("zones", [1, 2, 3])
+def test_brokers_without_racks_get_their_replicas_in_turn(file, zones):
+    write(file, strimzi(nodes=9))
+    plan = Plan.of(
+        workload={"ingest": "108 MB/s", "retention": "6 h"},
+        cluster={"from": str(file), "zones": zones, "disk": "1000 GB", "capacity": 10**6},
+    )
+    checks = plan.evaluate().checks.to_frame().set_index("target")
+    assert checks.loc["disk", "value"] == pytest.approx(3 * 108e6 * 6 * 3600 / 9 / 1000e9)
+    assert plan.evaluate().holds
+    assert not plan.replace(tolerate="zone").evaluate().holds
+
+
+@pytest.mark.parametrize(
+    ("voters", "tolerate", "assumption"),
+    [
+        (3, "2 nodes", "at most 1 failed node among the coordinator's 3 members"),
+        (3, ["zone", "node"], "no failed node among the coordinator's 3 members"),
+        (3, "node", None),
+        (3, "zone", None),
+        (5, "2 nodes", None),
+    ],
+)
+def test_a_verdict_states_that_the_failed_nodes_are_no_controllers(file, voters, tolerate, assumption):
+    write(file, strimzi(nodes=9, voters=voters, rack=ZONE_LABEL))
+    plan = Plan.of(workload={"rate": 1000}, cluster={"from": str(file), "zones": 3}, targets={"tolerate": tolerate})
+    text = " ".join(str(plan.evaluate()).split())
+    assert assumption in text if assumption else "among the coordinator" not in text

@@ -236,22 +236,24 @@ def _shown(setting: Setting | None) -> str:
 
 
 def lookup(value: Any, path: str) -> Any:
-    """Return the value at a dotted path, or None. Keys may contain dots, and Terraform's blocks are lists of one.
+    """Return the value at a dotted path, or None. Dots and nesting can mix, and Terraform's blocks are lists of one.
 
     Examples
     --------
     >>> lookup({"config": [{"retention.ms": 5}]}, "config.retention.ms"), lookup({"config": 5}, "config.size")
     (5, None)
     """
-    while True:
-        if isinstance(value, list) and value:
-            value = value[0]
-        if not isinstance(value, dict):
-            return None
-        if path in value or "." not in path:
-            return value.get(path)
-        key, _, path = path.partition(".")
-        value = value.get(key)
+    if isinstance(value, list) and value:
+        value = value[0]
+    if not isinstance(value, dict):
+        return None
+    if path in value:
+        return value[path]
+    words = path.split(".")
+    for count in range(1, len(words)):
+        if (result := lookup(value.get(".".join(words[:count])), ".".join(words[count:]))) is not None:
+            return result
+    return None
 
 
 def mappings_in(value: Any) -> list[dict[str, Any]]:

@@ -1,10 +1,11 @@
 """What makes up the downtime of a cluster, and what its yearly availability leaves out."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import lru_cache
 
 from ...._base.mapping import without_none
-from ...._planner.checks import holds
+from ...._planner.checks import Check, holds
 from ...._planner.fix import Rebuild
 from ....display import format_share, format_time
 from ....errors import InputError
@@ -17,6 +18,7 @@ from ..checks.targets import availability_text, measure_of
 from ..design.clients import client_timeout
 from ..design.design import Design, even_tables
 from ..model import ClusterModel
+from ..moves.changes import with_placing
 from ..state.costs import currency_of
 from ..state.key_availability import counted_failovers, has_failovers, needs_region_failover, sla_of, worst_quorum_loss
 from ..state.state import Model, timeout_share
@@ -209,6 +211,14 @@ def replica_setting_cause(design: Design) -> str:
     if design.placing.ships_after_flush and sum(design.needed("writes").values()) == design.replicas:
         return "Commits wait while a synchronous standby is down, because no other standby can replace it."
     return ""
+
+
+def ignored_zones_cause(cluster: ClusterModel, check: Check) -> str:
+    """Say that a check is missed only because the placement ignores the zones; empty if that is not the cause."""
+    design = cluster.design
+    if design.placing.apart or replace(check, model=cluster.having(with_placing(design, apart=True))).missed:
+        return ""
+    return "The store does not know its zones, so replicas of a key can share a zone."
 
 
 def downtime_inputs_text(design: Design) -> str:

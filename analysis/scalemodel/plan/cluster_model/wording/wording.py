@@ -41,7 +41,14 @@ from ..moves.upgrades import HardwareSearch
 from ..state.costs import currency_of
 from ..state.resources import CPU, CPU_CREDITS, PER_NODE_QUOTAS
 from ..state.state import NEGLIGIBLE_SHARE, Model
-from .availability_wording import CURES, cure, downtime_causes, replica_setting_cause, timeout_clause
+from .availability_wording import (
+    CURES,
+    cure,
+    downtime_causes,
+    ignored_zones_cause,
+    replica_setting_cause,
+    timeout_clause,
+)
 from .connection_wording import connection_warnings, limit_failure, pool_failure
 from .growth_notes import cold_nodes_note, hot_key_note
 from .log_wording import leaders_cause, reassignment_text, return_text, segments_cause
@@ -202,12 +209,8 @@ class ClusterWording:
             yield replica_setting_cause(cluster.design)
         if name == "without_quorum" and cluster.design.tables.leaders_keep_region:
             yield "The provider fails over only within a region."
-        if (
-            name == "without_quorum"
-            and "zone" in check.situation.lost
-            and (crowding_note := crowded_zone(cluster.design))
-        ):
-            yield crowding_note
+        if name == "without_quorum" and "zone" in check.situation.lost:
+            yield ignored_zones_cause(cluster, check) or crowded_zone(cluster.design)
         if name == "utilisation":
             if check.measured is not None and check.measured.resource:
                 yield f"The bottleneck is {check.measured.resource} ({self._figure(check)} on the {self._busiest})."
