@@ -50,7 +50,7 @@ def test_a_large_cluster_is_measured_at_its_own_size_too(register):
 @pytest.mark.parametrize("layout", [(10, 4, 3), (10, 3, 3), (10, 2, 3)], ids=str)
 def test_unequal_zones_count_once(register, layout):
     register(lambda nodes: Maglev(nodes))
-    assert busiest(plan_of("mine", *layout)) == pytest.approx(busiest(plan_of("maglev", *layout)))
+    assert busiest(plan_of("mine", *layout)) == pytest.approx(busiest(plan_of("table", *layout)))
 
 
 def test_a_client_that_ignores_zones_overloads_the_first_node_of_each(register):
