@@ -29,7 +29,7 @@ def log_of(request, tmp_path, monkeypatch):
         lines = [*before, *entries(commands), *after]
         (tmp_path / "log.txt").write_text("\n".join(lines) + "\n", encoding="utf-8")
         if request.param == "a block per line":
-            monkeypatch.setattr(text_formats, "_line_blocks", lambda _: (pa.array([line]) for line in lines))
+            monkeypatch.setattr(text_formats, "line_blocks", lambda _: (pa.array([line]) for line in lines))
         return tmp_path / "log.txt"
 
     return write

@@ -63,7 +63,7 @@ def test_keys_without_a_header(tmp_path):
 
 def test_columns_without_names_are_numbered(tmp_path):
     path = saved(tmp_path, "0,100,4096\n1,101,4608\n2,100,4096\n")
-    with pytest.raises(ValueError, match=r"has no header \(its first row is '0, 100, 4096'\)"):
+    with pytest.raises(ValueError, match=r"has no header \(a record has 1='1', 2='101', 3='4608'\)"):
         Trace.read(path)
     assert Trace.read(path, key="2").names.tolist() == [100, 101]
 
@@ -116,14 +116,12 @@ def test_a_log_with_an_ambiguous_key_field_is_rejected(tmp_path, monkeypatch):
     path = saved(tmp_path, "".join(f"2026-12-22T09:00:0{i}Z get user:{i % 2}\n" for i in range(6)), "app.log")
     with pytest.raises(
         ValueError,
-        match=r"select the key field \(for example --column 2\), or use --format txt if the whole line is the key",
+        match=r"2='get', 3='user:1'\); select the key field with --column NUMBER, or use --format txt",
     ):
         Trace.read(path)
     assert Trace.read(path, key="3").objects == 2
     assert Trace.read(path, "txt").objects == 6
-    with pytest.raises(
-        ValueError, match="the line '2026-12-22T09:00:00Z get user:0' has no field 4; use a lower column number"
-    ):
+    with pytest.raises(ValueError, match=r"has no field 4 for the key \(a record has 1="):
         Trace.read(path, key="4")
 
 
@@ -160,13 +158,6 @@ def test_request_counts_per_key_give_the_popularity(tmp_path, text):
 def test_rows_that_have_a_number_of_requests_beside_a_time_are_requests(tmp_path):
     path = saved(tmp_path, "time,key,count\n1,cart:9,3\n2,cart:9,5\n")
     assert Trace.read(path).requests == 2
-
-
-def test_json_lines_are_rejected(tmp_path):
-    with pytest.raises(
-        ValueError, match=r"contains JSON lines; extract the keys first, for example with jq -r .key FILE > keys.txt"
-    ):
-        Trace.read(saved(tmp_path, '{"ts": 1, "key": "cart:9"}\n{"ts": 2, "key": "cart:9"}\n', "log.jsonl"))
 
 
 @pytest.mark.parametrize(

@@ -145,7 +145,7 @@ TEXT_LOGS = {
 def test_a_log_is_not_read_as_a_list_of_keys(name, tmp_path):
     path = tmp_path / "requests.txt"
     path.write_text("\n".join(TEXT_LOGS[name]) + "\n", encoding="utf-8")
-    with pytest.raises(InputError, match=r"requests\.txt is a log, .* column = 2"):
+    with pytest.raises(InputError, match=r"requests\.txt is a log, .* key = NUMBER"):
         replayed_keys(str(path))
     assert replayed_keys({"file": str(path), "format": "txt"}) == TEXT_LOGS[name]
 

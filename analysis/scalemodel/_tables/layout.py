@@ -24,6 +24,9 @@ SAMPLE_LINES = 200
 MISSING_VALUES = frozenset(("", "-", "--", "n/a", "na", "nan", "null", "none", "#n/a"))
 """Placeholders for a missing value, in lower case."""
 
+W3C_DIRECTIVE = re.compile(r"#(?:Version|Fields|Software|Start-Date|End-Date|Date|Remark):")
+"""The start of a line that describes a log in the W3C's extended format. It recurs if such logs are joined."""
+
 _CLOUDWATCH_ROWS = ["Id", "StatusCode", "Messages", "Full label", "Label"]
 """The rows above the values in a download from CloudWatch's console."""
 

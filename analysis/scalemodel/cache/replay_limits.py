@@ -8,6 +8,7 @@ from .._base.arrays import Bools, Ints
 from .._base.check import warn
 from ..workload.columns import Columns
 from ..workload.operations import COUNTS, DELETES, SETS_TTL, STORES
+from ..workload.origin import Origin
 
 
 class ReplayLimits(NamedTuple):
@@ -21,11 +22,14 @@ class ReplayLimits(NamedTuple):
         Reads that miss only because the replay starts empty, as far as the log shows.
     files_note : str
         How the files of the log were joined, if it has several.
+    origin : Origin
+        How a log was read, if no trace holds it.
     """
 
     ignored: frozenset[str] = frozenset()
     first_reads: int = 0
     files_note: str = ""
+    origin: Origin = Origin()
 
     def after(self, title: str) -> str:
         """Return a title, followed by what was ignored and by the note on the files."""

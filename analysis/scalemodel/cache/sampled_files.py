@@ -26,6 +26,7 @@ from ..workload.fills import is_cache_log
 from ..workload.merged_files import MergedFiles
 from ..workload.numbering import Numbering
 from ..workload.operations import FOREIGN, GET, STORES
+from ..workload.origin import Origin
 from ..workload.streaming import until_settled
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
 from .sampled_curves import MIN_SAMPLE_OBJECTS, Sampling, mean_with_band, resolvable_sizes
@@ -175,12 +176,11 @@ def _curve_of_samples(merged: MergedFiles, sampling: Sampling, files: FileSet) -
         low=low,
         high=high,
     )
-    return with_files_note(
-        with_limits(curve, ignored, 0), merged.describe() if len(files.paths) > 1 else files.lone_note
-    )
+    note = merged.describe() if len(files.paths) > 1 else files.lone_note
+    return with_files_note(with_limits(curve, ignored, 0), note, merged.origin)
 
 
-def with_files_note(curve: MissRatioCurve, note: str) -> MissRatioCurve:
+def with_files_note(curve: MissRatioCurve, note: str, origin: Origin) -> MissRatioCurve:
     """Make the title of a new curve say how its files were joined."""
-    vars(curve)["_limits"] = curve._limits._replace(files_note=note)
+    vars(curve)["_limits"] = curve._limits._replace(files_note=note, origin=origin)
     return curve

@@ -107,7 +107,7 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
     else:
         reason = "the cache starts empty"
     recording = popularity.recording
-    name = recording.name if recording.complete else f"The first part of {recording.name}"
+    name = recording.subject if recording.complete else f"The first part of {recording.name}"
     needed_requests = min(objects, popularity.n) / MAX_FILLING_MISSES
     advice = f"Record {format_count(needed_requests)} requests or more."
     if needed_requests > traced.MAX_REQUESTS:

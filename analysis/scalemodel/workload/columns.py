@@ -12,26 +12,15 @@ from .._base.lazy import pc
 from .._base.mapping import without_none
 from ..errors import InputError, InputTypeError
 from .operations import FOREIGN, GET, SET, effect_of, ignored_among, side_of, without_namespaces
+from .origin import Origin
 
 
 class ReadAgain(Exception):
     """The files must be read from the start with other options, such as another type of keys."""
 
-    def __init__(self, **options: str) -> None:
+    def __init__(self, **options: Any) -> None:
         super().__init__()
         self.options = options
-
-
-class Origin(NamedTuple):
-    """How a file was read. The files of one trace must agree in this."""
-
-    format: str = ""
-    key_column: str = ""
-    date_order: str = ""
-    """Either "day first" or "month first", for dates such as 03/05/2026."""
-    lacks_zone: bool = False
-    database: str = ""
-    """The Redis database whose keys keep their names."""
 
 
 class Columns(NamedTuple):
@@ -43,6 +32,8 @@ class Columns(NamedTuple):
     writes: Any = None
     ttls: Any = None
     operations: Any = None
+    responses: Any = None
+    """The kind of each response in an access log, whose sizes are only the bytes sent. See `whole_sizes`."""
     ignored: frozenset[str] = frozenset()
     """The commands and columns that affect the hits of a real cache, but not those of a replay."""
     origin: Origin = Origin()
@@ -120,7 +111,7 @@ def checked_columns(part: Columns, n: int, start: int) -> dict[str, Any]:
             index = int(np.argmax(sizes < 0))
             raise InputError(
                 f"request {start + index} has a size of {sizes[index]} bytes; "
-                "set a size of at least 1, or remove the request"
+                "set a size of at least 1, or remove the request (for a curve in objects, mrc --stream needs no sizes)"
             )
         columns["sizes"] = sizes.astype(np.int64)
     if "times" in columns:

@@ -6,9 +6,11 @@ from itertools import pairwise
 import numpy as np
 
 from .._base.arrays import Floats, Ints
-from .._base.check import warn
+from .._base.check import quoted, warn
 from ..display import format_time
 from ..errors import InputError
+from ..units import years
+from .columns import ReadAgain
 from .file_runs import DATES, LOCAL_DATES, NO_TIMES, NUMBERS, FileHead, TraceFile
 from .time_order import MAX_LATE_SHARE
 
@@ -27,36 +29,57 @@ class UnknownOrder(InputError):
     """Nothing shows in which order the requests of several files arrived."""
 
 
-class UnstatedOrder(UnknownOrder):
-    """The user can state the order. The remedy is apart from the cause, because a plan has another one."""
-
-    def __init__(self, cause: str, remedy: str) -> None:
-        super().__init__(cause, remedy)
-        self.cause = cause
-
-    def __str__(self) -> str:
-        return "; ".join(self.args)
-
-
 def is_ordered_by_time(heads: Sequence[FileHead], order: str, is_listed: bool) -> bool:
     """Return whether files are merged by their times. Otherwise they follow each other as given."""
     path_by_clock = {head.clock: head.path for head in reversed(heads)}
     if len(heads) == 1:
         return NO_TIMES not in path_by_clock
+    clashing_heads = _with_clashing_units(heads)
     if order == "given":
-        return len(path_by_clock) == 1 and _have_full_dates(heads)
+        return len(path_by_clock) == 1 and _have_full_dates(heads) and not clashing_heads
     if len(path_by_clock) > 1:
         (clock, path), (other_clock, other_path) = sorted(path_by_clock.items(), key=lambda item: item[1])[:2]
-        raise UnstatedOrder(
-            f"the order of the files is unknown, because {path} has {clock}, but {other_path} has {other_clock}",
-            f"export them in the same way, or, {_GIVEN_ADVICE}",
+        raise UnknownOrder(
+            f"the order of the files is unknown, because {path} has {clock}, but {other_path} has {other_clock}; "
+            f"export them in the same way, or, {_GIVEN_ADVICE}"
+        )
+    if clashing_heads:
+        raise UnknownOrder(
+            f"the order of {clashing_heads[0].path} and {clashing_heads[1].path} is unknown, because the digits of "
+            f"their times suggest different units; state the unit in the name of the column, as in ts_ns, or, "
+            f"{_GIVEN_ADVICE}"
         )
     if NO_TIMES in path_by_clock and (order == "time" or not is_listed):
-        raise UnstatedOrder(
-            "the order of the files is unknown, because they have no times",
-            "name them from the oldest to the newest, in a list or with --order given",
+        clock_name = _unread_clock(heads)
+        if clock_name and order == "time":
+            raise ReadAgain(time=clock_name)
+        example = f", such as {quoted(clock_name)}," if clock_name else ""
+        raise UnknownOrder(
+            f"the order of the files is unknown, because they have no times; select their field{example} with --time "
+            "or time= (trace.time in a plan), or name the files from the oldest to the newest, in a list or with "
+            "--order given"
         )
     return NO_TIMES not in path_by_clock
+
+
+def _with_clashing_units(heads: Sequence[FileHead]) -> list[FileHead]:
+    """Return two files whose times are far apart only because each has guessed its own unit, if there are such."""
+    head_by_unit = {head.origin.time_unit: head for head in heads if head.origin.time_unit}
+    pairs = pairwise(head_by_unit.values())
+    return next(([head, other] for head, other in pairs if abs(head.typical_time - other.typical_time) > 1 * years), [])
+
+
+def _unread_clock(heads: Sequence[FileHead]) -> str:
+    return next(filter(None, (head.origin.unread_clock for head in heads)), "")
+
+
+def warn_of_unread_clock(heads: Sequence[FileHead], order: str) -> None:
+    """Warn if a list decides the order of files in which a field looks like their times."""
+    if len(heads) > 1 and order == "auto" and (clock_name := _unread_clock(heads)):
+        warn(
+            f"the files are read one after the other, although their field {quoted(clock_name)} looks like a time: "
+            f"select it with time= (trace.time in a plan), or, {_GIVEN_ADVICE}"
+        )
 
 
 def _have_full_dates(heads: Sequence[FileHead]) -> bool:
@@ -68,9 +91,9 @@ def check_overlap(files: Sequence[TraceFile], heads: Sequence[FileHead]) -> None
     if _have_full_dates(heads) or not (pair := _overlapping_pair(files)):
         return
     cause = "may count from the start of each file" if heads[0].clock == NUMBERS else "are too coarse"
-    raise UnstatedOrder(
-        f"the order of {pair[0].head.path} and {pair[1].head.path} is unknown, because their times overlap and {cause}",
-        f'{_GIVEN_ADVICE}, and if they were written at the same time, order="time"',
+    raise UnknownOrder(
+        f"the order of {pair[0].head.path} and {pair[1].head.path} is unknown, because their times overlap and "
+        f'{cause}; {_GIVEN_ADVICE}, and if they were written at the same time, order="time"'
     )
 
 

@@ -18,6 +18,7 @@ from numpy.typing import NDArray
 from .._base.arrays import Floats, Ints
 from .columns import Columns, checked_columns
 from .file_set import blocks_of_part, form_of, hashes_of, naming
+from .origin import Origin
 from .time_columns import MIN_UNIX_TIME, are_midnights
 from .time_order import OrderingTimes, arrival_order, is_in_order, is_nearly_in_order
 
@@ -51,6 +52,8 @@ class FileHead(NamedTuple):
     has_only_days: bool
     start: float
     fingerprint: int
+    origin: Origin
+    typical_time: float
 
 
 class SortedRun(NamedTuple):
@@ -145,7 +148,8 @@ class FileReader(NamedTuple):
 def _head_of(path: Path, block: Columns) -> FileHead:
     times = block.times
     clock = NO_TIMES if times is None else NUMBERS
-    if times is not None and np.median(times) > MIN_UNIX_TIME:
+    typical_time = 0.0 if times is None else float(np.median(times))
+    if typical_time > MIN_UNIX_TIME:
         clock = LOCAL_DATES if block.origin.lacks_zone else DATES
     return FileHead(
         path=path,
@@ -154,6 +158,8 @@ def _head_of(path: Path, block: Columns) -> FileHead:
         has_only_days=clock in (DATES, LOCAL_DATES) and are_midnights(times),
         start=float(times.min()) if times is not None and is_nearly_in_order(times) else -np.inf,
         fingerprint=hash(tuple(hashes_of(block.keys[:FINGERPRINT_KEYS]).tolist())),
+        origin=block.origin,
+        typical_time=typical_time,
     )
 
 

@@ -1,10 +1,13 @@
 """The files of one trace: which they are, and what they must have in common."""
 
 import os
+import re
+import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from io import IOBase
+from lzma import LZMAError
 from pathlib import Path
 from typing import Any
 
@@ -16,15 +19,21 @@ from .._base.keys import are_uuids, key_column
 from .._base.lazy import pa
 from .._io.file_lists import matching_files
 from .._tables import plain
+from .._tables.text import open_decompressed
 from ..errors import BAD_INPUT, InputError, InputTypeError
 from ..hashing import hash_keys
 from .columns import Columns, ReadAgain
 from .counted import Counted
 from .formats import COMPRESSED_SUFFIXES, STANDARD_INPUT, blocks
+from .origin import Origin
 from .time_order import TooLargeToSort
 
 TraceFiles = str | Path | Iterable[str | Path]
 """A file, a folder, a pattern, or a list of these."""
+
+MAX_IDLE_LOG_BYTES = 1000
+_IDLE_LOG = re.compile(rb"(?:(?:\+?OK|(?:Warning|Error): [^\n]*+)?[\r\n])*(?:\+?OK)?")
+"""What redis-cli prints before the first command."""
 
 
 @dataclass(frozen=True)
@@ -132,9 +141,13 @@ def hashes_of(keys: Any) -> Words:
 
 def _is_empty(path: Path) -> bool:
     """Return whether a file has nothing from which to detect its format. MONITOR prints OK even for an idle server."""
-    return (
-        path.is_file() and path.stat().st_size <= len("+OK\r\n") and path.read_bytes().strip(b"+\r\n") in (b"", b"OK")
-    )
+    if not path.is_file() or path.stat().st_size > MAX_IDLE_LOG_BYTES:
+        return False
+    try:
+        with open_decompressed(path) as file:
+            return bool(_IDLE_LOG.fullmatch(file.read(MAX_IDLE_LOG_BYTES + 1)))
+    except (InputError, EOFError, OSError, LZMAError, zlib.error):  # the reader reports the damage
+        return False
 
 
 class SharedForm:
@@ -174,13 +187,18 @@ def form_of(block: Columns) -> dict[str, str]:
     }
     form = {
         "format": block.origin.format,
-        "key column": block.origin.key_column and repr(plain(block.origin.key_column)),
+        "key column": _key_fields(block.origin),
         "columns": ", ".join(name for name, is_present in has_column.items() if is_present),
         "type of keys": _key_type(block.keys),
         "dates": block.origin.date_order,
         "database": block.origin.database,
     }
     return {aspect: value for aspect, value in form.items() if value}
+
+
+def _key_fields(origin: Origin) -> str:
+    """Return the fields of a table's key. One access log can name a site where another has none."""
+    return "" if origin.format == "access-log" else ", ".join(repr(plain(name)) for name in origin.fields_of("key"))
 
 
 def _key_type(keys: Any) -> str:

@@ -9,11 +9,20 @@ from numpy.typing import NDArray
 
 from .._base.progress import Stage
 from ..errors import InputError
-from .columns import Columns
-from .file_order import UnknownOrder, check_overlap, describe_given, describe_merged, is_ordered_by_time
+from .columns import Columns, ReadAgain
+from .copies import CopiedRequests
+from .file_order import (
+    UnknownOrder,
+    check_overlap,
+    describe_given,
+    describe_merged,
+    is_ordered_by_time,
+    warn_of_unread_clock,
+)
 from .file_runs import NO_TIMES, FileHead, FileReader, SortedRun, TraceFile
 from .file_set import FileSet, SharedForm
 from .numbering import Numbering
+from .origin import Origin
 from .run_merge import MERGED_ROWS, WaitingRuns
 from .time_order import MAX_LATE_SHARE
 
@@ -63,14 +72,21 @@ class MergedFiles:
         """The files with requests that have been read."""
         return list(filter(None, self._files.values()))
 
+    @property
+    def origin(self) -> Origin:
+        """How the first file was read, once the requests are being yielded."""
+        return self._heads[0].origin
+
     def __iter__(self) -> Iterator[Columns]:
         with self._stage:
             self._heads = list(filter(None, map(self._begin, self._file_set.paths)))
             if not self._heads:
                 raise InputError(f"none of the {len(self._file_set.paths):,} files contains a request")
             self._is_by_time = is_ordered_by_time(self._heads, self._order, self._file_set.is_listed)
+            if not self._is_by_time:
+                warn_of_unread_clock(self._heads, self._order)
             for block in self._by_time() if self._is_by_time else self._as_given():
-                yield block._replace(ignored=self._ignored)
+                yield block._replace(ignored=self._ignored, origin=self.origin)
 
     def _begin(self, path: Path) -> FileHead | None:
         if path not in self._files and self._waiting.rows < self._max_waiting_rows:
@@ -121,9 +137,15 @@ class MergedFiles:
         if self._order != "time":
             check_overlap(self.files, self._heads)
         self._horizon = horizon
-        for block in self._waiting.before(horizon, refuses_copies=self._order != "time"):
-            self._last_time = block.times[-1]
-            yield block
+        try:
+            for block in self._waiting.before(horizon, refuses_copies=self._order != "time"):
+                self._last_time = block.times[-1]
+                yield block
+        except CopiedRequests:
+            roles = self._reader.options.get("with_roles", ())
+            if self._reader.options.get("keys_only") and "size" not in roles:  # other sizes would show other requests
+                raise ReadAgain(with_roles=(*roles, "size")) from None
+            raise
         if horizon == np.inf:
             self._last_time = np.inf  # a sample can end before its files
 

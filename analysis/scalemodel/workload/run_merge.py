@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from .._base.arrays import Ints
 from ..errors import InputError
 from .columns import Columns
+from .copies import Period, refuse_copies
 from .file_runs import FileHead, SortedRun
 
 MERGED_ROWS = 2**20
@@ -22,9 +23,6 @@ ROWS_PER_MARK = 2**10
 
 SPILL_FILE_BYTES = 2**30
 """Size from which a new temporary file is begun. Each is deleted when its runs have been merged."""
-
-MIN_KEYS_OF_COPY = 20
-"""Equal rows with fewer keys can be the health checks of two idle servers."""
 
 
 class _SpillFile:
@@ -160,29 +158,17 @@ def _merged(runs: list[_WaitingRun], horizon: float, *, refuses_copies: bool = F
             order = np.argsort(stamps, kind="stable")  # which merges the sorted pieces
             columns = {name: values[order] for name, values in columns.items()}
             if refuses_copies:
-                _refuse_copies(stamps[order], columns["keys"], order, active_runs, np.cumsum(lengths))
+                _refuse_copies(Columns(**columns), active_runs, lengths, order)
         yield Columns(**columns)
 
 
-def _refuse_copies(stamps: NDArray, keys: NDArray, order: Ints, runs: list[_WaitingRun], ends: Ints) -> None:
-    """Refuse a run that repeats the rows of another file for most of their common period, without a break.
-
-    `order` has the position of each merged row among the pieces of the runs, which stop at `ends`.
-    """
-    repeats = np.flatnonzero((stamps[1:] == stamps[:-1]) & (keys[1:] == keys[:-1])) + 1
-    if len(repeats) < MIN_KEYS_OF_COPY:
-        return
-    repeats = repeats[np.argsort(order[repeats])]
-    edges = np.flatnonzero(np.diff(order[repeats], prepend=-2, append=-2) != 1)
-    longest = np.argmax(np.diff(edges))
-    streak = repeats[edges[longest] : edges[longest + 1]]
-    sources = np.searchsorted(ends, order, "right")
-    original, copy = (runs[sources[row]] for row in (streak[0] - 1, streak[0]))
-    times = stamps.real[sources == sources[streak[0]]]
-    common_rows = np.count_nonzero((original.start <= times) & (times <= original.end))
-    is_copy = 2 * len(streak) > common_rows and len(np.unique(keys[streak])) >= MIN_KEYS_OF_COPY
-    if is_copy and original.head.path != copy.head.path:
-        raise InputError(
-            f"{original.head.path} and {copy.head.path} have the same requests at the same times, which would count "
-            'twice; leave one out, or set order="time" (--order time) if they come from different servers'
-        )
+def _refuse_copies(requests: Columns, runs: list[_WaitingRun], lengths: list[int], order: Ints) -> None:
+    """Compare the files of merged requests. `order` has the position of each among the pieces of the runs."""
+    periods: dict[Path, Period] = {}
+    for run in runs:
+        period = periods.get(run.head.path, run)
+        periods[run.head.path] = Period(run.head.path, min(period.start, run.start), max(period.end, run.end))
+    if len(periods) > 1:
+        number_by_path = {path: number for number, path in enumerate(periods)}
+        sources = np.repeat(np.array([number_by_path[run.head.path] for run in runs], np.int32), lengths)
+        refuse_copies(requests, sources[order], list(periods.values()))

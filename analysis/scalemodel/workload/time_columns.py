@@ -21,13 +21,14 @@ from typing import Any
 import numpy as np
 
 from .._base.arrays import Floats
-from .._base.check import floats, seconds, warn
+from .._base.check import floats, quoted, seconds, warn
 from .._base.lazy import pa, pc, pd
 from .._tables import dates as date_formats
 from .._tables import plain
 from .._tables.column_units import epoch_unit, split_time_unit
 from ..errors import PARSER_ERRORS, InputError
 from ..units import days, minutes
+from .roles import Fields
 from .time_order import SAMPLED_LINES, OrderingTimes, is_in_order, runs_like_a_clock, warn_of_unread_times
 
 TIME_NAMES = ("time", "time_s", "ts", "timestamp", "clock_time", "time_ms", "date", "datetime")
@@ -40,6 +41,7 @@ SERIAL_DATES = (36_526, 73_051)
 
 _DURATION_NAMES = ("time", "times", "timems", "optime")
 _CLOCK_NAMES = (*_DURATION_NAMES, *map(plain, TIME_NAMES))
+_UTC_OFFSET = re.compile(r"[+-]\d\d:?\d\d")
 _DAY_NAME = re.compile(r"(?:log|request|event|access)?(?:date|day|dt)")
 _ARRIVAL_NAME = re.compile(r"(?:created|received|logged|request|event|access|start)(?:ed)?(?:at|time|timestamp|ts)")
 
@@ -47,6 +49,7 @@ _ARRIVAL_NAME = re.compile(r"(?:created|received|logged|request|event|access|sta
 class TimeColumns:
     """The columns that order a log, chosen by its first rows. `read` yields the blocks of some columns.
 
+    `key` has the last column of the key, if that is read.
     `read_start` can return the first of these blocks more quickly, with at least `SAMPLED_LINES` of its rows.
 
     Attributes
@@ -61,10 +64,10 @@ class TimeColumns:
     def __init__(
         self,
         names: list[Any],
-        key: Any,
+        key: Fields,
         read: Callable[[list[Any]], Iterable[Any]],
         dates: str | None = None,
-        specified: Any = None,
+        specified: Fields = (),
         read_start: Callable[[list[Any]], Any] | None = None,
     ) -> None:
         self._read = read
@@ -74,21 +77,63 @@ class TimeColumns:
         self._date_formats: dict[Any, str] = {}
         self._units: dict[Any, float] = {}  # one for all blocks, or a clock that gains a digit would seem to jump back
         self._gapless_times = OrderingTimes()
-        usual_names = [name for usual in TIME_NAMES for name in names if plain(name) == plain(usual)]
-        if specified is not None:
-            names = [specified]
-            usual_names = [specified]
+        self._is_specified = bool(specified)
         read_start = read_start or (lambda names: next(iter(read(names)), None))
-        block = read_start([key, *names]) if names else None
-        samples = {} if block is None else self._samples(block, names, usual_names)
+        usual_names = [name for usual in TIME_NAMES for name in names if plain(name) == plain(usual)]
+        usual_names = list(specified) or usual_names
+        sampled_names = list(specified) or names
+        block = read_start(list(dict.fromkeys([*key, *sampled_names]))) if sampled_names else None
+        samples = {} if block is None else self._samples(block, sampled_names, usual_names)
         self._first_times = samples
-        self.names = usual_names[:1]
-        is_open = specified is None and bool(samples)
-        if block is not None and is_open and (keys := np.asarray(_first_rows(block[key]))).ndim == 1:
-            other_names = [name for name in samples if name not in usual_names]
-            other_clocks = [name for name in other_names if _is_clock(name, samples[name], bool(usual_names))]
-            self.names = _choose(samples, usual_names + other_clocks, self._date_formats, pd.Series(keys))
+        self.names = list(specified) or usual_names[:1]
+        if block is not None and samples and not specified:
+            self.names = self._guess(block[key[0]], usual_names)
         self.named = usual_names[0] if usual_names and self.names == usual_names[:1] else None
+        if len(specified) > 1 and block is not None:
+            self._check_pair(block)
+        elif specified and names and self._is_time_of_day(specified[0]):
+            self._warn_of_unread_days(read_start(names), names)
+
+    def _guess(self, key_column: Any, usual_names: list[Any]) -> list[Any]:
+        samples = self._first_times
+        if (keys := np.asarray(_first_rows(key_column))).ndim != 1:
+            return usual_names[:1]
+        other_names = [name for name in samples if name not in usual_names]
+        other_clocks = [name for name in other_names if _is_clock(name, samples[name], bool(usual_names))]
+        return _choose(samples, usual_names + other_clocks, self._date_formats, pd.Series(keys))
+
+    def _is_time_of_day(self, name: Any) -> bool:
+        return self._date_formats.get(name) == "clock"
+
+    def _check_pair(self, block: Any) -> None:
+        """Refuse two specified columns unless one has dates, and the other what to add to them."""
+        self.names.sort(key=lambda name: name in self._first_times and self._first_times[name].max() < MIN_UNIX_TIME)
+        dates, offsets = map(self._first_times.get, self.names)
+        if dates is None or offsets is None or dates.min() < MIN_UNIX_TIME or np.abs(offsets).max() > 1 * days:
+            examples = [pa.array(_first_rows(block[name]))[:1].to_pylist() for name in self.names]
+            if all(examples):
+                raise InputError(
+                    f"the two fields of the time must be a date and a time of day (got {quoted(examples[0][0])} and "
+                    f"{quoted(examples[1][0])})"
+                )
+
+    def _warn_of_unread_days(self, block: Any, names: list[Any]) -> None:
+        """Warn if another column shows that the specified times of day belong to several days."""
+        samples = self._samples(block, names, [])
+        day_name = next((name for name, times in samples.items() if _are_days(times)), None)
+        if day_name is None:
+            return
+        all_days = {day for part in self._read([day_name]) for day in pa.array(part[day_name]).unique().drop_null()}
+        if len(all_days) > 1:
+            warn(
+                f"the requests of several days are mixed, because the field {quoted(self.names[0])} has only the "
+                f"time of day: select {quoted(f'{day_name},{self.names[0]}')} as the time"
+            )
+
+    @property
+    def guessed_unit(self) -> float:
+        """The seconds per number of a clock whose unit was taken from its digits; otherwise 0."""
+        return self._units.get(self.names[0], 0.0) if self.names and not _name_and_unit(self.names[0])[1] else 0.0
 
     @property
     def lacks_zone(self) -> bool:
@@ -109,6 +154,8 @@ class TimeColumns:
         try:
             times = np.sum([self._seconds_of(name, block[name]) for name in self.names], axis=0)
         except (InputError, pa.ArrowException) as error:
+            if self._is_specified:
+                raise InputError(f"the fields {quoted(self.names)} do not have a time in every row: {error}") from None
             warn_of_unread_times(error)
             times = np.full(len(block[self.names[0]]), np.nan)
         return self._gapless_times.of(times)
@@ -128,6 +175,8 @@ class TimeColumns:
             )
 
     def _named_times(self, column: Any) -> Any:
+        if isinstance(column, pa.Array):
+            return self._arrow_times(column)
         if column.dtype.kind in "iuf":
             is_parsed = self.named in self._date_names  # by the reader of text tables
             return column if is_parsed else self._scaled(self.named, floats(column, "times"))
@@ -138,6 +187,19 @@ class TimeColumns:
             with suppress(InputError, pa.ArrowException, OverflowError):
                 return self._seconds_of(self.named, column)
         return column
+
+    def _arrow_times(self, column: Any) -> Floats:
+        if self._date_formats.get(self.named) == "year":
+            with suppress(pa.ArrowException):  # ISO dates, which Arrow reads several times as fast
+                dates = column.cast(pa.timestamp("ns", None if self.lacks_zone else "UTC"))
+                return seconds(dates.to_numpy(zero_copy_only=False), "times", dates=True)
+        try:
+            return self._seconds_of(self.named, column)
+        except (pa.ArrowException, OverflowError):
+            texts = column.cast(pa.string())
+            others = texts.filter(pc.invert(pc.match_substring_regex(texts, r"^\d+(\.\d+)?$")))
+            example = (others if len(others) else texts)[0].as_py()
+            raise InputError(f"{quoted(example)} in the field {quoted(self.named)} is not a valid time") from None
 
     def _scaled(self, name: Any, numbers: Floats) -> Floats:
         if name not in self._units:
@@ -169,6 +231,8 @@ class TimeColumns:
         texts = values.cast(pa.string())
         if plain(name) == "date":
             texts = pc.replace_substring_regex(texts, r"^(20\d\d)(\d\d)(\d\d)$", r"\1-\2-\3")
+        if self._is_specified and _is_utc_offset(texts):  # the second field of [02/Mar/2026:10:00:00 +0100]
+            return date_formats.seconds(pc.binary_join_element_wise("00:00", texts, ""), "clock")
         if not _are_dates(texts):
             numbers = pc.replace_substring(texts, ",", ".").cast(pa.float64()).to_numpy(zero_copy_only=False)
             return self._scaled(name, numbers)
@@ -231,6 +295,14 @@ def _first_rows(column: Any) -> Any:
 
 def _are_dates(column: Any) -> bool:
     return any(date_formats.is_date(str(value)) for value in pa.array(column, from_pandas=True).drop_null()[:1])
+
+
+def _is_utc_offset(texts: Any) -> bool:
+    return any(_UTC_OFFSET.fullmatch(text) for text in texts.drop_null()[:1].to_pylist())
+
+
+def _are_days(times: Floats) -> bool:
+    return bool(np.median(times) > MIN_UNIX_TIME) and are_midnights(times)
 
 
 def _choose(samples: dict[Any, Floats], usual_names: list[Any], text_names: Collection[Any], keys: Any) -> list[Any]:

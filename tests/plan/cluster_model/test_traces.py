@@ -220,9 +220,7 @@ def test_a_short_trace_is_not_advised_to_grow_past_the_limit(path, monkeypatch):
     monkeypatch.setattr(traced, "MAX_REQUESTS", 2 * REQUESTS)
     popularity = plan_of(path).workload.popularity
     assert short_trace_warning(popularity, 800).endswith("Record 40k requests or more.")
-    assert says(
-        short_trace_warning(popularity, 1000), snapshot("It takes {} requests, but a plan reads only"), "50k"
-    )
+    assert says(short_trace_warning(popularity, 1000), snapshot("It takes {} requests, but a plan reads only"), "50k")
     assert "--stream --method minisim" in short_trace_warning(popularity, 1000)
 
 
@@ -291,7 +289,7 @@ def test_keys_that_contain_a_time_are_read_with_advice_that_a_plan_can_take(tmp_
     path = tmp_path / "rooms.txt"
     path.write_text("".join(f"room {i % 150} 2026-03-02T06:00:00\n" for i in range(600)), encoding="utf-8")
     traces = [str(path), {"file": str(path), "format": "txt"}, {"file": str(path), "column": 2}]
-    with pytest.warns(UserWarning, match='column = 2 }, or format = "txt"') as caught:
+    with pytest.warns(UserWarning, match='key = NUMBER }, or format = "txt"') as caught:
         assert [plan_of(path, trace=trace).workload.popularity.n for trace in traces] == [150] * 3
     assert len(caught) == 1
     answer = CliRunner().invoke(main, ["mrc", str(path)])

@@ -110,9 +110,7 @@ def test_a_list_of_keys_is_still_one(folder):
 
 def test_without_times_a_list_states_the_order(folder):
     write_parts(folder / "keys", split(REQUESTS[["key"]], "by time", 2))
-    with pytest.raises(
-        InputError, match=r"workload\.trace: the order of the files is unknown.*\{ file = \[\.\.\.\] \}"
-    ):
+    with pytest.raises(InputError, match=r"workload\.trace: the order of the files is unknown.*trace\.time in a plan"):
         plan_with(folder, '"keys"')
     listed = plan_with(folder, '{ file = ["keys/part-0.csv", "keys/part-1.csv"] }')
     assert listed != plan_with(folder, '{ file = ["keys/part-1.csv", "keys/part-0.csv"] }')

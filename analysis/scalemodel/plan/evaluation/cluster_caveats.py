@@ -11,6 +11,7 @@ from ..cluster_model.wording.connection_wording import connection_doubts
 from ..cluster_model.wording.machine_wording import machine_warnings, node_price_note
 from ..cluster_model.wording.notes import hit_ratio_note, trace_note, unchecked_note
 from ..file.inputs.defaults import Assumption, assumed_price
+from ..file.tables.trace import reading_notes
 from ..values.note import Note, as_notes, assumed
 from .caveats import Caveats
 
@@ -40,7 +41,10 @@ class ClusterCaveats(Caveats[ClusterModel]):
             notes.append(Note(partial_trace_warning(popularity.recording), "doubt"))
         notes += as_notes(machine_warnings(design.node.machine, placing.system), "doubt")
         notes += as_notes(connection_doubts(cluster), "doubt")
-        return notes + as_notes([node_price_note(design.node), trace_note(cluster.workload)])
+        notes += as_notes([node_price_note(design.node), trace_note(cluster.workload)])
+        if isinstance(popularity := cluster.workload.popularity, Traced):
+            notes += reading_notes(popularity.recording, "workload.trace")
+        return notes
 
     @cached_property
     def retry_risks(self) -> list[Note]:

@@ -6,7 +6,9 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
+from ..._io.file_lists import existing_files
 from ..._io.files import read_toml
+from ..._io.toml import printable
 from ..file import read_tables
 from ..file.descriptions.observed_drift import HISTORY_KEYS
 from ..file.inputs.differences import KeyValue, differences, flattened, value_text
@@ -25,12 +27,35 @@ def changed_inputs(old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]) -> 
     for key, (before, after) in changed_values.items():
         yield ChangedValue(key, value_text(before), value_text(after))
     for key in (key for key in new if key in old and key not in changed_values):
+        if key.removesuffix(".file").endswith(".trace"):
+            yield from _changed_logs(key, old[key].value, new[key].value)
+            continue
         for old_file, new_file in zip(_files(old[key].value), _files(new[key].value), strict=False):
             if new_file.suffix == ".toml" and key.startswith("stores."):
                 store_changes = changed_inputs(*(_store_inputs(file) for file in (old_file, new_file)))
                 yield from (change._replace(name=f"{new_file.name}, {change.name}") for change in store_changes)
             elif not is_infrastructure_file(new_file) and not filecmp.cmp(old_file, new_file, shallow=False):
                 yield ChangedValue(key, new_file.name, "modified file")
+
+
+def _changed_logs(key: str, old_names: Any, new_names: Any) -> Iterator[ChangedValue]:
+    """Yield each file of a trace that is modified, added or deleted. A name can be that of a folder or a pattern."""
+    for old_name, new_name in zip(_names(old_names), _names(new_names), strict=False):
+        old_files = _logs_by_label(old_name)
+        new_files = _logs_by_label(new_name)
+        for label in old_files | new_files:
+            if label not in old_files:
+                yield ChangedValue(key, printable(label), "added file")
+            elif label not in new_files:
+                yield ChangedValue(key, printable(label), "deleted file")
+            elif not filecmp.cmp(old_files[label], new_files[label], shallow=False):
+                yield ChangedValue(key, printable(label), "modified file")
+
+
+def _logs_by_label(name: str) -> dict[str, Path]:
+    """Return the files that a name stands for, by their paths from its last folder."""
+    folder = next(filter(os.path.isdir, [Path(name), *Path(name).parents]))
+    return {file.relative_to(folder).as_posix(): file for file in existing_files(name)}
 
 
 def _in_long_form(inputs: Mapping[str, KeyValue], other_inputs: Mapping[str, KeyValue]) -> dict[str, KeyValue]:
@@ -50,5 +75,8 @@ def _store_inputs(path: Path) -> dict[str, KeyValue]:
 
 
 def _files(value: Any) -> list[Path]:
-    names = value if isinstance(value, list | tuple) else [value]
-    return [Path(name) for name in names if isinstance(name, str) and os.path.isfile(name)]
+    return [Path(name) for name in _names(value) if os.path.isfile(name)]
+
+
+def _names(value: Any) -> list[str]:
+    return [name for name in (value if isinstance(value, list | tuple) else [value]) if isinstance(name, str)]

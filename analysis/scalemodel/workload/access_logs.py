@@ -1,0 +1,86 @@
+"""The requests of an access log. A key is a path, after its site if the log names several."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import numpy as np
+
+from .._base.lazy import pa, pc, pd
+from . import logs
+from .columns import Columns
+from .field_lines import FieldTable
+from .origin import SITE_AND_PATH, Origin, Role
+from .response_sizes import response_kinds
+from .roles import RequestedFields
+from .text_source import Source, line_blocks
+
+_DOMAIN = r"(?:[\w-]+\.)+[a-z][a-z0-9-]*"
+_SITE = (
+    rf"(?i)(?:(?:^|[ :])(?P<domain>{_DOMAIN})\.?(?::\d+)?|(?:^| )(?P<name>[a-z][\w-]*):\d+)"
+    r" (?:[0-9a-f:.]+,? )*[^ -]\S* - \S"
+)
+"""A site stands before the client, which may end a chain of addresses. It is a domain, or a name with a port.
+
+The client's own name has no other field before the identity, which is a dash.
+"""
+
+_ORIGIN = Origin(
+    roles=(
+        Role("key", ("path",)),
+        Role("size", ("bytes",)),
+        Role("time", ("time",)),
+        Role("operation", ("method",)),
+    )
+)
+
+
+def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Columns]:
+    """Read an access log. A role that is named comes from those fields between spaces instead.
+
+    Each key has its site, if its line has one, so that all files agree. `with_short_keys` removes an only site.
+    """
+    named = {role: fields for role, fields in requested.items() if fields}
+    table = None
+    for lines in line_blocks(source):
+        entries = logs.parse_access(lines)
+        if not len(entries.key):
+            continue
+        keys = entries.key if "key" in named else _with_sites(entries.key, entries.prefix)
+        part = Columns(
+            keys=pd.Series(keys, dtype="str"),
+            sizes=entries.size,
+            times=entries.time,
+            writes=logs.is_write(entries.verb),
+            responses=response_kinds(entries.verb, entries.status),
+            origin=_ORIGIN if keys is entries.key else _ORIGIN.with_roles(Role("key", SITE_AND_PATH)),
+        )
+        if named:
+            request_lines = pc.ascii_trim_whitespace(logs.access_requests(lines))
+            table = table or FieldTable(request_lines, named, lambda: map(logs.access_requests, line_blocks(source)))
+            fields = table.requests(request_lines)
+            part = part._replace(**fields.by_name(), origin=part.origin.with_roles(*fields.origin.roles))
+        yield part
+
+
+def _with_sites(paths: Any, prefixes: Any) -> Any:
+    """Put the site of each line before its path. A whole URL has one already."""
+    if pc.all(pc.match_substring_regex(prefixes, r"^\S+ - ")).as_py():
+        return paths
+    encoded = prefixes.dictionary_encode()
+    matches = pc.extract_regex(encoded.dictionary, _SITE)
+    if matches.null_count == len(matches):
+        return paths
+    sites = pc.ascii_lower(pc.binary_join_element_wise(*matches.flatten(), "")).fill_null("").take(encoded.indices)
+    return pc.if_else(pc.starts_with(paths, "/"), pc.binary_join_element_wise(sites, paths, ""), paths)
+
+
+def with_short_keys(names: Any, origin: Origin) -> tuple[Any, Origin]:
+    """Return the distinct keys of a whole trace as paths, if it is an access log of one site. Other keys stay."""
+    if origin.format != "access-log" or origin.fields_of("key") != SITE_AND_PATH:
+        return names, origin
+    keys = pa.array(names) if isinstance(names, np.ndarray) else names
+    sites = pc.extract_regex(keys, r"^(?P<site>[\w.-]*)/").drop_null().flatten()[0].unique().to_pylist()
+    if len(sites) != 1:
+        return names, origin
+    origin = origin.with_roles(Role("key", ("path",)))._replace(example_key=origin.example_key.removeprefix(sites[0]))
+    return pc.replace_substring_regex(keys, r"^[\w.-]*/", "/", max_replacements=1), origin

@@ -1,0 +1,117 @@
+"""Lines of fields between spaces, as a table without a header. Quotes join no fields, and lines differ in length."""
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+from itertools import chain
+from typing import Any
+
+import numpy as np
+
+from .._base.check import quoted
+from .._base.lazy import pa, pc
+from .._tables.layout import W3C_DIRECTIVE
+from ..errors import InputError
+from .columns import Columns
+from .records import SAMPLED_RECORDS, Records
+from .roles import RequestedFields, are_numbers
+from .table_columns import TableColumns
+from .text_source import Source, line_blocks
+
+_FIELD_NAME = r"^\w+="
+_BRACKETS = '"[]'
+
+
+def read_fields(source: Source, requested: RequestedFields, dates: str | None = None) -> Iterator[Columns]:
+    """Read the named fields of lines. No role is guessed."""
+
+    def read_lines() -> Iterator[Any]:
+        return filter(len, map(_record_lines, line_blocks(source)))
+
+    blocks = read_lines()
+    if (first_lines := next(blocks, None)) is None:
+        return
+    table = FieldTable(first_lines, requested, read_lines, dates)
+    if not requested["key"]:
+        raise InputError(f"it has no key field ({table.records.listing()}); select one with --key or key=")
+    yield from map(table.requests, chain([first_lines], blocks))
+
+
+def _record_lines(lines: Any) -> Any:
+    lines = pc.ascii_trim_whitespace(lines)
+    return lines.filter(pc.invert(pc.match_substring_regex(lines, f"^(?:$|{W3C_DIRECTIVE.pattern})")))
+
+
+def records_of_lines(lines: Iterable[str]) -> Records:
+    """Return the fields between the spaces of some lines."""
+    return Records.numbered([re.findall(r"\S+", line, re.ASCII) for line in lines if not W3C_DIRECTIVE.match(line)])
+
+
+class FieldTable:
+    """Converts blocks of lines to requests. `read_lines` yields these blocks again, from the start."""
+
+    def __init__(
+        self,
+        first_lines: Any,
+        requested: RequestedFields,
+        read_lines: Callable[[], Iterable[Any]],
+        dates: str | None = None,
+    ) -> None:
+        self.records = records_of_lines(first_lines[:SAMPLED_RECORDS].to_pylist())
+        self._fields_by_role = {role: fields for role, fields in requested.items() if fields}
+        for role, fields in self._fields_by_role.items():
+            self._check_numbers(role, fields, first_lines)
+        self._key_fields = self._fields_by_role.get("key", ())
+
+        def read(names: list[str]) -> Iterator[dict[str, Any]]:
+            return (self._split(lines, names) for lines in read_lines())
+
+        self._columns = TableColumns(
+            self.records,
+            self._fields_by_role,
+            {role: fields for role, fields in requested.items() if fields or role in ("write", "operation")},
+            read,
+            lambda name: self._split(first_lines, [name])[name].unique().drop_null().to_pylist(),
+            dates,
+            lambda names: self._split(first_lines[:SAMPLED_RECORDS], names),
+        )
+
+    def _check_numbers(self, role: str, fields: tuple[str, ...], lines: Any) -> None:
+        if not are_numbers(fields) or min(map(int, fields)) < 1:
+            raise InputError(
+                f"it has no column {quoted(','.join(fields))}, because its fields have only numbers "
+                f"({self.records.listing()})"
+            )
+        last = max(map(int, fields))
+        if last > len(self.records.names) and last > _widest(lines):
+            raise InputError(f"it has no field {last} for the {role} ({self.records.listing()})")
+
+    def requests(self, lines: Any) -> Columns:
+        """Return the requests of lines that begin and end with a field."""
+        block = self._split(lines, self._columns.names)
+        for name in self._key_fields:
+            if block[name].null_count:
+                line = lines.filter(pc.is_null(block[name]))[0].as_py()
+                raise InputError(
+                    f"the line {quoted(line)} has no field {name}; remove such lines, or select another field "
+                    f"({self.records.listing()})"
+                )
+        return self._columns.requests(block)
+
+    def _split(self, lines: Any, names: list[str]) -> dict[str, Any]:
+        """Return some fields of each line. Only a key keeps its brackets, and a name before an equals sign."""
+        rows = pc.ascii_split_whitespace(lines, max_splits=max(map(int, names)))
+        offsets = np.asarray(rows.offsets)
+        block = {}
+        for name in names:
+            positions = offsets[:-1] + (int(name) - 1)
+            column = rows.values.take(pa.array(positions, mask=positions >= offsets[1:]))
+            if name not in self._key_fields:
+                if pc.any(pc.match_substring(column, "=")).as_py():
+                    column = pc.replace_substring_regex(column, _FIELD_NAME, "")
+                column = pc.ascii_trim(column, _BRACKETS)
+            block[name] = column
+        return block
+
+
+def _widest(lines: Any) -> int:
+    return int(pc.max(pc.list_value_length(pc.ascii_split_whitespace(lines))).as_py())

@@ -1,0 +1,249 @@
+"""JSON lines as a table. A field within an object has a dotted name, such as ``request.uri``.
+
+Arrow parses a block if each field has the type that it had in the first lines. Any other block is parsed in Python,
+which also finds the line that is damaged.
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from itertools import chain, islice
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from .._base.arrays import Ints
+from .._base.check import quoted
+from .._base.lazy import pa
+from ..errors import InputError
+from .columns import Columns
+from .records import SAMPLED_RECORDS, Records
+from .roles import RequestedFields
+from .table_columns import TableColumns, find_columns
+from .text_source import Source, opened
+
+BLOCK_BYTES = 2**22
+
+MAX_LINE_BYTES = 2**20
+MAX_DEPTH = 100
+
+_STRING = re.compile(rb'"(?:[^"\\]|\\.)*"?', re.DOTALL)
+
+FieldPath = tuple[str, ...]
+
+
+class _Number(str):
+    """A number as it was written."""
+
+
+class _Block(NamedTuple):
+    """Whole lines, the position after each, and the number of the first."""
+
+    data: bytes
+    ends: Ints
+    first_line: int
+
+    def lines(self) -> Iterator[tuple[int, bytes]]:
+        """Yield the lines that are not blank, with their numbers."""
+        start = 0
+        for number, end in enumerate(self.ends.tolist(), self.first_line):
+            if line := self.data[start:end].strip():
+                yield number, line
+            start = end
+
+
+def read_json_lines(source: Source, requested: RequestedFields, dates: str | None = None) -> Iterator[Columns]:
+    """Read a JSON object per line. Its keys are strings."""
+    blocks = _blocks(source)
+    if (first_block := next((block for block in blocks if not block.data.isspace()), None)) is None:
+        return
+    table = _JsonTable(first_block, [name for fields in requested.values() for name in fields])
+    fields_by_role = find_columns(table.records, requested, "it")
+    columns = TableColumns(
+        table.records,
+        fields_by_role,
+        requested,
+        lambda names: (table.columns(block, names) for block in _blocks(source)),
+        table.records.values,
+        dates,
+        table.first_columns,
+    )
+    for block in chain([first_block], blocks):
+        values = table.columns(block, columns.names)
+        if all(values[name].null_count for name in fields_by_role["key"]):
+            table.check_keys(block, fields_by_role["key"])
+        yield columns.requests(values)
+
+
+class _JsonTable:
+    """The fields that the first lines have. A named field is looked for in the whole first block."""
+
+    def __init__(self, first_block: _Block, named_fields: list[str]) -> None:
+        rows = [dict(_leaves(_parsed(*line))) for line in islice(first_block.lines(), SAMPLED_RECORDS)]
+        self._sampled_count = len(rows)
+        for name in set(named_fields) - {".".join(path) for row in rows for path in row}:
+            if (last_part := f'{name.rpartition(".")[2]}"'.encode(errors="replace")) in first_block.data:
+                lines = (line for line in first_block.lines() if last_part in line[1])
+                rows += [dict(_leaves(_parsed(*line))) for line in islice(lines, SAMPLED_RECORDS)]
+        self._rows = rows
+        self._path_by_name = {_text(".".join(path)): path for row in rows for path in row}
+        texts = [[_text(row.get(path)) or "" for path in self._path_by_name.values()] for row in rows]
+        self.records = Records(list(self._path_by_name), texts, has_header=False)
+        self._schemas: dict[tuple[str, ...], Any] = {}
+
+    def first_columns(self, names: list[str]) -> dict[str, Any]:
+        """Return some fields of the first lines, as Arrow strings."""
+        rows = self._rows[: self._sampled_count]
+        return {
+            name: pa.array([_text(row.get(self._path_by_name[name])) for row in rows], pa.string()) for name in names
+        }
+
+    def columns(self, block: _Block, names: list[str]) -> dict[str, Any]:
+        """Return some fields of a block, as Arrow strings or numbers."""
+        paths = [self._path_by_name[name] for name in names]
+        if tuple(names) not in self._schemas:
+            self._schemas[tuple(names)] = _struct_of({path: self._type_of(path) for path in paths})
+        if (struct := self._schemas[tuple(names)]) is not None and (table := _arrow_table(block, struct)) is not None:
+            return {name: _arrow_column(table, path) for name, path in zip(names, paths, strict=True)}
+        records = (_parsed(*line) for line in block.lines())
+        rows = [[_text(_value_at(record, path)) for path in paths] for record in records]
+        return {name: pa.array([row[index] for row in rows], pa.string()) for index, name in enumerate(names)}
+
+    def _type_of(self, path: FieldPath) -> Any:
+        """Return the Arrow type of a field in the first lines, or None if it has several."""
+        values = [row[path] for row in self._rows if row.get(path) is not None]
+        kinds = set(map(type, values))
+        if kinds == {_Number}:
+            return pa.int64() if all(value.lstrip("-").isdecimal() for value in values) else pa.float64()
+        return {frozenset({bool}): pa.bool_(), frozenset({str}): pa.string()}.get(frozenset(kinds or {str}))
+
+    def check_keys(self, block: _Block, names: tuple[str, ...]) -> None:
+        """Refuse the first line that has none of the fields of the key."""
+        for number, line in block.lines():
+            record = _parsed(number, line)
+            if all(_value_at(record, self._path_by_name[name]) is None for name in names):
+                raise InputError(
+                    f"line {number:,} has no field {quoted(names[0])} (got {quoted(line.decode())}); keep only the "
+                    "lines of requests"
+                )
+
+
+def _blocks(source: Source) -> Iterator[_Block]:
+    """Yield blocks whose lines are within the limits."""
+    rest = b""
+    first_line = 1
+    with opened(source) as text:
+        while data := text.read(BLOCK_BYTES) or (rest and b"\n"):
+            end = data.rfind(b"\n") + 1
+            if end:
+                block = _checked_block(b"".join([rest, memoryview(data)[:end]]), first_line)
+                first_line += len(block.ends)
+                rest = b""
+                yield block
+            rest += data[end:]
+            if len(rest) > MAX_LINE_BYTES:
+                raise _too_long(first_line)
+
+
+def _checked_block(data: bytes, first_line: int) -> _Block:
+    codes = np.frombuffer(data, np.uint8)
+    ends = np.flatnonzero(codes == ord("\n")) + 1
+    lengths = np.diff(ends, prepend=0)
+    if lengths.max() > MAX_LINE_BYTES + 1:
+        raise _too_long(first_line + int(np.argmax(lengths > MAX_LINE_BYTES + 1)))
+    is_opening = (codes | 0x20) == ord("{")  # or "["
+    opening_counts = np.add.reduceat(is_opening.view(np.uint8), ends - lengths, dtype=np.int32)
+    for index in np.flatnonzero(opening_counts > MAX_DEPTH).tolist():
+        if _depth(data[ends[index] - lengths[index] : ends[index]]) > MAX_DEPTH:
+            raise InputError(f"line {first_line + index:,} is nested more than {MAX_DEPTH} levels deep; remove it")
+    return _Block(data, ends, first_line)
+
+
+def _too_long(number: int) -> InputError:
+    return InputError(f"line {number:,} is longer than {MAX_LINE_BYTES >> 20} MiB; write one JSON object per line")
+
+
+def _depth(line: bytes) -> int:
+    codes = np.frombuffer(_STRING.sub(b"", line), np.uint8) | 0x20
+    return int(np.cumsum((codes == ord("{")).astype(np.int32) - (codes == ord("}"))).max(initial=0))
+
+
+def _parsed(number: int, line: bytes) -> dict[str, Any]:
+    try:
+        record = _DECODER.decode(line.decode())
+    except ValueError:
+        record = None
+    if not isinstance(record, dict):
+        raise InputError(
+            f"line {number:,} is not a whole JSON object (got {quoted(line.decode(errors='replace'))}); repair or "
+            "remove it"
+        )
+    return record
+
+
+_DECODER = json.JSONDecoder(parse_float=_Number, parse_int=_Number)
+
+
+def _leaves(record: dict[str, Any], parents: FieldPath = ()) -> Iterator[tuple[FieldPath, Any]]:
+    for name, value in record.items():
+        if isinstance(value, dict):
+            yield from _leaves(value, (*parents, name))
+        else:
+            yield (*parents, name), value
+
+
+def _value_at(value: Any, path: FieldPath) -> Any:
+    for name in path:
+        value = value.get(name) if isinstance(value, dict) else None
+    return value
+
+
+def _text(value: Any) -> Any:
+    """Return a value as text that Arrow can hold, or None. JSON can escape half of a surrogate pair."""
+    if value is None:
+        return None
+    text = value if isinstance(value, str) else json.dumps(value)
+    return text if text.isascii() else text.encode(errors="backslashreplace").decode()
+
+
+def _struct_of(type_by_path: dict[FieldPath, Any]) -> Any:
+    """Return the Arrow type of objects with some fields, or None if a field has no single type."""
+    types = {}
+    for name in dict.fromkeys(path[0] for path in type_by_path):
+        inner_types = {path[1:]: kind for path, kind in type_by_path.items() if path[0] == name}
+        if name != _text(name) or (() in inner_types and len(inner_types) > 1):
+            return None
+        types[name] = inner_types[()] if () in inner_types else _struct_of(inner_types)
+    return None if any(kind is None for kind in types.values()) else pa.struct(types)
+
+
+def _arrow_table(block: _Block, struct: Any) -> Any:
+    """Return the fields of a block, or None unless Arrow finds one object of their types in each line."""
+    from pyarrow import json as arrow
+
+    codes = np.frombuffer(block.data, np.uint8)
+    if (codes[np.append(0, block.ends[:-1])] != ord("{")).any():  # Arrow would take a `null` for a row
+        lines = [line for _, line in block.lines()]
+        if not lines or not all(line.startswith(b"{") for line in lines):
+            return None
+        data = b"\n".join(lines)
+        line_count = len(lines)
+    else:
+        data = block.data
+        line_count = len(block.ends)
+    try:
+        table = arrow.read_json(
+            pa.BufferReader(data),
+            arrow.ReadOptions(use_threads=False, block_size=len(data) + 1),
+            arrow.ParseOptions(explicit_schema=pa.schema(struct), unexpected_field_behavior="ignore"),
+        )
+    except pa.ArrowException:
+        return None
+    return table if len(table) == line_count else None
+
+
+def _arrow_column(table: Any, path: FieldPath) -> Any:
+    column = table[path[0]].combine_chunks()
+    for name in path[1:]:
+        column = column.flatten()[column.type.get_field_index(name)]
+    return column
