@@ -35,6 +35,8 @@ class CallFlow(NamedTuple):
     write: bool = False
     caller: str = ""
     """The component whose pool the calls use; empty without a pool."""
+    trip: float = 0.0
+    """The round trip from that component to the callee's region."""
 
 
 def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[CallFlow]:
@@ -43,7 +45,9 @@ def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[
     if isinstance(part.rules, ConnectedRules):
         read_latency, write_latency = part.rules.idle_latencies(lost)
     flows = [
-        CallFlow(rate, call.latency or (write_latency if call.write else read_latency), call.write, call.caller)
+        CallFlow(
+            rate, call.latency or (write_latency if call.write else read_latency), call.write, call.caller, call._trip
+        )
         for call, rate in calls.by_call.items()
     ]
     other_writes = calls.writes - sum(flow.rate for flow in flows if flow.write)

@@ -98,6 +98,11 @@ class ClosedResponseTimes(ResponseTimes):
             self._views[kind] = ClosedResponseTimes(self._callers, self._mean_times, kind, *self._arguments)
         return self._views[kind]
 
+    def _alone(self, system: System, arrivals: Mapping[str, Arrivals]) -> "ClosedResponseTimes":
+        """Return the distributions of a system with one of the components, for the same users."""
+        arguments = system, arrivals, (), self.width, SharedResults()
+        return ClosedResponseTimes(self._callers, self._mean_times, self._kind, *arguments)
+
     def means(self) -> dict[tuple[str, str], float]:
         """Return the `MeanTimes` of these distributions."""
         means = {}

@@ -56,6 +56,8 @@ class Call:
         Replaces the callee's latency for this call. The callee's own `latency` must then be the mix of all its calls.
     caller : str
         The component whose pool the call uses. A `System` sets it from the `pools` of its components.
+    _trip : float
+        The round trip in seconds, if the callee runs in another region than the caller.
     """
 
     to: str
@@ -65,6 +67,7 @@ class Call:
     every_node: bool = False
     latency: Latency | None = None
     caller: str = ""
+    _trip: float = field(default=0.0, repr=False)
 
     def __post_init__(self) -> None:
         if is_latency_like(self.latency):
@@ -384,6 +387,22 @@ class Part:
         return replace(self, routing=routing)
 
 
+class Regions(NamedTuple):
+    """The names of a system's regions, and the round trips in seconds between them; None where one is unknown."""
+
+    names: tuple[str, ...] = ()
+    trips: tuple[tuple[float | None, ...], ...] = ()
+
+    def trip(self, start: int, end: int) -> float | None:
+        """Return the round trip between two regions, given their positions."""
+        if start == end:
+            return 0.0
+        return self.trips[start][end] if max(start, end) < len(self.trips) else None
+
+
+NO_REGIONS = Regions()
+
+
 @summarised("title", "peak", "order")
 @dataclass(frozen=True)
 class System:
@@ -440,6 +459,7 @@ class System:
     disk: float | None = None
     _billed_share: float = field(default=1.0, repr=False)
     """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
+    _regions: Regions = field(default=NO_REGIONS, repr=False)
 
     def __post_init__(self) -> None:
         for name in ("parts", "events", "down", "once", "survive_during"):
@@ -500,6 +520,13 @@ class System:
             for call in self.called_by(caller):
                 callers[call.to].append((caller, call))
         return callers
+
+    @cached_property
+    def _longest_trips(self) -> Mapping[str, float]:
+        """The longest round trip of a call to each component that is called from another region."""
+        calls = [call for request in self.requests for call in _calls_in(request.calls)]
+        calls += [call for part in self.parts.values() for call in self.called_by(part)]
+        return {call.to: call._trip for call in sorted(calls, key=lambda call: call._trip) if call._trip}
 
     def _is_consumer(self, name: str) -> bool:
         """Return whether a component receives messages from queues, and no other calls."""

@@ -230,6 +230,18 @@ def calls_per_node(groups: int, calls: int) -> Floats:
     return probabilities[: int(np.flatnonzero(probabilities > MIN_PROBABILITY)[-1]) + 1]
 
 
+def dealt(calls: int, nodes: int) -> list[tuple[int, int]]:
+    """Return the numbers of calls that the nodes receive in turn, each with the number of such nodes.
+
+    Examples
+    --------
+    >>> dealt(14, 4), dealt(3, 4)
+    ([(3, 2), (4, 2)], [(1, 3)])
+    """
+    per_node, remainder = divmod(calls, nodes)
+    return [(size, count) for size, count in ((per_node, nodes - remainder), (per_node + 1, remainder)) if size * count]
+
+
 def split_wait(wait: Transform, share: float) -> tuple[Transform, Transform]:
     """Split an infinitely divisible wait into a part that is common to all nodes and an independent part."""
     phase = np.unwrap(np.angle(wait))

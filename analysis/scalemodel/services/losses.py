@@ -1,8 +1,9 @@
 """The nodes of a component that remain when a node, a zone or a region is down."""
 
 import math
+from bisect import bisect_left
 
-from .components import Level, Part
+from .components import Call, Level, Part
 
 
 def nodes_left(part: Part, lost: tuple[Level, ...]) -> int:
@@ -21,6 +22,16 @@ def nodes_left(part: Part, lost: tuple[Level, ...]) -> int:
     return max(part.nodes - sum(sizes[level] for level in lost), 0)
 
 
+def call_copies(call: Call, callee: Part, nodes: int) -> int:
+    """Return the parallel copies of a call, given the callee's remaining nodes.
+
+    A call to every node of a store needs all its shards, so the remaining nodes also search those of the failed ones.
+    """
+    if not call.every_node:
+        return call.times
+    return call.times * (callee.nodes if nodes and callee.kind == "store" and callee.rules is None else nodes)
+
+
 def regions_left(part: Part, lost: tuple[Level, ...]) -> int:
     """Return the number of regions in which a component still has nodes; at least 1."""
     return max(min(part.regions - lost.count("region"), nodes_left(part, lost)), 1)
@@ -32,3 +43,12 @@ def busiest_share(part: Part, lost: tuple[Level, ...]) -> float:
     if part._skew is None or part.routing != "key":
         return 1 / nodes
     return part._skew.busiest_share(nodes, regions_left(part, lost))
+
+
+def nodes_for_rate(part: Part, rate: float) -> float:
+    """Return the nodes whose workers serve a rate of calls. With a hot key, at most one more than there are."""
+    even_nodes = rate / part.node_rate
+    if (skew := part._skew) is None or part.routing != "key":
+        return even_nodes
+    counts = range(1, part.nodes + 1)
+    return 1 + bisect_left(counts, True, key=lambda nodes: even_nodes * skew.busiest_share(nodes, part.regions) <= 1)

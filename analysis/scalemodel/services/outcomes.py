@@ -117,6 +117,12 @@ def all_of_identical(outcome: Outcome, count: int) -> Outcome:
     return Outcome(served, from_cumulative(np.clip(cumulative(outcome.completed), 0.0, 1.0) ** count) - served)
 
 
+def no_faster_than(outcome: Outcome, bound: Outcome, copies: int = 1) -> Outcome:
+    """Return a call that cannot fail, slowed down so that the last of its copies is never faster than a bound."""
+    bound_cdf = np.maximum.accumulate(np.clip(cumulative(bound.served), 0.0, 1.0)) ** (1 / copies)
+    return Outcome(from_cumulative(np.minimum(cumulative(outcome.served), bound_cdf)))
+
+
 def cumulative(transformed: Transform) -> Floats:
     """Return the cumulative probability at each grid point."""
     cdf = masses(transformed * _CUMULATIVE_SUM_FILTER)

@@ -9,11 +9,12 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from ..latency import Latency
+from ..latency import Constant, Latency
 from ..stores.connection_limits import Pools
 from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_node
 from .components import Level, Part, Steps, System
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
+from .regions import RegionalRules
 from .traffic import Arrivals, miss_ratio
 
 PoolName = tuple[str, str]
@@ -70,7 +71,7 @@ def pool_loads(
             (
                 caller.name,
                 Pools(nodes[caller.name], caller.pools[store.name]),
-                [flow for flow in flows if flow.caller == caller.name],
+                [_from_its_region(flow, store, lost) for flow in flows if flow.caller == caller.name],
             )
             for caller in callers
         ]
@@ -80,6 +81,12 @@ def pool_loads(
             if own_flows and pools.processes and nodes[store.name]:
                 loads[owner, store.name] = _pool_load(owner, store, pools, own_flows, nodes[store.name], lost)
     return loads
+
+
+def _from_its_region(flow: CallFlow, store: Part, lost: tuple[Level, ...]) -> CallFlow:
+    """Return some calls with the time for which they hold a connection, which includes the way to other regions."""
+    seconds = flow.trip + (store.rules.detours(lost)[flow.write] if isinstance(store.rules, RegionalRules) else 0.0)
+    return flow._replace(latency=flow.latency + Constant(seconds)) if seconds else flow
 
 
 def _pool_load(

@@ -7,10 +7,9 @@ from functools import cached_property, reduce
 
 import numpy as np
 
-from ..latency import Latency
+from ..latency import Constant, Latency
 from .burstiness import service_scv
-from .call_mix import own_store_latency
-from .components import Call, Level, Part, QuickRules, Request, Steps, StoreResponse, System
+from .components import Call, Level, Part, Request, Steps, System
 from .correlated_waits import (
     common_downstream_wait,
     correct_for_repeated_visits,
@@ -18,10 +17,10 @@ from .correlated_waits import (
     parallel_outcome,
     repeat_rates,
 )
-from .fork_join import calls_per_node, last_of_balanced, last_of_group, slowest_node, split_wait
+from .fork_join import calls_per_node, dealt, last_of_balanced, last_of_group, slowest_node, split_wait
 from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
-from .losses import busiest_share, nodes_left, regions_left
-from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative
+from .losses import busiest_share, call_copies, nodes_left, regions_left
+from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
 from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing
 from .queueing import (
     MAX_DOWNSTREAM_RATIO,
@@ -31,7 +30,8 @@ from .queueing import (
     isolated_queue,
     open_requests,
 )
-from .round_robin import dealt, round_robin_queue
+from .round_robin import round_robin_queue
+from .store_calls import as_workers, store_latency, store_use
 from .traffic import Arrivals, common_wait_share, dispersion_factor, miss_ratio, never_queues, regularity_factor
 
 FULL = 0.999
@@ -117,7 +117,7 @@ class ResponseTimes:
     def request(self, request: Request) -> Outcome:
         """Return the outcome for a client, including retries."""
         part = self.system.parts[request.service]
-        return self._with_timeout_and_retries(part, self._node(part, request.calls, part.usual_latency))
+        return self._attempts(part, self._node(part, request.calls, part.usual_latency))
 
     def lag(self, queue: Part) -> Outcome:
         """Return the time from publishing a message to a queue until it has been handled."""
@@ -133,16 +133,14 @@ class ResponseTimes:
         if call.caller or call.latency or part.server.pooler or part.usual_latency:
             outcome = self._individual_call(part, call)
         elif part.rules is not None:
-            outcome = all_of_identical(
-                self._with_timeout_and_retries(part, self._store_outcome(part, call.write)), call.times
-            )
+            outcome = all_of_identical(self._attempts(part, self._store_outcome(part, call), call._trip), call.times)
         elif call.times == 1 and not call.every_node:
-            outcome = self._with_timeout_and_retries(part, self._single_call(part))
+            outcome = self._attempts(part, self._single_call(part), call._trip)
         elif math.isfinite(part.timeout) or part.name == self._instant:  # each copy is retried separately
-            count = call.times * (self.nodes[part.name] if call.every_node else 1)
-            outcome = all_of_identical(self._with_timeout_and_retries(part, self._single_call(part)), count)
+            outcome = self._attempts(part, self._single_call(part), call._trip)
+            outcome = all_of_identical(outcome, call_copies(call, part, self.nodes[part.name]))
         else:
-            outcome = self._parallel(part, call)
+            outcome = self._after_trip(part, self._parallel(part, call), call._trip)
         return outcome.with_probability(call.share)
 
     def _individual_call(self, part: Part, call: Call) -> Outcome:
@@ -150,9 +148,9 @@ class ResponseTimes:
         if part.rules is None:
             outcome = self._node(part, (), call.latency or part.usual_latency)
         else:
-            outcome = self._store_outcome(part, call.write, call.latency)
-        outcome = self._with_timeout_and_retries(part, outcome)
-        copies = call.times * (self.nodes[part.name] if call.every_node and part.rules is None else 1)
+            outcome = self._store_outcome(part, call)
+        outcome = self._attempts(part, outcome, call._trip)
+        copies = call_copies(call, part, self.nodes[part.name]) if part.rules is None else call.times
         loads = [self.pools[name] for name in ((part.name, part.name), (call.caller, part.name)) if name in self.pools]
         for load in loads if part.name != self._instant else ():
             if (queue := self._queue_of_pool(load)) is None:
@@ -163,16 +161,26 @@ class ResponseTimes:
                 outcome = Outcome(last_of_group(queue, holding_time, outcome.served, NO_DELAY, copies_per_pool))
                 copies = math.ceil(copies / copies_per_pool)
             outcome = outcome.delayed_by(queue.wait(holding_time))
-        return all_of_identical(outcome, copies) if copies > 1 else outcome
+        outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
+        if loads and outcome.failed is None and (last_copy := self._at_store_workers(part, call)) is not None:
+            return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
+        return outcome
 
     def attempt(self, name: str, *, write: bool = False) -> Outcome:
         """Return the outcome of one attempt to call a component, or to write to a store with its own rules."""
         part = self.system.parts[name]
-        outcome = self._store_outcome(part, write=True) if write else self._single_call(part)
-        return outcome.with_timeout(part.timeout, self._step)
+        outcome = self._store_outcome(part, Call(name, write=True)) if write else self._single_call(part)
+        return self._after_trip(part, outcome, self.system._longest_trips.get(name, 0.0)).with_timeout(
+            part.timeout, self._step
+        )
 
-    def _with_timeout_and_retries(self, part: Part, outcome: Outcome) -> Outcome:
-        return outcome.with_timeout(part.timeout, self._step).with_retries(part.attempts)
+    def _attempts(self, part: Part, outcome: Outcome, trip: float = 0.0) -> Outcome:
+        """Return the outcome for a caller, who is a round trip away, and retries after a timeout."""
+        return self._after_trip(part, outcome, trip).with_timeout(part.timeout, self._step).with_retries(part.attempts)
+
+    def _after_trip(self, part: Part, outcome: Outcome, trip: float) -> Outcome:
+        is_local = not trip or part.name == self._instant
+        return outcome if is_local else outcome.delayed_by(discretize(Constant(trip), self.width).transform)
 
     def _steps(self, steps: Steps) -> Outcome:
         outcomes = [parallel_outcome(self, step) for step in steps]
@@ -192,38 +200,38 @@ class ResponseTimes:
                     probabilities[name] = max(probabilities.get(name, 0.0), probability)
         return probabilities
 
-    def _store_outcome(self, part: Part, write: bool, own_latency: Latency | None = None) -> Outcome:
-        """Return the outcome of a call to a store with its own rules."""
-        response = self._store_response(part)
-        latency = response.writes if write else response.reads
+    def _store_outcome(self, part: Part, call: Call) -> Outcome:
+        """Return the outcome of one copy of a call to a store with its own rules."""
+        latency = store_latency(part, self.arrivals[part.name], self._lost, call.latency, write=call.write)
         if latency is None:
             return OVERLOADED
-        if own_latency is not None:
-            latency = own_store_latency(part, own_latency, latency, self._lost, write=write)
-        return NO_CALL if part.name == self._instant else Outcome(discretize(latency, self.width).transform)
+        if part.name == self._instant:
+            return NO_CALL
+        outcome = Outcome(discretize(latency, self.width).transform)
+        last_copy = self._at_store_workers(part, call)
+        return outcome if last_copy is None else no_faster_than(outcome, last_copy, call.times)
+
+    def _at_store_workers(self, part: Part, call: Call) -> Outcome | None:
+        """Return the last copy of a call in the queue of a store with rules; None if no parallel calls form one."""
+        calls = self.arrivals[part.name]
+        if (workers := as_workers(part, calls, self._lost, call.latency, write=call.write)) is None:
+            return None
+        queueing = self._alone(System("", (), {part.name: workers}), {part.name: calls.in_batches()})
+        return queueing.call(Call(part.name, times=call.times))
+
+    def _alone(self, system: System, arrivals: Mapping[str, Arrivals]) -> "ResponseTimes":
+        """Return the distributions of a system with one of the components, for the same callers."""
+        return ResponseTimes(system, arrivals, (), self.width, SharedResults())
 
     def bottleneck(self, part: Part) -> str:
         """Return the busiest resource of a store whose nodes have several, or an empty text."""
-        return "" if part.rules is None else self._busiest(part)[1]
-
-    def _busiest(self, part: Part) -> tuple[float, str]:
-        """Return the utilisation of a store with its own rules, and the resource that has it."""
-        if isinstance(part.rules, QuickRules):
-            calls = self.arrivals[part.name]
-            return part.rules.busiest(calls.rate - calls.writes, calls.writes, self._lost)
-        response = self._store_response(part)
-        return response.utilisation, response.resource
-
-    def _store_response(self, part: Part) -> StoreResponse:
-        """Return the utilisation and latencies of a store with its own rules."""
-        assert part.rules is not None
-        calls = self.arrivals[part.name]
-        return part.rules.under(calls.rate - calls.writes, calls.writes, self._lost)
+        return "" if part.rules is None else store_use(part, self.arrivals[part.name], self._lost)[1]
 
     def _single_call(self, part: Part) -> Outcome:
         """Return the outcome of one call without a timeout."""
         if part.name not in self._single_calls:
-            self._single_calls[part.name] = self._node(part) if part.rules is None else self._store_outcome(part, False)
+            outcome = self._node(part) if part.rules is None else self._store_outcome(part, Call(part.name))
+            self._single_calls[part.name] = outcome
         return self._single_calls[part.name]
 
     def _node(self, part: Part, extra_steps: Steps = (), latency: Latency | None = None) -> Outcome:
@@ -297,7 +305,7 @@ class ResponseTimes:
 
     def _utilisation(self, part: Part) -> float:
         if part.rules is not None:
-            return self._busiest(part)[0]
+            return store_use(part, self.arrivals[part.name], self._lost)[0]
         if not self.nodes[part.name]:
             return math.inf if self.arrivals[part.name].rate else 0.0
         return max(load for load, _ in self.loads(part)) / self.groups(part)[1]
@@ -575,8 +583,9 @@ class ResponseTimes:
         return common_wait * from_cumulative(cdf)
 
     def _copies(self, part: Part, call: Call) -> int:
-        """Return the number of parallel copies of a call."""
-        return call.times * (self.groups(part)[0] if call.every_node else 1)
+        """Return the number of parallel copies of a call. With partitions, each worker counts as a node."""
+        nodes = self.groups(part)[0] if part.name in self._partitioned else self.nodes[part.name]
+        return call_copies(call, part, nodes)
 
     def wait_correlation(self, name: str) -> float:
         """Return the share of the wait that simultaneous calls to a component have in common."""

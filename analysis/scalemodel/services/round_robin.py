@@ -6,23 +6,12 @@ from dataclasses import replace
 
 from .._base.special import root
 from .burstiness import interpolated_erlang_c
+from .fork_join import dealt
 from .queueing import WorkerQueue, isolated_queue
 from .traffic import Arrivals
 
 MAX_LOG_GROWTH = 50.0
 """Beyond this logarithm of the service time's transform at the decay rate of the wait, no call waits."""
-
-
-def dealt(calls: int, nodes: int) -> list[tuple[int, int]]:
-    """Return the numbers of calls that the nodes receive in turn, each with the number of such nodes.
-
-    Examples
-    --------
-    >>> dealt(14, 4), dealt(3, 4)
-    ([(3, 2), (4, 2)], [(1, 3)])
-    """
-    per_node, remainder = divmod(calls, nodes)
-    return [(size, count) for size, count in ((per_node, nodes - remainder), (per_node + 1, remainder)) if size * count]
 
 
 def round_robin_queue(nodes: int, workers: int, load: float, scv: float, calls: Arrivals | None = None) -> WorkerQueue:

@@ -21,7 +21,8 @@ from .components import Call, Part, Steps, System
 from .losses import busiest_share, nodes_left, regions_left
 from .pools import PoolName, pool_loads
 from .situations import SystemSituation
-from .traffic import arrivals
+from .store_calls import as_workers
+from .traffic import Arrivals, arrivals
 from .users import users_at
 
 MAX_NODES = 1_000_000
@@ -50,6 +51,8 @@ class _Operation(NamedTuple):
     """Whether the operation is a write to a store with its own rules."""
     latency: Latency | None = None
     """The latency that the call states."""
+    trip: float = 0.0
+    """The round trip to the component's region."""
 
 
 class _Pool(NamedTuple):
@@ -111,7 +114,8 @@ class SimulationTables:
     def _pool(self, part: Part) -> _Pool:
         """Return the queues of a component: one per node, or for a consumer one shared queue or its partitions."""
         if part.rules is not None:
-            return _Pool(1, _UNLIMITED_WORKERS, 0)
+            workers = self._store_workers(part)
+            return _Pool(1, _UNLIMITED_WORKERS, 0) if workers is None else _Pool(workers.nodes, workers.workers, 0)
         nodes = nodes_left(part, self.situation.lost)
         threads = part.threads or 0
         queue = self._readers.get(part.name)
@@ -122,6 +126,17 @@ class SimulationTables:
         if queue is not None or part.routing == "shared":
             return _Pool(min(nodes, 1), nodes * part.workers, nodes * threads)
         return _Pool(nodes, part.workers, threads)
+
+    @cached_property
+    def _arrivals(self) -> dict[str, Arrivals]:
+        """The calls that each component receives if none fails."""
+        nodes = {name: nodes_left(part, self.situation.lost) for name, part in self.system.parts.items()}
+        cold_caches = frozenset(self.system.parts if self.situation.cold else ())
+        return arrivals(self.system, self.situation.load, nodes, {}, cold_caches)
+
+    def _store_workers(self, store: Part, latency: Latency | None = None, *, write: bool = False) -> Part | None:
+        """Return the workers of a store with its own rules, if it receives parallel calls."""
+        return as_workers(store, self._arrivals[store.name], self.situation.lost, latency, write=write)
 
     def _add_connection_pools(self) -> None:
         """Add a component for the pools from each caller to each store, with a node for each pool."""
@@ -160,18 +175,29 @@ class SimulationTables:
             self.parts[name] = Part(name, routing="key")
             self.pools[name] = _Pool(partitions, 1, 1)
             return _Operation(name, ((inner_call,),))
-        return _Operation(call.to, part.calls, queue, node, call.write and part.rules is not None, call.latency)
+        return _Operation(
+            call.to, part.calls, queue, node, call.write and part.rules is not None, call.latency, call._trip
+        )
 
     def _rows(self, call: Call, queue: str, caller: str) -> Iterator[tuple[float, int, int]]:
         """Yield the share, operation and count of a call; one row per node for a call to every node."""
         share = 1.0 if queue else call.share
-        for node in range(self.pools[call.to].queues) if call.every_node else (-1,):
+        for node in self._called_nodes(call):
             operation = self._operation(call, queue, node, caller)
             if operation not in self._numbers:
                 self._numbers[operation] = len(self._operations)
                 self._operations.append(operation)
             yield share, self._numbers[operation], call.times
             share = -1.0  # a negative share reuses the decision made for the first node
+
+    def _called_nodes(self, call: Call) -> list[int]:
+        """Return the nodes that a call goes to; -1 for any node. Any node of a store also has a failed one's shards."""
+        callee = self.parts[call.to]
+        if not call.every_node or callee.rules is not None:
+            return [-1]
+        nodes = nodes_left(callee, self.situation.lost)
+        lost_shards = callee.nodes - nodes if callee.kind == "store" and nodes else 0
+        return [*range(self.pools[call.to].queues), *[-1] * lost_shards]
 
     @cached_property
     def operations(self) -> NDArray[Any]:
@@ -189,11 +215,15 @@ class SimulationTables:
             row["work"] = -1
             row["message"] = -1
             row["think"] = -1
+            row["floor"] = -1
+            row["occupied"] = 1
             if not operation.part:
                 continue
             part = parts[operation.part]
             pool = self.pools[operation.part]
             row["work"] = part_indices[operation.part]
+            row["occupied"] = part.occupied
+            row["trip"] = operation.trip
             row["hits"] = 0.0 if self.situation.cold else part.hits
             if part.consumer:
                 row["message"] = self.groups.index(part.name)
@@ -262,13 +292,12 @@ class SimulationTables:
         parts = list(self.parts.values())
         table = np.zeros(len(parts) + 1, kernels.PART)
         table["timeout"] = table["stall"] = table["resume"] = np.inf
-        table["occupied"] = table["attempts"] = 1
+        table["attempts"] = 1
         table["first_due"] = table["last_due"] = -1
         for row, part in zip(table, parts, strict=False):
             _, row["workers"], row["threads"] = self.pools[part.name]
             row["timeout"] = part.timeout
             row["attempts"] = part.attempts
-            row["occupied"] = part.occupied
             if self.outage is not None and part.name == self.outage.component:
                 row["stall"] = self.outage.start
                 row["resume"] = self.outage.start + self.outage.seconds
@@ -291,9 +320,15 @@ class SimulationTables:
                     store = self.parts[operation.part]
                     lost = self.situation.lost
                     latency = own_store_latency(store, operation.latency, latency, lost, write=operation.write)
-                row["nodes"] = latency is not None
+                row["nodes"] *= latency is not None
                 row["work"] = len(latencies)
                 latencies += [latency] if latency is not None else []
+                workers = self._store_workers(self.parts[operation.part], operation.latency, write=operation.write)
+                if latency is not None and workers is not None:  # the store's latency already has the other waits
+                    row["floor"] = row["work"]
+                    row["work"] = len(latencies)
+                    row["occupied"] = workers.occupied
+                    latencies.append(workers.latency)
             elif operation.latency is not None:
                 row["work"] = len(latencies)
                 latencies.append(operation.latency)

@@ -115,7 +115,8 @@ def simulate(
     """Simulate every request of a system, with every call, queue, timeout and retry.
 
     Requests arrive as a Poisson process. Work on a call continues after its timeout, including downstream calls.
-    Stores with their own rules respond as their model predicts. Autoscaled consumers have the nodes that the load
+    Stores with their own rules respond as their model predicts, unless parallel calls wait longer for their workers.
+    The round trips are those of the requests in the first region. Autoscaled consumers have the nodes that the load
     needs throughout the run.
 
     Users pause for an exponentially distributed time. A call goes to the node that the `routing` of its component

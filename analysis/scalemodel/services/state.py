@@ -17,7 +17,9 @@ from .losses import nodes_left
 from .outcomes import Outcome
 from .pools import PoolLoad, PoolName
 from .queue_rules import scarcest_limit
+from .regions import region_count, seen_from
 from .response_times import FULL, ResponseTimes, SharedResults
+from .store_calls import IDLE_RATE
 from .traffic import Arrivals, FailureRates, arrivals
 
 MAX_SHARE_BEYOND_GRID = 1e-3
@@ -147,14 +149,37 @@ class SystemState:
         return scarcest_limit(self.system.parts[name], rate, rate / self.load if self.load else 0.0, self.lost)
 
     def threads(self, name: str) -> float | None:
-        """Share of its threads that are held; None without a limit."""
-        part = self.system.parts[name]
-        return None if part.threads is None else self.response_times.held(part)
+        """Share of its threads that are held, in the region where that is highest; None without a limit."""
+        return None if self.system.parts[name].threads is None else self._with_most_threads(name)._held(name)
+
+    def _held(self, name: str) -> float:
+        return self.response_times.held(self.system.parts[name])
+
+    def _with_most_threads(self, name: str) -> "SystemState":
+        return max((self, *self._other_regions.values()), key=lambda state: state._held(name))
+
+    def seen_from(self, region: int) -> "SystemState":
+        """Return the state with the round trips of the requests that arrive in a region, given its position."""
+        return self._other_regions.get(region, self)
+
+    @cached_property
+    def _other_regions(self) -> dict[int, "SystemState"]:
+        """The states of the regions whose calls have other round trips."""
+        states = {}
+        for region in range(1, region_count(self.system)):
+            if (system := seen_from(self.system, region)) is not self.system:
+                states[region] = _RegionState(system, self.load, self.lost, self.cold, self.after_outage)
+        return states
 
     @property
     def pools(self) -> Mapping[PoolName, PoolLoad]:
-        """The load of each pool and pooler."""
-        return self.response_times.pools
+        """The load of each pool and pooler, in the region where it is highest."""
+        pools = dict(self.response_times.pools)
+        for state in self._other_regions.values() if pools else ():
+            pools |= {
+                name: load for name, load in state.pools.items() if name in pools and load.share > pools[name].share
+            }
+        return pools
 
     def fullest_pool(self, name: str) -> PoolLoad | None:
         """Return the fullest pool of a component, or its pooler; None if it has none that receives calls."""
@@ -171,12 +196,26 @@ class SystemState:
         worker_utilisation = self.response_times.utilisation(self.system.parts[name])
         return max(worker_utilisation, self.threads(name) or 0.0, self.pool(name) or 0.0)
 
+    @property
+    def rates(self) -> dict[str, float]:
+        """Calls per second of each component."""
+        return {name: calls.rate for name, calls in self.arrivals.items()}
+
+    @property
+    def held_nodes(self) -> dict[str, float]:
+        """The nodes that each component needs for its threads and pools, unless requests already fail for them."""
+        shares = [(load.owner, load.share) for load in self.response_times.pools.values() if load.owner != load.store]
+        shares += [(name, self._held(name)) for name, part in self.system.parts.items() if part.threads]
+        return {name: self.nodes[name] * share for name, share in sorted(shares) if share < FULL}  # the largest is last
+
     def lacks_threads(self, name: str) -> bool:
         """Return whether threads are scarcer than workers, not counting threads that only wait for a worker."""
         part = self.system.parts[name]
         nodes = max(self.nodes[name], 1)
         if part.threads is None:
             return False
+        if (state := self._with_most_threads(name)) is not self:
+            return state.lacks_threads(name)
         if name in self.response_times._threaded_consumers:
             return self.response_times.held(part) > self.utilisation(name)
         waiting_share = (
@@ -310,19 +349,32 @@ class SystemState:
     def _first_width(self, parts_with_timeout: list[Part]) -> float:
         """Return a grid width that fits every timeout, and most responses unless waits are long."""
         longest_p999 = max((_p999(part.latency) for part in self.system.parts.values()), default=1.0)
+        has_threads = any(part.threads for part in self.system.parts.values())
         means: dict[str, float] = {}
 
         def mean_of(steps: Steps) -> float:
-            return sum(max(means[call.to] for call in step) for step in steps)
+            return sum(max(means[call.to] + call._trip for call in step) for step in steps)
 
         for name in reversed(self.system.order):
-            means[name] = self.system.parts[name].latency.mean() + mean_of(self.system.parts[name].calls)
+            part = self.system.parts[name]
+            means[name] = part.latency.mean() + mean_of(part.calls)
+            if has_threads and part.rules is not None:  # the time for which they are held is read from this grid
+                means[name] += self._longest_stay(part)
         slowest_request = max(
             (means[request.service] + mean_of(request.calls) for request in self.system.requests), default=0.0
         )
         return max(
             [4 * longest_p999, 2 * slowest_request, *(2 * part.timeout * part.attempts for part in parts_with_timeout)]
         )
+
+    def _longest_stay(self, store: Part) -> float:
+        """Return the seconds that a store with rules adds for other regions, and for the largest batch of calls."""
+        calls = (call for part in self.system.parts.values() for call in self.system.calls_of(part))
+        seconds = (max((call.times for call in calls if call.to == store.name), default=1) - 1) / store.node_rate
+        if store.regions > 1 and store.rules is not None:
+            response = store.rules.under(IDLE_RATE, IDLE_RATE, self.lost)
+            seconds += max((latency.mean() for latency in (response.reads, response.writes) if latency), default=0.0)
+        return seconds
 
     @property
     def arrivals(self) -> dict[str, Arrivals]:
@@ -386,6 +438,14 @@ class SystemState:
     def _on_grid(self, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int) -> "_OnGrid":
         model = self._grid(width_exponent)
         return _OnGrid(outcome_of(model), model.width)
+
+
+class _RegionState(SystemState):
+    """The state of one region alone."""
+
+    @cached_property
+    def _other_regions(self) -> dict[int, SystemState]:
+        return {}
 
 
 class _OnGrid:

@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 
 from .burstiness import Burstiness, burstiness_by_component, erlang_c, interpolated_erlang_c, service_scv
 from .components import Call, Part, Steps, System
-from .fork_join import calls_per_node
+from .fork_join import calls_per_node, dealt
+from .losses import call_copies
 
 POISSON = Burstiness(0.0, 0.0)
 """The burstiness of Poisson arrivals."""
@@ -99,6 +100,10 @@ class Arrivals:
         other_calls = sum(size * rate for size, rate in self.batches.items())
         return max(1 - other_calls / self.rate, 0.0) if self.broadcasts and self.rate else 0.0
 
+    def in_batches(self) -> "Arrivals":
+        """Return the same calls with no other burstiness than that of their batches."""
+        return Arrivals(rate=self.rate, batches=self.batches, broadcasts=self.broadcasts)
+
     def apply_burstiness(self, burstiness: Burstiness) -> None:
         """Adjust the batches for calls that arrive close together, or more regularly than Poisson."""
         self.burstiness = burstiness
@@ -168,13 +173,17 @@ def arrivals(
                 failures = failure_rates.get(call.to, FailureRates())._sides[call.write]
                 target = arrivals_by_component[call.to]
                 batch_rate = rate * call.share
-                calls = call.times * (nodes[call.to] if call.every_node else 1)
+                calls = call_copies(call, system.parts[call.to], nodes[call.to])
                 retry_calls = calls * retries(call.to, write=call.write)
                 target.rate += batch_rate * (calls + retry_calls)
                 target.writes += batch_rate * (calls + retry_calls) * call.write
                 if call.caller or call.latency or system.parts[call.to].server.pooler:
                     target.by_call[call] += batch_rate * (calls + retry_calls)
-                (target.broadcasts if call.every_node else target.batches)[call.times] += batch_rate
+                if not call.every_node:
+                    target.batches[call.times] += batch_rate
+                elif calls:
+                    for size, count in dealt(calls, nodes[call.to]):
+                        target.broadcasts[size] += batch_rate * (count / nodes[call.to])
                 if retry_calls:
                     target.batches[1] += batch_rate * retry_calls
                 served_share *= 1 - call.share * (1 - (1 - failures.call) ** calls)

@@ -11,6 +11,7 @@ import numpy as np
 from .._base.arrays import Floats
 from .burstiness import callers_first
 from .components import Part, Request, Steps, System
+from .losses import call_copies
 from .traffic import miss_ratio
 
 MIN_CYCLE_SECONDS = 1e-6
@@ -67,6 +68,7 @@ class Callers:
     ) -> None:
         self.calls, self.max_concurrent = ({name: np.zeros(len(rates)) for name in system.parts} for _ in range(2))
         self.holding: dict[str, dict[str, float]] = {name: defaultdict(float) for name in system.parts}
+        self._system = system
         self._nodes = nodes
         unlimited = np.full(len(rates), math.inf)
         for name in callers_first(system):
@@ -91,7 +93,7 @@ class Callers:
             {part.name: 1.0} if part.threads else {name: rate / total for name, rate in self.holding[part.name].items()}
         )
         for call in (call for step in steps for call in step):
-            times = call.times * (self._nodes[call.to] if call.every_node else 1)
+            times = call_copies(call, self._system.parts[call.to], self._nodes[call.to])
             self._add(
                 call.to,
                 calls * call.share * times,

@@ -54,7 +54,7 @@ KEYS = keys_with_locality(0)
 @pytest.fixture(scope="module")
 def trace(tmp_path_factory):
     path = tmp_path_factory.mktemp("traces") / "keys.txt"
-    path.write_text("\n".join(map(str, KEYS)))
+    path.write_text("\n".join(map(str, KEYS)), encoding="utf-8")
     return str(path)
 
 
@@ -98,7 +98,7 @@ def test_a_cache_that_also_has_direct_calls_replays_both(trace):
 
 @pytest.mark.parametrize("place", ["alone", "side by side", "behind a ratio", "behind another file"])
 def test_a_trace_that_no_earlier_cache_has_is_replayed_whole(trace, tmp_path, place):
-    (other := tmp_path / "other.txt").write_text("\n".join(map(str, keys_with_locality(1)[:2000])))
+    (other := tmp_path / "other.txt").write_text("\n".join(map(str, keys_with_locality(1)[:2000])), encoding="utf-8")
     near = {
         "side by side": traced(trace, 50),
         "behind a ratio": {"hits": "60%", "calls": ["far"]},
@@ -182,7 +182,7 @@ def test_a_cache_behind_another_has_the_hottest_key_of_the_misses(trace):
 
 
 def test_equally_popular_keys_and_random_routing_have_no_hot_node(trace, tmp_path):
-    (uniform := tmp_path / "uniform.txt").write_text("\n".join(map(str, range(REQUESTS))))
+    (uniform := tmp_path / "uniform.txt").write_text("\n".join(map(str, range(REQUESTS))), encoding="utf-8")
     for cache in (traced(str(uniform), 500), traced(trace, 500, routing="random")):
         state = state_of(system({"near": cache | {"nodes": 12, "capacity": 1_250}}))
         assert 2 / 3 - 1e-9 < state.utilisation("near") < 0.7

@@ -11,6 +11,7 @@ from ..._planner.fix import Rebuild
 from ..._planner.situations import MEAN, Situation
 from ...display import format_count
 from ...services.components import Request, System
+from ...services.regions import entry_regions, region_name
 from ...services.situations import situations
 from ...services.spot_check import differences
 from ...services.state import FULL, SystemState
@@ -409,14 +410,16 @@ class SystemEvaluation(Verdict[SystemModel]):
         requests = list[Row]()
         components = list[Row]()
         for situation, request, state in self._request_states:
-            response = state.response(request.name)
             row = {"request": request.name, "situation": situation.label}
             row |= {"requests/s": format_count(state.requests[request.name])}
-            row |= {
-                name: time_text(response.quantile(share), 1 - response.served)
-                for name, share in PERCENTILES_BY_LABEL.items()
-            }
-            requests.append(row | {"availability": availability_text(self.planned.available(request, situation))})
+            times = _percentile_texts(state, request)
+            requests.append(
+                row | times | {"availability": availability_text(self.planned.available(request, situation))}
+            )
+            for region in entry_regions(state.system, request.service):
+                if (remote_times := _percentile_texts(state.seen_from(region), request)) != times:
+                    row |= {"request": f"{request.name} in {region_name(state.system, region)}", "requests/s": ""}
+                    requests.append(row | remote_times | {"availability": ""})
         for situation, name, state in self._component_states:
             lag = _lag(name, state, "p99")
             row = {"component": name, "situation": situation.label, "requests/s": format_count(state.rate(name))}
@@ -469,6 +472,13 @@ class SystemEvaluation(Verdict[SystemModel]):
         situation = self._drawn_situation
         utilisations = {name: self.planned.utilisation(name, situation) for name in self.system.parts}
         return draw(self.title, self.system, utilisations, self.planned.busiest(situation), ax)
+
+
+def _percentile_texts(state: SystemState, request: Request) -> dict[str, str]:
+    response = state.response(request.name)
+    return {
+        name: time_text(response.quantile(share), 1 - response.served) for name, share in PERCENTILES_BY_LABEL.items()
+    }
 
 
 def _lag(name: str, state: SystemState, percentile: str) -> float | None:

@@ -60,7 +60,7 @@ def culprits(model: MeasuredSystem, check: Check) -> list[Culprit]:
     situation = model.at_mean(check.situation) if target.metric == AVAILABILITY else check.situation
     state = group.state(situation)
     if target.metric == AVAILABILITY:
-        unavailabilities = downtimes(system, request, {name: state.rate(name) for name in system.parts})
+        unavailabilities = downtimes(system, request, state.rates, state.held_nodes)
         candidates = [Culprit(system.parts[name], share, late=False) for name, share in unavailabilities.items()]
     reach_probabilities = reached(system, request)
     states = model.regional_states(request, situation) if target.metric == AVAILABILITY else [state]

@@ -28,6 +28,7 @@ from ...services.components import Part, System
 from ...services.losses import nodes_left
 from ...services.passed_keys import with_passed_keys
 from ...services.queue_rules import QueueRules
+from ...services.regions import seen_from
 from ...services.traffic import skipped_after_timeouts
 from ..cluster_model.design.connections import POOL
 from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
@@ -103,7 +104,11 @@ class SystemModel(MeasuredSystem):
 
     def having(self, system: System) -> Self:
         """Return the model of a changed system."""
-        return self if system is self.system else type(self)(with_passed_keys(system), only_sizes=self.only_sizes)
+        return (
+            self
+            if system is self.system
+            else type(self)(seen_from(with_passed_keys(system), 0), only_sizes=self.only_sizes)
+        )
 
     def with_parts(self, parts: Mapping[str, Part]) -> Self:
         """Return the model with other versions of some components."""

@@ -19,6 +19,7 @@ from ...services.traffic import arrivals
 from ...workload import ConstantLoad, DiurnalLoad, Empirical, Load, Workload
 from ...workload.model import EarlierCaches
 from ...workload.traced import Traced
+from ..cluster_model.checks.downtimes import downtime_of_keys
 from ..cluster_model.checks.measurements import MeasuredCluster
 from ..cluster_model.checks.situations import domains
 from ..cluster_model.checks.targets import Targets
@@ -142,6 +143,32 @@ class StoreRules:
     def down(self, zones: int, node: float, write: bool) -> float:
         """Return the read or write unavailability of a key, from the design's failure rates."""
         return (Model(self.design, self.workload).unavailability or (0.0, 0.0))[write]
+
+    def any_key_down(self, keys: int, write: bool) -> float:
+        """Return the unavailability of any of some keys. A provider's store counts as one key."""
+        can_leave = Model(self.design, self.workload).clients_can_leave()
+        downtime = downtime_of_keys(self.design, "write" if write else "read", keys, can_leave=can_leave)
+        return self.down(0, 0.0, write) if downtime is None else downtime
+
+    @property
+    def region_names(self) -> Sequence[str]:
+        """The regions of the store, in its own order."""
+        return list(self.design.regions)
+
+    def called_from(self, region: int) -> "StoreRules":
+        """Return the store with the latencies for callers in one of its regions."""
+        return self if region == self._caller_region else replace(self, _caller_region=region)
+
+    def detours(self, lost: tuple[Level, ...]) -> tuple[float, float]:
+        """Return the mean seconds by which a read and a write take longer than from the first region."""
+        if not self._caller_region:
+            return 0.0, 0.0
+        far, near = (store.under(IDLE_READ_RATE, IDLE_READ_RATE, lost) for store in (self, self.called_from(0)))
+        read, write = (
+            max(remote.mean() - local.mean(), 0.0) if remote and local else 0.0
+            for remote, local in ((far.reads, near.reads), (far.writes, near.writes))
+        )
+        return read, write
 
     def with_nodes(self, nodes: int) -> "StoreRules":
         """Return the store with another number of nodes."""
@@ -313,16 +340,6 @@ def with_design(part: Part, design: Design) -> Part:
     return replace(
         part, nodes=design.nodes, zones=design.zones, rules=replace(rules, design=design, spreads_to=spreads_to)
     )
-
-
-def seen_from(system: System, region: int) -> System:
-    """Return a system with the latencies that its stores have for callers in a region."""
-    stores = {
-        name: replace(part, rules=replace(part.rules, _caller_region=region))
-        for name, part in system.parts.items()
-        if isinstance(part.rules, StoreRules) and region < part.regions
-    }
-    return replace(system, parts={**system.parts, **stores})
 
 
 def with_earlier_shards(part: Part, earlier_part: Part | None) -> Part:

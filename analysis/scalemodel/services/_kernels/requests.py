@@ -28,24 +28,30 @@ RELEASE = 2**40
 ASK = 2**41
 """The event ``ASK + operation`` ends a user's think time."""
 
-PART = _record("timeout stall resume occupied worked held", "workers threads attempts jobs first_due last_due expected")
+ARRIVE = 2**42
+"""The event ``ARRIVE + job`` ends the round trip of a call to another region."""
+
+PART = _record("timeout stall resume worked held", "workers threads attempts jobs first_due last_due expected")
 """A component.
 
 - timeout, attempts: of its callers.
 - stall, resume: start and end of an outage.
-- occupied: the time for which a job occupies a worker, as a multiple of its own work.
 - workers, threads: per node; 0 threads means no limit.
 - jobs, worked, held: counters of jobs, worker seconds and thread seconds.
 - first_due, last_due: the ends of the list of jobs that may time out.
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed hot", "part work think first_call end_call message first_node nodes partitions first_pooled balancers"
+    "hits handed hot occupied trip",
+    "part work floor think first_call end_call message first_node nodes partitions first_pooled balancers",
 )
 """An operation of a component. The first operations are those that clients and queues start.
 
 - hits: the share of jobs that make no calls.
 - work: the quantile table of its own work; -1 if it needs no node.
+- occupied: the time for which a job occupies a worker, as a multiple of its own work.
+- floor: the quantile table of a time from its arrival before which a job is not answered; -1 for none.
+- trip: the round trip to the region of the component. A job makes it before it arrives.
 - first_call, end_call: the range of its calls.
 - message, handed: the operation that starts asynchronously after the response (or -1), and its probability.
 - think: the quantile table of the think time; -1 for open arrivals.
@@ -91,8 +97,8 @@ class System(NamedTuple):
     nodes: NDArray
     jobs: NDArray
     times: NDArray
-    """The heap of event times. `whom` holds each event: a job whose own work ends, a `RELEASE`, an `ASK`, or
-    ``~part`` for the next timeout of a component."""
+    """The heap of event times. `whom` holds each event: a job whose own work ends, a `RELEASE`, an `ASK`, an
+    `ARRIVE`, or ``~part`` for the next timeout of a component."""
     whom: NDArray
     clock: NDArray
     ended: NDArray
@@ -149,16 +155,27 @@ def done(part, now, seconds):
 
 
 @bare
+def has_release_event(operation):
+    """Return whether a worker is freed by an event of its own, and not by the end of the job's work."""
+    return operation.occupied != 1 or operation.floor >= 0
+
+
+@bare
 def work(system, now, one):
     """Start a job on a worker."""
     operation = system.operations[system.jobs[one].operation]
     part, clock = system.parts[operation.part], system.clock[0]
     clock.random += STEP
     seconds = quantile(system.cells, operation.work, mixed(clock.random))
-    part.worked += part.occupied * seconds
-    happens(system, done(part, now, seconds), one)
-    if part.occupied != 1:
-        happens(system, done(part, now, part.occupied * seconds), RELEASE + system.jobs[one].node)
+    part.worked += operation.occupied * seconds
+    answered = done(part, now, seconds)
+    if operation.floor >= 0:
+        answered = max(
+            answered, system.jobs[one].accepted + quantile(system.cells, operation.floor, mixed(clock.random))
+        )
+    happens(system, answered, one)
+    if has_release_event(operation):
+        happens(system, done(part, now, operation.occupied * seconds), RELEASE + system.jobs[one].node)
 
 
 @bare
@@ -215,12 +232,25 @@ def call(system, now, asked, caller, came, attempt, root):
         if not part.expected:
             part.expected = 1
             happens(system, job.due, ~operation.part)
+    if operation.trip > 0:
+        happens(system, now + operation.trip, ARRIVE + one)
+    else:
+        arrive(system, now, one)
+
+
+@bare
+def arrive(system, now, one):
+    """Route a job to a node, and give it a thread if one is free."""
+    jobs, clock = system.jobs, system.clock[0]
+    job = jobs[one]
+    operation = system.operations[job.operation]
+    part = system.parts[operation.part]
     if operation.work < 0 or operation.nodes == 0:
         job.failed = operation.work >= 0
         happens(system, now, one)
         return
     if operation.partitions < 0:
-        owner = jobs[caller].node - system.operations[jobs[caller].operation].first_pooled
+        owner = jobs[job.caller].node - system.operations[jobs[job.caller].operation].first_pooled
         job.node = operation.first_node + np.int64((owner + share(clock)) * -operation.partitions)
     else:
         job.node = choose(operation, system.nodes, clock)
@@ -355,6 +385,9 @@ def run(arrivals, kinds, until, room, system):
             if part.expected:
                 happens(system, jobs[part.first_due].due, event)
             continue
+        if event >= ARRIVE:
+            arrive(system, now, event - ARRIVE)
+            continue
         if event >= ASK:
             if until < np.inf:  # else the run ends
                 call(system, now, event - ASK, CLIENT, now, 1, event - ASK)
@@ -364,7 +397,7 @@ def run(arrivals, kinds, until, room, system):
             continue
         job = jobs[event]
         operation = operations[job.operation]
-        if job.node >= 0 and parts[operation.part].occupied == 1:
+        if job.node >= 0 and not has_release_event(operation):
             release(system, now, nodes[job.node])
         if operation.hits > 0 and share(clock) < operation.hits:
             job.call = operation.end_call

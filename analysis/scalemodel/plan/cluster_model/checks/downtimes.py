@@ -68,6 +68,16 @@ def downtimes_of(
     return writes and writes._replace(page=reads.page)
 
 
+@lru_cache(maxsize=256)
+def downtime_of_keys(design: Design, side: str, keys: int, *, can_leave: bool) -> float | None:
+    """Return how often a "read" or "write" of any of some keys fails, or None if their placement is unknown."""
+    failures = design.risks.failures
+    if failures is None or isinstance(failures.node, Mapping) or failures.maintenance:
+        return None
+    downtimes = _of_side(design, side, failover_unavailability(design)[side == "write"], keys, can_leave=can_leave)
+    return None if downtimes is None else downtimes.page
+
+
 def _of_side(design: Design, side: str, failovers: float, page_reads: int, *, can_leave: bool) -> Downtimes | None:
     """Return the downtimes of "read" or "write", given the share of the time that one key waits for failovers."""
     from ....availability.many_keys import set_downtimes  # imported here because it is slow to import

@@ -9,9 +9,10 @@ from pydantic import AfterValidator, ConfigDict, Discriminator, Field, Tag
 from ...._base.mapping import FrozenMapping
 from ....errors import InputError
 from ....failures import USUAL_NODE, USUAL_ZONE
-from ....services.components import Level, Part, Request, System
+from ....services.components import Level, Part, Regions, Request, System
 from ....services.passed_keys import with_passed_keys
 from ....services.queue_rules import QueueRules
+from ....services.regions import seen_from
 from ...values.round_trips import default_round_trips
 from .cluster import TripTable
 from .components import (
@@ -157,14 +158,25 @@ class SystemTables(StrictTable):
         )
         return with_events(timeline, self.events, timeline.replacing(self.workload).get("peak", self.workload.peak))
 
+    @property
+    def _trips(self) -> dict[frozenset[str], float]:
+        """The stated round trips, and the known ones between the other regions."""
+        trips = {frozenset(trip["between"]): trip["seconds"] for trip in default_round_trips(self.regions)}
+        return trips | {frozenset(trip.between): trip.seconds for trip in self.round_trips}
+
+    @property
+    def _regions(self) -> Regions:
+        trips = self._trips
+        rows = (tuple(trips.get(frozenset((start, end))) for end in self.regions) for start in self.regions)
+        return Regions(self.regions, tuple(rows))
+
     def _with_round_trip(self, part: Part) -> Part:
         """Add to a stretched queue the wait for its replicas in other regions."""
         if not isinstance(part.rules, QueueRules) or part.rules.clusters == part.regions:
             return part
         if len(self.regions) < part.regions:
             raise InputError(f"queues.{part.name} spans {part.regions} regions: name them in `regions`")
-        trips = {frozenset(trip["between"]): trip["seconds"] for trip in default_round_trips(self.regions)}
-        trips |= {frozenset(trip.between): trip.seconds for trip in self.round_trips}
+        trips = self._trips
         first_region, *other_regions = self.regions[: part.regions]
         if region_without_trip := next(
             (other for other in other_regions if frozenset((first_region, other)) not in trips), None
@@ -242,8 +254,9 @@ class SystemTables(StrictTable):
             availability=self.promises.availability,
             cost=self.promises.cost,
             down=self.risks.all_down,
+            _regions=self._regions,
         )
-        return with_connections(with_passed_keys(system), self._pools)
+        return with_connections(seen_from(with_passed_keys(system), 0), self._pools)
 
     @property
     def _pools(self) -> dict[str, int | Mapping[str, int]]:
