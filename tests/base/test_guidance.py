@@ -115,6 +115,19 @@ def test_the_type_and_the_text_of_the_error_stay(call, kind, text, names):
     assert "\n" not in str(error)
 
 
+@pytest.mark.parametrize("owner", ["sm", "sm.placement", "sm.replication", "sm.plan", *OBJECTS])
+@pytest.mark.parametrize("missing", ["ConsistentHashRing", "get_nodes", "nothing"])
+def test_an_error_and_its_note_fit_a_screen(owner, missing, names):
+    assert len("".join(traceback.format_exception_only(error_of(f"{owner}.{missing}", names)))) <= 1200
+
+
+def test_a_note_ends_with_the_best_match_and_its_example(names):
+    *_, related, best = notes_of(error_of("sm.placement.ConsistentHashRing", names)).split("\n\n")
+    assert related.startswith("Related: HashRing, ")
+    assert best.startswith("HashRing(nodes, ")
+    assert ">>> ring = HashRing(" in best
+
+
 @pytest.mark.parametrize("subject", sm.__all__)
 def test_the_names_in_a_note_are_those_of_the_subject(subject):
     module = getattr(sm, subject)

@@ -10,14 +10,14 @@ from types import FrameType, ModuleType
 from typing import Any
 
 from .declared import declared_names
-from .related import descriptions, example_of, listing, related_names, summary_of
+from .related import example_of, fitted_note, listing, related_names, room_beside, summary_of
 
 
 def missing_name(module: ModuleType, name: str) -> AttributeError:
     """Return the error for an unknown name, with a note. Call it directly from the module's `__getattr__`."""
     error = AttributeError(f"module {module.__name__!r} has no attribute {name!r}", name=name, obj=module)
     if not name.startswith("_"):
-        error.add_note(_note(module, name, is_written=_is_written_lookup(sys._getframe(1).f_back)))
+        error.add_note(_note(module, name, room_beside(error), is_written=_is_written_lookup(sys._getframe(1).f_back)))
     return error
 
 
@@ -37,8 +37,8 @@ def _is_written_lookup(frame: FrameType | None) -> bool:
 
 
 @lru_cache(maxsize=256)
-def _note(module: ModuleType, missing: str, is_written: bool) -> str:
-    """Return the related names, the module's summary and example, and its names."""
+def _note(module: ModuleType, missing: str, room: int, is_written: bool) -> str:
+    """Return the related names, with as much of the module's summary, example and names as there is room for."""
     subject = module.__name__.partition(".")[2]
     own_names = names_by_subject()[subject] if subject else dir(module)
     summaries = {name: summary_of(getattr(module, name)) if subject and is_written else "" for name in own_names}
@@ -53,12 +53,10 @@ def _note(module: ModuleType, missing: str, is_written: bool) -> str:
         related = [*same_names, *related_names(missing, summaries, subject)] or related_names(missing, elsewhere)
     else:
         related = related_names(missing, summaries | elsewhere)
-    paragraphs = [f"Related: {', '.join(related)}."] if related else []
-    if is_written:
-        paragraphs += descriptions({name: _member(module, name) for name in related})
-    paragraphs += [re.split(r"\n\n(?:>>>|Examples\n)", module.__doc__ or "")[0].strip(), example_of(module)]
-    paragraphs += ["" if subject else _subjects(), listing(own_names)]
-    return "\n\n".join(filter(None, paragraphs))
+    members = {name: _member(module, name) if is_written else None for name in related}
+    summary = re.split(r"\n\n(?:>>>|Examples\n)", module.__doc__ or "")[0].strip()
+    overview = [*summary.split("\n\n", 1), example_of(module)] if subject else [_related_subjects(missing)]
+    return fitted_note(members, [*overview, listing(own_names)], room)
 
 
 def _member(module: ModuleType, name: str) -> Any:
@@ -67,9 +65,10 @@ def _member(module: ModuleType, name: str) -> Any:
     return getattr(import_module(subject) if subject else module, last_name)
 
 
-def _subjects() -> str:
-    """Return a line for each subject, with the first line of its docstring."""
-    return "\n".join(name + ": " + source.partition("\n")[0].strip('"') for name, source in _sources().items())
+def _related_subjects(missing: str) -> str:
+    """Return a line for each subject that a missing name suggests, with the first line of its docstring."""
+    titles = {name: source.partition("\n")[0].strip('"') for name, source in _sources().items()}
+    return "\n".join(f"{name}: {titles[name]}" for name in related_names(missing, titles))
 
 
 @cache

@@ -7,11 +7,16 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
+from itertools import islice
 from textwrap import fill, indent
 from typing import Any
 
 MAX_RELATED_NAMES = 8
-MAX_EXAMPLES = 3
+
+MAX_ERROR_LENGTH = 1150
+"""The characters of an error with its note, which fit a screen. Python may add a suggestion of its own."""
+
+OTHER_NAMES = "dir() lists all names."
 
 MIN_LIKENESS = 0.8
 """A name that is this similar to a missing one is taken for its right spelling."""
@@ -90,14 +95,40 @@ def listing(names: Iterable[str]) -> str:
     return fill(f"It has: {', '.join(sorted(names))}.", 100)
 
 
-def descriptions(members: Mapping[str, Any]) -> list[str]:
-    """Return a paragraph for each of some related names: how to call it, and what it does. The first have examples."""
-    paragraphs = []
-    examples_left = MAX_EXAMPLES
-    for name, member in members.items():
-        if summary := summary_of(member):
-            example = example_of(member) if examples_left else ""
-            examples_left -= bool(example)
-            details = indent(f"{summary}\n{example}".rstrip(), "    ")
-            paragraphs.append(f"{name}{parameters_of(member)}\n{details}")
-    return paragraphs
+def room_beside(error: Exception) -> int:
+    """Return the characters that are left for the note of an error."""
+    return MAX_ERROR_LENGTH - len(f"{type(error).__name__}: {error}\n")
+
+
+def fitted_note(related: Mapping[str, Any], background: Iterable[str], room: int) -> str:
+    """Return a note of at most `room` characters. It ends with the best match, because that line stays on the screen.
+
+    Parameters
+    ----------
+    related : mapping
+        The members by name, the closest first.
+    background : iterable of str
+        Paragraphs that are added as far as they fit, the most useful first. The other related members follow them.
+    """
+    names = [f"Related: {', '.join(related)}."] if related else []
+    described = [(name, member) for name, member in related.items() if summary_of(member)]
+    paragraphs: list[str] = []
+    best: list[str] = []
+
+    def note_with(*more: str) -> str:
+        return "\n\n".join([*paragraphs, *more, *names, *best])
+
+    paragraphs.append(OTHER_NAMES)
+    if described:
+        forms = (_description(*described[0], has_example=has_example) for has_example in (True, False))
+        best += islice((form for form in forms if len(note_with(form)) <= room), 1)
+    for paragraph in [*background, *(_description(*other, has_example=False) for other in described[1:])]:
+        if paragraph and len(note_with(paragraph)) <= room:
+            paragraphs.insert(-1, paragraph)
+    return note_with()
+
+
+def _description(name: str, member: Any, *, has_example: bool) -> str:
+    """Return how to call a member, and what it does."""
+    details = f"{summary_of(member)}\n{example_of(member) if has_example else ''}".rstrip()
+    return f"{name}{parameters_of(member)}\n{indent(details, '    ')}"
