@@ -514,7 +514,7 @@ def test_functions_and_keywords_of_the_library_may_be_renamed(tmp_path, release)
         ({"seeds": 0}, r"seeds must .*got 0"),
         ({"seeds": -1}, r"seeds must .*got -1"),
         ({"seeds": True}, r"seeds must .*got True"),
-        ({"seeds": 2.0}, r"seeds must .*got 2.0"),
+        ({"seeds": 2.5}, r"seeds must .*got 2.5"),
         ({"seeds": []}, r"seeds must .*got \[\]"),
         ({"seeds": [3, 3]}, r"seeds must be distinct and not empty \(got \[3, 3\]\)"),
         ({"block": 0}, r"block must .*got 0"),

@@ -9,7 +9,7 @@ from types import FunctionType, NoneType, UnionType
 from typing import Any, Literal, TypeVar
 
 from .._guidance.related import example_of, parameters_of
-from ..errors import InputTypeError
+from ..errors import InputError, InputTypeError
 from .callers import WRAPPER_MODULES, is_users_call
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -97,15 +97,26 @@ def signature_of_first_overload(function: F) -> F:
     return function
 
 
-def add_usage(error: TypeError, function: Callable[..., Any], keywords: Iterable[str]) -> None:
+def unknown_keyword(text: str) -> InputError:
+    """Return the error for a keyword that ``**options`` has taken. `add_usage` treats it as any wrong keyword."""
+    error = InputError(text)
+    vars(error)["is_about_keyword"] = True
+    return error
+
+
+def add_usage(error: Exception, function: Callable[..., Any], keywords: Iterable[str]) -> None:
     """Say how to call a function, if a wrapper caught its refusal of a user's keywords or types.
 
     The note has the parameters, the first example, and the other functions that take an unknown keyword.
     """
+    is_about_keyword = hasattr(error, "is_about_keyword")
+    if not (isinstance(error, TypeError) or is_about_keyword):
+        return
     modules = (frame.f_globals.get("__name__") for frame, _ in traceback.walk_tb(error.__traceback__))
     is_unbound = all(module in WRAPPER_MODULES for module in modules)
     has_usage = any(note.startswith("Usage: ") for note in getattr(error, "__notes__", ()))
-    if has_usage or not (is_unbound or isinstance(error, InputTypeError)) or not is_users_call(sys._getframe(1)):
+    is_wrong_call = is_unbound or is_about_keyword or isinstance(error, InputTypeError)
+    if has_usage or not is_wrong_call or not is_users_call(sys._getframe(1)):
         return
     function = inspect.unwrap(function)
     parameters = inspect.signature(function).parameters

@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_order_of
 from .._base.lazy import pd
 from ..display import Shown, format_share
 from ..errors import InputError
@@ -106,7 +107,9 @@ def cache_tree(
     root_size = _check.positive(root_size, "the size of the root")
     if not sizes:
         raise InputError("leaf_sizes must contain at least one size")
-    leaf_shares = np.ones(len(sizes)) if shares is None else _check.amounts(shares, "shares")
+    leaf_shares = (
+        np.ones(len(sizes)) if shares is None else _check.amounts(in_order_of(leaf_sizes, shares, "shares"), "shares")
+    )
     if len(leaf_shares) != len(sizes) or not leaf_shares.all():
         raise InputError(
             f"shares must have one value above 0 for each of the {len(sizes)} leaves (got {len(leaf_shares)} values)"

@@ -1,7 +1,7 @@
 """The miss ratio curve of a trace: its arguments, and the choice between a loaded trace and samples of files."""
 
 from collections.abc import Iterable, Sequence
-from typing import Any
+from typing import Any, get_args
 
 from .._base import check as _check
 from ..errors import InputTypeError
@@ -121,6 +121,7 @@ def curves_of(
     **options: Any,
 ) -> LoadedCurves:
     """Return what computes the curves of some policies. The arguments are those of `miss_ratio_curve`."""
+    _check.one_of(by, "by", get_args(By))
     trace = as_trace(trace)
     warn_of_unused_ttls(trace, options)
     return LoadedCurves(trace, CurveSettings(method, by, rate, samples, salts, seed, options))

@@ -7,6 +7,7 @@ follow the controller, ``pkg/controller/podautoscaler`` in kubernetes/kubernetes
 """
 
 import math
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -43,6 +44,8 @@ class ScalingRules:
     select: Literal["max", "min", "disabled"] = "max"
 
     def __post_init__(self) -> None:
+        if not isinstance(self.policies, tuple | list | str) and isinstance(self.policies, Iterable):
+            object.__setattr__(self, "policies", tuple(self.policies))
         if not self.policies:
             raise InputError(
                 'there are no scaling policies: give one such as ("pods", 4, 15), also with select="disabled"'

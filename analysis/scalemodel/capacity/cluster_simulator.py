@@ -11,6 +11,7 @@ from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
+from .._base.labels import has_labels, in_one_order, in_order_of, in_order_of_names
 from ..display import format_count
 from ..errors import InputError
 from ..latency import Latency
@@ -61,6 +62,8 @@ class Operation:
     def __post_init__(self) -> None:
         convert_latencies(self, "service")
         _check.number(self.share, "the share of an operation")
+        if self.ask is not None:
+            _check.whole(self.ask, "ask", 1)
         _check.whole(self.wait_for, "wait_for", 1)
         _check.shares(self.hit_ratio, "hit_ratio")
 
@@ -142,6 +145,10 @@ def simulate_cluster(
     """
     cache = None if cache is None else latency_of(cache, "cache")
     source = Source.of(arrivals, duration)
+    holders, shares, labels = in_one_order(holders=holders, shares=shares, labels=labels).values()
+    if _check.is_column(labels) and not has_labels(labels) and not has_labels(holders):
+        shares = in_order_of_names(labels, shares, "shares")
+    network = in_order_of(speeds, network, "network")
     holder_table, node_speeds = _checked_holders_and_speeds(holders, speeds)
     weights = np.ones(len(holder_table)) if shares is None else _check.amounts(shares, "shares")
     class_labels = [""] * len(holder_table) if labels is None else [str(label) for label in labels]

@@ -8,6 +8,7 @@ from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_order_of
 from .._base.lazy import scipy
 from ..errors import InputError
 
@@ -45,6 +46,7 @@ def erlang_b(c: Any, a: Any) -> Any:
     >>> round(erlang_b(15, 8.108), 4)
     0.01
     """
+    a = in_order_of(c, a, "a")
     servers, load = np.broadcast_arrays(
         _non_negative_array(c, "c", " of servers"), _non_negative_array(a, "a", " of erlangs")
     )
@@ -80,6 +82,7 @@ def erlang_c(c: Any, a: Any) -> Any:
     >>> round(erlang_c(2, 1.8), 6), round(erlang_c(100, 90), 6)
     (0.852632, 0.21694)
     """
+    a = in_order_of(c, a, "a")
     p_blocked = np.asarray(erlang_b(c, a))
     servers = np.asarray(c, np.float64)
     load = np.asarray(a, np.float64)

@@ -78,6 +78,9 @@ class LagScaler:
         partitions : int, optional
             The number of partitions. KEDA caps the lag so that it requests at most one consumer per partition.
         """
+        replicas = _check.whole(replicas, "replicas", 1)
+        lag = _check.number(lag, "lag", hint=" of messages")
+        partitions = None if partitions is None else _check.whole(partitions, "partitions", 1)
         desired_replicas = lag / self.lag_threshold if partitions is None else min(lag / self.lag_threshold, partitions)
         if 1 - DEFAULT_SCALE_DOWN.tolerance <= round(desired_replicas / replicas, 9) <= 1 + DEFAULT_SCALE_UP.tolerance:
             return replicas
@@ -289,7 +292,7 @@ def scale_on_lag(
         consumers.mark_ready(now)
         if now >= next_poll:
             in_progress = workers / capacity * (service_rate if lag else min(rate, service_rate))
-            desired = max(scaler.desired(consumers.total, lag + in_progress, partitions), 1)
+            desired = max(scaler.desired(consumers.total, max(lag + in_progress, 0.0), partitions), 1)
             consumers.resize(controller.decide(now, consumers.total, desired), now + scaler.start_delay)
             consumers.mark_ready(now)
             polls += 1

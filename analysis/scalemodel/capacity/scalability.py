@@ -10,6 +10,7 @@ from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_order_of
 from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_count
 from ..errors import InputError
@@ -259,7 +260,7 @@ def fit_usl(
     """
     _check.one_of(law, "law", ("usl", "amdahl"))
     n = _checked_loads(load)
-    measured = _check.amounts(throughput, "throughput")
+    measured = _check.amounts(in_order_of(load, throughput, "throughput"), "throughput")
     if n.shape != measured.shape:
         raise InputError(f"each load needs one throughput (got shapes {n.shape} and {measured.shape})")
     parameter_count = 3 if law == "usl" else 2

@@ -9,6 +9,7 @@ import numpy as np
 
 from .._base import check as _check
 from .._base.arrays import Bools, Floats
+from .._base.labels import in_order_of_names
 from .._base.lazy import pd
 from .._base.same_time import SAME_TIME
 from ..display import Shown, format_time
@@ -16,7 +17,7 @@ from ..errors import InputError, InputTypeError
 from ..latency import Latency
 from ..latency.data import LatencyLike
 from ..latency.families import as_latency
-from ..topology import Topology, as_topology
+from ..topology import Topology, as_topology, placed_nodes
 from ..units import ms, us
 
 MAX_MEMBERS = 63
@@ -95,7 +96,7 @@ class Election(Shown):
         self, members: Any, heartbeat: float, network: Any, disk: Any, down: Any, leader: Any, start: Any, until: Any
     ) -> None:
         """Validate and set the fields that all protocols share."""
-        members = as_topology(members)
+        members = placed_nodes(members) if _check.is_frame(members) else as_topology(members)
         if len(members) > MAX_MEMBERS:
             raise InputError(f"a group can have at most {MAX_MEMBERS} members (got {len(members)})")
         if start not in ("crash", "cold"):
@@ -245,15 +246,15 @@ class RaftElection(Election):
             raise InputError(
                 f"reset must be 'vote' (as in the Raft paper) or 'term' (as in etcd), not {_check.quoted(reset)}"
             )
-        n = len(self.members)
+        names = self.members.nodes
         vars(self).update(
-            timeout=_timeout_ranges(timeout, n),
+            timeout=_timeout_ranges(in_order_of_names(names, timeout, "timeout"), len(names)),
             tick=_check.duration(tick, "the tick"),
             timer_slack=_check.duration(timer_slack, "the timer slack"),
             pre_vote=bool(pre_vote),
             check_quorum=bool(check_quorum),
-            priorities=_member_integers(priorities, n, "priorities"),
-            logs=_member_integers(logs, n, "logs"),
+            priorities=_member_integers(priorities, names, "priorities"),
+            logs=_member_integers(logs, names, "logs"),
             reset=reset,
         )
         has_durations = self.tick and _check.typed(timeout, "the timeout").dtype.kind == "m"
@@ -485,9 +486,10 @@ def _nested_in_seconds(times: Any) -> Any:
     return _check.seconds(times, "the timeout")
 
 
-def _member_integers(values: Any, n: int, name: str) -> tuple[int, ...]:
+def _member_integers(values: Any, members: Sequence[str], name: str) -> tuple[int, ...]:
     """Return a whole number for each member; 0 where none are given."""
-    integers = _check.integers([0] * n if values is None else values, name, 2**62)
+    n = len(members)
+    integers = _check.integers([0] * n if values is None else in_order_of_names(members, values, name), name, 2**62)
     if integers.shape != (n,):
         raise InputError(f"{name} must have one number for each of the {n} members (got shape {integers.shape})")
     return tuple(integers.tolist())

@@ -9,6 +9,7 @@ from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats, Ints
+from .._base.labels import in_one_order
 from .._base.lazy import Axes, pd
 from ..display import Shown, axes
 from ..errors import InputError, InputTypeError
@@ -331,6 +332,7 @@ def fit_two_phase_commit(
     >>> round(fit.commit, 4), round(fit.prepare, 4), round(fit.per_participant, 5)
     (0.01, 0.01, 0.0001)
     """
+    participants, means, errors = in_one_order(participants=participants, means=means, errors=errors).values()
     participant_counts = _check.integers(participants, "participants", 10**9)
     measured_means = _check.amounts(_check.seconds(means, "means"), "the mean latencies")
     errors = np.full(measured_means.shape, 1 * ms) if errors is None else _check.seconds(errors, "the errors")

@@ -13,6 +13,7 @@ import numpy as np
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_order_of
 from .._base.lazy import scipy
 from ..errors import InputError
 from ._kernels.panels import GAUSS, GAUSS_WEIGHTS
@@ -236,6 +237,7 @@ def correlated(parts: Iterable[LatencyLike], correlation: float | Sequence[float
     Li, "On default correlation: a copula function approach", Journal of Fixed Income 9 (2000): one factor.
     """
     checked_parts = latencies(parts, "correlated")
+    correlation = in_order_of(parts, correlation, "correlation")
     correlations = (
         [correlation] * len(checked_parts) if isinstance(correlation, int | float | np.number) else list(correlation)
     )

@@ -187,6 +187,8 @@ def fit(samples: ArrayLike, family: str | Sequence[str] | None = None) -> "Fit":
     True
     """
     sample = Empirical(samples)
+    if _check.is_series(samples) and samples.name == "count":  # of value_counts(), which holds each latency once
+        vars(sample)["n"] = round(float(samples.sum()))
     if sample.n < _MIN_SAMPLES:
         raise InputError(f"a fit needs at least {_MIN_SAMPLES} samples (got {sample.n}); use Empirical for fewer")
     if len(sample.times) < 2:

@@ -8,6 +8,7 @@ from numpy.typing import ArrayLike, NDArray
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_one_order
 from .._base.lazy import Axes, pd, scipy
 from ..display import Shown, axes, format_time
 from ..errors import InputError
@@ -157,6 +158,8 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     if len(has_zones) == len(inputs) and len(set(has_zones)) == 1:
         frame = aligned({name: pd.Series(column, inputs[name].index) for name, column in columns.items()})
         columns = {name: frame[name].to_numpy() for name in columns}
+    else:
+        columns = {name: _check.floats(values, name) for name, values in in_one_order(**inputs).items()}
     fit = fit_cores(*columns.values(), seed=seed)
     label = str(getattr(cores, "name", ""))
     if names_percent(label) or ("core" not in label.lower() and MAX_USUAL_CORES < fit.measured.max() <= 100):

@@ -12,6 +12,7 @@ from numpy.typing import ArrayLike
 from .. import latency
 from .._base import check as _check
 from .._base.arrays import Bools, Floats, Ints
+from .._base.labels import check_samples, in_one_order
 from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
@@ -109,19 +110,17 @@ class Measurement(Shown):
         high: ArrayLike | None = None,
     ) -> None:
         warn_about_unit(latency)
-        self._gather(
-            [
-                Rows(
-                    low=latency,
-                    high=latency if high is None else high,
-                    time=time,
-                    ok=ok,
-                    label=label,
-                    concurrency=concurrency,
-                    count=count,
-                )
-            ]
+        check_samples(latency, "latency")
+        columns = in_one_order(
+            low=latency,
+            high=latency if high is None else high,
+            time=time,
+            ok=ok,
+            label=label,
+            concurrency=concurrency,
+            count=count,
         )
+        self._gather([Rows(**columns)])
 
     @classmethod
     def of(cls, blocks: Iterable[Rows], read: Any = None) -> "Measurement":

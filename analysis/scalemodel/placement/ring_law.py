@@ -18,6 +18,7 @@ from numpy.typing import ArrayLike
 
 from .._base.arrays import Floats
 from .._base.check import array_of, broadcast, share, shares, whole
+from .._base.labels import in_order_of
 from .._base.lazy import scipy
 from ..errors import InputError
 from ..topology import MOST_NODES
@@ -111,6 +112,7 @@ def expected_peak_to_mean(nodes: Any, vnodes: Any) -> float | Floats:
     >>> expected_peak_to_mean(100, [1, 160]).round(3)
     array([5.187, 1.21 ])
     """
+    vnodes = in_order_of(nodes, vnodes, "vnodes")
     node_counts, vnode_counts = broadcast(nodes=array_of(nodes, "nodes"), vnodes=array_of(vnodes, "vnodes"))
     if node_counts.ndim:
         peaks = map(expected_peak_to_mean, node_counts.ravel().tolist(), vnode_counts.ravel().tolist())

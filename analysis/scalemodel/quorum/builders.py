@@ -33,7 +33,7 @@ def nodes_of(nodes: Nodes) -> list[Node]:
     >>> nodes_of(2)
     [Node('n0'), Node('n1')]
     """
-    if isinstance(nodes, (int, np.integer)):
+    if isinstance(nodes, int | float | np.number):
         return [Node(f"n{i}") for i in range(whole(nodes, "the number of nodes", 1, MOST_NODES))]
     if is_frame(nodes):
         return _nodes_in(nodes)

@@ -14,13 +14,15 @@ from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
+from numbers import Real
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from .._base.arrays import Bools
-from .._base.check import duration, is_frame, is_series, nearest, number, positive, quoted, truths, whole
+from .._base.check import duration, is_frame, is_na, is_series, nearest, number, positive, quoted, truths, whole
 from .._base.guidance import Guided
+from .._base.labels import has_labels
 from ..errors import InputError, InputTypeError
 from ..latency.data import is_from_scipy, is_latency_like, latency_of
 
@@ -143,7 +145,7 @@ class Expression(Guided, ABC):
         ----------
         nodes : iterable of str or Node, or mapping or Series of bool
             The nodes that are up, or whether each node is up, by name. Each must occur in the expression. In a mapping,
-            a node is down only if it is missing or its value is False, so convert 0 and 1 to booleans.
+            a node is down if it is missing, or its value is False or NaN. If all values are 0 or 1, then 0 is down too.
 
         Examples
         --------
@@ -644,18 +646,35 @@ def _checked_parts(parts: Iterable[Expression], function_name: str) -> list[Expr
     return part_list
 
 
+def has_flags(values: Any) -> bool:
+    """Return whether a value is a Series of booleans, or of numbers by name, such as Prometheus's ``up``."""
+    return is_series(values) and (values.dtype.kind == "b" or (values.dtype.kind in "iuf" and has_labels(values)))
+
+
+def _down_nodes(values: Mapping[Any, Any]) -> list[Any]:
+    """Return the keys whose value is False or NaN. If the only other values are 0 and 1, these are flags too."""
+    known = {node: value for node, value in values.items() if not _is_missing(value)}
+    if all(isinstance(value, Real | np.bool_) and value in (0, 1) for value in known.values()):
+        return [node for node in values if not known.get(node)]
+    return [node for node, value in values.items() if node not in known or value is False or value is np.False_]
+
+
+def _is_missing(value: Any) -> bool:
+    return is_na(value) or (isinstance(value, float | np.floating) and bool(np.isnan(value)))
+
+
 def names_of(nodes: Iterable[Node | str], known_nodes: Sequence[Node]) -> set[str]:
     """Return the names of the given nodes or names, and reject unknown ones.
 
-    A mapping or a Series of booleans has the nodes as its keys. Those with the value False are left out.
+    A mapping, or a Series of flags, has the nodes as its keys. Those that `_down_nodes` finds are left out.
     """
     if isinstance(nodes, (str, Node)) or not isinstance(nodes, Iterable) or is_frame(nodes):
         raise InputTypeError(f"nodes must be a list of nodes or node names (got {quoted(nodes)})")
-    if is_series(nodes) and nodes.dtype.kind == "b":
-        nodes = dict(zip(nodes.index, truths(nodes, "nodes"), strict=True))
+    if is_series(nodes) and has_flags(nodes):
+        flags = nodes if nodes.dtype.kind == "b" else nodes.fillna(0)
+        nodes = dict(zip(nodes.index, truths(flags, "nodes"), strict=True))
     if isinstance(nodes, Mapping):
-        down = [node for node, value in nodes.items() if value is False or value is np.False_]
-        return names_of(list(nodes), known_nodes) - names_of(down, known_nodes)
+        return names_of(list(nodes), known_nodes) - names_of(_down_nodes(nodes), known_nodes)
     name_list = [node.name if isinstance(node, Node) else node for node in nodes]
     if unhashable := [name for name in name_list if not isinstance(name, Hashable)]:
         raise InputTypeError(f"each node must be a Node or a node name (got {quoted(unhashable[0])})")

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeAlias
 import numpy as np
 
 from .._base.arrays import Bools, Floats
-from .._base.check import floats, one_of, whole
+from .._base.check import floats, one_of, share, whole
 from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
@@ -166,7 +166,7 @@ class Strategy(Shown):
         """
         distribution = self.latency_law(read_fraction)
         if percentile is not None:
-            return float(distribution.quantile(percentile))
+            return float(distribution.quantile(share(percentile, "percentile")))
         return float(sum(weights @ picked.means() for picked, weights in distribution.parts))
 
     def latency_law(self, read_fraction: ReadFraction) -> QuorumLatency:

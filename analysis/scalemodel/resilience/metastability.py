@@ -201,6 +201,8 @@ def critical_load(policy: Policy, capacity: float = 10_000.0, clients: int | Non
     >>> critical_load(Policy(retries=Retries(3), budget=TokenBudget()))
     1.0
     """
+    capacity = _check.positive(capacity, "capacity", " of requests per second")
+    clients = None if clients is None else _check.whole(clients, "clients", 0)
     processes = clients or max(1, round(capacity / CAPACITY_PER_CLIENT))
     low, high = 0.0, 1.0
     while high - low > 1e-12:

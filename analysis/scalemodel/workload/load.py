@@ -4,6 +4,7 @@ import math
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from numbers import Real
+from typing import Any
 
 import numpy as np
 from numpy.typing import ArrayLike
@@ -54,8 +55,8 @@ class Load(ABC):
 
     def requests(self, start: float, stop: float) -> float:
         """Expected number of requests between two times in seconds."""
-        start = _check.number(start, "start", -math.inf)
-        stop = _check.number(stop, "stop", start)
+        start = moment(start, "start")
+        stop = _check.number(_check.in_seconds(stop), "stop", start)
         return self._requests_until(stop) - self._requests_until(start)
 
     def breaks(self, start: float, stop: float) -> Floats:
@@ -63,6 +64,8 @@ class Load(ABC):
 
         Between consecutive times, the rate is smooth and monotone.
         """
+        start = moment(start, "start")
+        stop = moment(stop, "stop")
         cycles = np.arange(start // self.period, stop // self.period + 1) if self.period else np.zeros(1)
         times = (self._breaks() + self.period * cycles[:, None]).ravel()
         return np.unique(np.concatenate([[start, stop], times[(times > start) & (times < stop)]]))
@@ -139,8 +142,8 @@ class Load(ABC):
         >>> ConstantLoad(100.0).arrivals(duration=3600.0).size
         359342
         """
-        duration = _check.number(duration, "duration")
-        clock = _check.number(start, "start", -math.inf)
+        duration = _check.number(_check.in_seconds(duration), "duration")
+        clock = moment(start, "start")
         stop = clock + duration
         peak = self.peak()
         if peak * duration > MAX_ARRIVALS:
@@ -307,6 +310,11 @@ class ScaledLoad(Load):
 
     def _quantile(self, p: Floats) -> Floats:
         return self.factor * self.base._quantile(p)
+
+
+def moment(value: Any, name: str) -> float:
+    """Return the seconds since the start of a period, which can be negative, for a number or a duration."""
+    return _check.number(_check.in_seconds(value), name, -math.inf)
 
 
 def as_load(load: Load | float, name: str) -> Load:

@@ -9,10 +9,11 @@ from numpy.typing import NDArray
 
 from .._base import check as _check
 from .._base.arrays import Floats
+from .._base.labels import in_order_of
 from .._base.lazy import scipy
 from ..errors import InputError
 from ..units import days, hours
-from .load import Load, as_load, check_period
+from .load import Load, as_load, check_period, moment
 
 
 @dataclass(frozen=True, init=False, repr=False)
@@ -56,8 +57,8 @@ class DiurnalLoad(Load):
         object.__setattr__(self, "_mean", _check.number(mean, "mean"))
         object.__setattr__(self, "_peak_to_mean", _check.number(peak_to_mean, "peak_to_mean", 1))
         object.__setattr__(self, "_power", _sinusoid_exponent(self._peak_to_mean))
-        object.__setattr__(self, "period", _check.positive(period, "period"))
-        object.__setattr__(self, "peak_at", _check.number(peak_at, "peak_at", -math.inf))
+        object.__setattr__(self, "period", _check.positive(_check.in_seconds(period), "period"))
+        object.__setattr__(self, "peak_at", moment(peak_at, "peak_at"))
 
     def __repr__(self) -> str:
         return (
@@ -165,9 +166,10 @@ class SpikeLoad(Load):
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "base", as_load(self.base, "base"))
-        for name in ("at", "duration", "factor"):
-            object.__setattr__(self, name, _check.number(getattr(self, name), name))
-        object.__setattr__(self, "period", _check.positive(self.period, "period"))
+        for name in ("at", "duration"):
+            object.__setattr__(self, name, _check.number(_check.in_seconds(getattr(self, name)), name))
+        object.__setattr__(self, "factor", _check.number(self.factor, "factor"))
+        object.__setattr__(self, "period", _check.positive(_check.in_seconds(self.period), "period"))
         if self.at + self.duration > self.period:
             raise InputError(
                 f"the spike ends at {self.at + self.duration:g} s, after the period of {self.period:g} s; use a "
@@ -181,7 +183,9 @@ class SpikeLoad(Load):
     ) -> "SpikeLoad":
         """Return the spike whose highest rate is `peak_to_mean` times the mean of the base."""
         unscaled = cls(base, at, duration, 1.0, period)
-        highest_rate = unscaled._base._highest_rate(unscaled.at, unscaled.at + _check.positive(duration, "duration"))
+        highest_rate = unscaled._base._highest_rate(
+            unscaled.at, unscaled.at + _check.positive(unscaled.duration, "duration")
+        )
         if not highest_rate > 0:
             raise InputError(
                 "the base load is zero during the spike and cannot be scaled; move the spike to another time"
@@ -251,7 +255,7 @@ class EmpiricalLoad(Load):
         if times.dtype.kind == "M":
             times = times - times.ravel()[:1]
         times = _check.seconds(times, "times").copy()
-        rates = _check.amounts(self.rates, "rates")
+        rates = _check.amounts(in_order_of(self.times, self.rates, "rates"), "rates")
         if times.shape != rates.shape or len(times) < 2:
             raise InputError(
                 f"times and rates must have the same length, at least 2 (got shapes {times.shape} and {rates.shape})"

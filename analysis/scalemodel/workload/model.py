@@ -97,6 +97,11 @@ class Workload(Shown):
         object.__setattr__(
             self, "growth", _check.number(self.growth, "growth", -1, hint=", such as 0.4 for 40% per year")
         )
+        _check.number(self.ahead, "ahead", -math.inf, hint=" of years")
+        if self.storage_growth is not None:
+            _check.number(self.storage_growth, "storage_growth", -1, hint=", such as 0.4 for 40% per year")
+        if self.retention is not None:
+            _check.duration_field(self, "retention", "retention", may_be_infinite=True)
         events = {name: _check.positive(multiple, f"the event {name!r}") for name, multiple in self.events.items()}
         object.__setattr__(self, "events", FrozenMapping(events))
         object.__setattr__(self, "once", FrozenMapping(self.dates))

@@ -12,7 +12,8 @@ from numpy.typing import ArrayLike, NDArray
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Floats
-from .._base.lazy import scipy
+from .._base.labels import COUNT_NAMES, check_samples, in_order_of
+from .._base.lazy import pd, scipy
 from ..errors import InputError
 from ._kernels.popularity import cumulative
 
@@ -110,7 +111,7 @@ class EmpiricalSize(ObjectSize):
     Parameters
     ----------
     sizes : array of float, shape (n,)
-        Non-negative sizes in bytes, in any order. They are stored in ascending order.
+        Non-negative sizes in bytes, in any order, or their ``value_counts()``. They are stored in ascending order.
     weights : array of float, shape (n,), optional
         Number of objects with each size. By default, one each.
 
@@ -125,8 +126,12 @@ class EmpiricalSize(ObjectSize):
     weights: Any = field(default=None, repr=False)  # an array, once constructed
 
     def __post_init__(self) -> None:
+        check_samples(self.sizes, "sizes")
+        if self.weights is None and _are_value_counts(self.sizes):
+            vars(self).update(sizes=_check.row_labels(self.sizes), weights=self.sizes)
         sizes = _check.amounts(self.sizes, "sizes")
-        weights = np.ones(len(sizes)) if self.weights is None else _check.amounts(self.weights, "weights")
+        given_weights = in_order_of(self.sizes, self.weights, "weights")
+        weights = np.ones(len(sizes)) if given_weights is None else _check.amounts(given_weights, "weights")
         if weights.shape != sizes.shape:
             raise InputError(
                 f"weights must have one weight for each of the {len(sizes)} sizes (got shape {weights.shape})"
@@ -148,3 +153,10 @@ class EmpiricalSize(ObjectSize):
 
     def _quantile(self, p: Floats) -> Floats:
         return self.sizes[np.searchsorted(self._cumulative_weights[1:-1], p * self._cumulative_weights[-1])]
+
+
+def _are_value_counts(sizes: Any) -> bool:
+    """Return whether a Series has sizes as its labels, and how often each occurs as its values."""
+    if not _check.is_series(sizes) or sizes.name not in COUNT_NAMES or isinstance(sizes.index, pd.RangeIndex):
+        return False
+    return sizes.index.nlevels == 1 and sizes.index.get_level_values(0).dtype.kind in "iuf"

@@ -7,6 +7,7 @@ import numpy as np
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Ints
+from .._base.labels import in_order_of
 from ..errors import InputError
 from ._kernels.numbering import NEVER
 from .popularity import PopularityLike, as_popularity
@@ -163,7 +164,7 @@ def mixed_trace(traces: Sequence[TraceLike], shares: Sequence[float], seed: int 
     True
     """
     parts = [as_trace(trace, "each trace") for trace in traces]
-    weights = _check.amounts(shares, "shares")
+    weights = _check.amounts(in_order_of(traces, shares, "shares"), "shares")
     if len(weights) != len(parts) or not len(parts):
         raise InputError(f"shares must have one value per trace (got {len(parts)} traces and {len(weights)} shares)")
     if any((trace.sizes is None) != (parts[0].sizes is None) for trace in parts):

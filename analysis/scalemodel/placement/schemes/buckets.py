@@ -45,7 +45,7 @@ class Buckets(Placement):
 
     def _set_topology(self, nodes: Nodes, weights: Weights | None) -> None:
         """If only a bucket count is given, create the names lazily, because there may be billions."""
-        if isinstance(nodes, (int, np.integer)) and not isinstance(nodes, bool) and nodes > 0:
+        if weights is None and isinstance(nodes, (int, np.integer)) and not isinstance(nodes, bool) and nodes > 0:
             if nodes > MAX_BUCKETS:
                 raise InputError(f"the number of buckets must be at most 2^31 - 1 = {MAX_BUCKETS} (got {nodes})")
             vars(self)["_size"] = int(nodes)

@@ -189,7 +189,7 @@ class RedisSlots(SlotTable):
             self.topology.index(node)
         node_weights = self.topology.weights if weights is None else [by_node.get(node, 1.0) for node in self.nodes]
         topology = self.topology.with_weights(node_weights)
-        ranges = _ranges_by_node(rebalanced_table(self.table, node_weights, threshold), len(node_weights))
+        ranges = _ranges_by_node(rebalanced_table(self.table, topology.weights, threshold), len(node_weights))
         return type(self)(topology, ranges=ranges, seed=self.seed)
 
     def _described_options(self) -> dict[str, Any]:
