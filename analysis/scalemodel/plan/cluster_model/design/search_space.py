@@ -1,5 +1,6 @@
 """The search space: a design, and the candidate values of some of its parts."""
 
+import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
@@ -70,7 +71,7 @@ class Space:
                 continue
             if isinstance(values, str) or not isinstance(values, Iterable):
                 raise InputTypeError(f"{name} must be a list of choices (got {_check.quoted(values)})")
-            values = values if isinstance(values, range) else tuple(values)
+            values = values if isinstance(values, range) else tuple(map(_plain_choice, values))
             if not len(values):
                 raise InputError(f"{name} must have at least one choice: add a value, or remove it")
             object.__setattr__(self, name, values)
@@ -244,3 +245,8 @@ def _cache(design: Design, size: float) -> Cache | None:
     if not size:
         return None
     return Cache(size) if design.cache is None else replace(design.cache, size=size, by="objects")
+
+
+def _plain_choice(value: Any) -> Any:
+    """Return a missing value of pandas as NaN, which no design has."""
+    return math.nan if _check.is_na(value) else value

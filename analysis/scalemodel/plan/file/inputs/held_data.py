@@ -6,6 +6,7 @@ A history and a table of nodes are held as the text of ``to_csv()``, so that one
 import hashlib
 import io
 import json
+import math
 from collections.abc import Mapping
 from copy import deepcopy
 from dataclasses import is_dataclass
@@ -45,6 +46,8 @@ DATA_ADVICE = {
 
 def with_held_data(value: Any, path: tuple[str, ...] = ()) -> Any:
     """Return some tables, or the value of a key, with copies of the frames, columns and models in them."""
+    if _check.is_na(value):
+        return math.nan
     if is_from_scipy(value):
         value = latency_of(value, ".".join(path))
     if path[-1:] == ("cpu",) and is_dataclass(value):

@@ -162,6 +162,8 @@ def failover(
     restarts = plan.design.risks.failovers_per_year if restarts is None else restarts
     _check.number(restarts, "restarts")
     _check.number(pauses, "pauses")
+    disruption = _check.in_seconds(disruption)
+    pause = _check.in_seconds(pause)
     _check.number(disruption, "disruption")
     _check.positive(pause, "pause", " in seconds")
     design = plan.design

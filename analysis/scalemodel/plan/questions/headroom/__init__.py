@@ -179,4 +179,5 @@ class LatencyByLoad(Shown):
 @question("headroom")
 def headroom_of(plan: ClusterDescription, spike: float = 3.0, duration: float = 10 * minutes) -> Headroom:
     """Find how much more load the cluster can take; the options are those of `Plan.headroom`."""
-    return Headroom(plan, _check.number(spike, "spike", 1.0), _check.positive(duration, "duration", " of seconds"))
+    duration = _check.positive(_check.in_seconds(duration), "duration", " of seconds")
+    return Headroom(plan, _check.number(spike, "spike", 1.0), duration)

@@ -142,6 +142,7 @@ class RecoveryByClients(Result):
 @question("recovery")
 def recovery(plan: ClusterDescription, outage: float) -> Result:
     """Find whether a cluster recovers from an outage; the option is that of `Plan.recovery`."""
+    outage = _check.in_seconds(outage)
     _check.positive(outage, "outage", " of seconds")
     if plan.design.placing.partition:
         return DoesNotApply(plan, "the provider throttles excess calls, so no backlog builds up", instead="headroom")

@@ -1,0 +1,69 @@
+"""Warn about a number in a Python call that a plan's file would refuse, because it is probably meant in another unit.
+
+The number keeps its meaning, which is that of the base unit.
+"""
+
+from collections.abc import Iterator, Mapping
+from numbers import Real
+from typing import Any
+
+import numpy as np
+
+from ...._base.check import warn
+from ....capacity.growth import IMPLAUSIBLE_GROWTH
+from ....errors import InputError
+from ...values.names import as_typed
+from ..tables.amounts import Unavailability
+from ..tables.values import Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
+from .normalise import QUANTILES, amounts_at
+from .reading import model_of
+
+BASE_UNITS = {"seconds": "seconds", "bytes": "bytes", "share": "a fraction", "money": "per year", "times": "a factor"}
+
+
+def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None) -> None:
+    """Warn about the doubtful numbers of a plan's tables that are among a user's arguments, and are new.
+
+    The other numbers come from files, from texts with units, or from data, so their units are known.
+    """
+    given_numbers = set(_numbers_in(given))
+    earlier_values = dict(_values_by_path(earlier_tables or {}))
+    doubts: dict[tuple[str, ...], str] = {}
+    for path, value in _values_by_path(tables):
+        if path[0] != "alternatives" and not given_numbers.isdisjoint(_numbers_in(value)):
+            for number, amount in amounts_at(model_of(tables), path, value):
+                is_new = number in given_numbers and number not in _numbers_in(earlier_values.get(path))
+                if is_new and (doubt := _doubt(number, amount, ".".join(path))):
+                    doubts.setdefault(path, doubt)
+    for doubt in doubts.values():
+        warn(as_typed(doubt, {"targets": {}}))
+
+
+def _values_by_path(table: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:
+    for key, value in table.items():
+        if isinstance(value, Mapping) and set(value) != QUANTILES:
+            yield from _values_by_path(value, (*path, str(key)))
+        else:
+            yield (*path, str(key)), value
+
+
+def _numbers_in(value: Any) -> Iterator[float]:
+    if isinstance(value, Mapping | list | tuple):
+        for item in value.values() if isinstance(value, Mapping) else value:
+            yield from _numbers_in(item)
+    elif isinstance(value, Real) and not isinstance(value, bool | np.timedelta64):
+        yield float(value)
+
+
+def _doubt(number: float, amount: Amount, key: str) -> str:
+    """Return what a file says about a number, and how Python reads it. Return nothing if the number is usual there."""
+    is_usual_growth = isinstance(amount, YearlyGrowth) and number < IMPLAUSIBLE_GROWTH
+    is_usual_latency = amount.kind == "seconds" and amount.plain[0] <= number < 1
+    if is_usual_growth or is_usual_latency or isinstance(amount, Unavailability):
+        return ""
+    try:
+        amount.typed(number, key)
+    except InputError as error:
+        unit = "per byte" if isinstance(amount, BytePrice) else BASE_UNITS[amount.kind]
+        return f"{error}; it is read as {unit}{' per second' if isinstance(amount, Bandwidth | Throughput) else ''}"
+    return ""

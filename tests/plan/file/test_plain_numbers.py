@@ -1,0 +1,86 @@
+"""A number that a file refuses keeps its base unit in Python, and draws a warning."""
+
+import pandas as pd
+import pytest
+
+from scalemodel import Plan, read_plan
+from scalemodel.plan import SystemPlan
+
+pytestmark = pytest.mark.filterwarnings("error")
+
+KAFKA = {"system": "kafka", "cluster": {"nodes": 6, "capacity": 50_000, "disk": 1e12}}
+MESSAGES = {"rate": 20_000, "object_bytes": 1000}
+CASSANDRA = {"system": "cassandra", "workload": {"rate": 9000}, "cluster": {"nodes": 6, "capacity": 15_000}}
+SYSTEM = {
+    "requests": {"GET /": {"rate": 300, "service": "web"}},
+    "services": {"web": {"nodes": 2, "capacity": 900, "latency": "5 ms"}},
+}
+
+
+def only_warning(make):
+    with pytest.warns(UserWarning, match="without a unit") as caught:
+        plan = make()
+    assert [warning.filename for warning in caught] == [__file__]
+    return plan, str(caught[0].message)
+
+
+def test_a_doubtful_number_keeps_its_meaning_and_names_both_readings():
+    plan, text = only_warning(lambda: Plan.of(**KAFKA, workload=MESSAGES | {"retention": 7}))
+    assert text == 'workload.retention is 7 without a unit: write "7 days" or "7 s"; it is read as seconds'
+    assert plan == Plan.of(**KAFKA, workload=MESSAGES | {"retention": "7 s"})
+    _, text = only_warning(lambda: Plan.of(**CASSANDRA, targets={"read_p99": 2}))
+    assert text.startswith('targets.read_p99 is 2 without a unit: write "2 ms" or "2 s"')
+
+
+@pytest.mark.parametrize(
+    ("change", "readings"),
+    [
+        ({"growth": 5}, '"5%" or "500%"'),
+        ({"growth": {"p5": 10, "p50": 20, "p95": 40}}, '"10%" or "1000%"'),
+        ({"cluster.disk": 500}, '"500 GB" or "500 B"'),
+        ({"cluster.price": 0.5}, '"0.5 / h" or "0.5 / year"'),
+        ({"targets": {"write_p99": 20.0}}, '"20 ms" or "20 s"'),
+    ],
+)
+def test_a_change_warns_once(change, readings):
+    changed, text = only_warning(lambda: Plan.of(**CASSANDRA).replace(**change))
+    assert readings in text
+    changed.replace(nodes=9).replace(**change)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"read_p99": 0.02},
+        {"read_p99": "2 s", "nodes": 12, "peak": 2},
+        {"read_p99": pd.Timedelta(seconds=2), "peak": 2},
+        {"cluster.disk": 2e12},
+        {"growth": 1.0},
+        {"growth": 4.9},
+        {"latency": {"read": {"p50": 0.02, "p99": 0.15}}},
+        {"observed": {"nodes": 6, "rate": 9000, "read_p99": 0.12}},
+        {"risks.down.node": 0.1},
+    ],
+)
+def test_the_usual_numbers_of_python_are_silent(change):
+    assert Plan.of(**CASSANDRA).replace(**change) != Plan.of(**CASSANDRA)
+
+
+def test_the_values_of_a_file_are_silent(tmp_path):
+    path = tmp_path / "plan.toml"
+    path.write_text('workload.rate = 900\ncluster = { nodes = 3, capacity = 5000 }\ntargets.read_p99 = "2 s"')
+    plan = read_plan(path)
+    assert plan.replace(peak=2, read_p99=plan.value("read_p99")).value("read_p99") == 2
+
+
+def test_a_system_warns_too():
+    tables = SYSTEM | {"requests": {"GET /": {"rate": 300, "service": "web", "p99": 200}}}
+    for make in (lambda: Plan.of(**tables), lambda: SystemPlan.of(tables)):
+        assert '"200 ms" or "200 s"' in only_warning(make)[1]
+    only_warning(lambda: Plan.of(**SYSTEM).replace(**{"services.web.latency": 5}))
+
+
+def test_the_constructor_names_the_ways_to_a_plan():
+    with pytest.raises(TypeError, match="unexpected keyword argument 'system'") as caught:
+        Plan(system="redis", workload={"rate": 1000})
+    assert all(name in caught.value.__notes__[0] for name in ("Plan.of", "read_plan"))
