@@ -142,3 +142,10 @@ def test_an_idle_monitor_log_is_empty(tmp_path):
     saved(tmp_path, ["Warning: Using a password with '-a' or '-u' option may not be safe.", "OK"], "warned.log")
     (tmp_path / "idle.log.gz").write_bytes(gzip.compress(b"OK\n"))
     assert "Skipped 2 empty files" in Trace.read(tmp_path).title
+
+
+def test_a_time_of_day_alone_orders_no_files(tmp_path):
+    paths = dealt(tmp_path, "clock", pd.to_datetime(np.arange(300), unit="s").strftime("%H:%M:%S"))
+    texts = [path.read_text("utf-8").replace(",", " ").splitlines()[1:] for path in paths]
+    with pytest.raises(InputError, match="they have no times"):
+        Trace.read([saved(tmp_path, lines, f"{part}.log") for part, lines in enumerate(texts)], key=2, order="time")

@@ -282,3 +282,20 @@ def test_a_negative_size_names_the_way_to_a_curve_in_objects(tmp_path):
     path = saved(tmp_path, ["key,size", "a,-1", "a,5"], "log.csv")
     assert "--stream" in mrc(path).stderr
     assert mrc(path, "--stream").exit_code == 0
+
+
+def test_unread_writes_are_found_in_parquet_too(tmp_path):
+    table = pd.DataFrame({"key": ["a", "a", "b"], "kind": ["Read", "Write", "Read"], "parts": [[1], [], [2]]})
+    table.to_parquet(tmp_path / "log.parquet")
+    with pytest.warns(UserWarning, match="the field 'kind' has 'Write'"):
+        Trace.read(tmp_path / "log.parquet")
+    table.rename(columns={"key": "page"}).to_parquet(tmp_path / "log.parquet")
+    with pytest.raises(InputError, match="A record has page='a', kind='Write'"):
+        Trace.read(tmp_path / "log.parquet")
+
+
+def test_a_sampled_curve_warns_of_a_target_below_its_first_size():
+    curve = miss_ratio_curve(Trace(np.random.default_rng(0).zipf(1.1, 20_000)), method="shards", rate=0.02)
+    with pytest.warns(UserWarning, match="a smaller cache can be enough"):
+        assert curve.size_for(0.99) == curve.sizes[0]
+    assert curve.size_for(curve.miss_ratios[-1]) > curve.sizes[0]

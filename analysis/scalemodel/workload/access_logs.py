@@ -66,7 +66,7 @@ def _with_sites(paths: Any, prefixes: Any) -> Any:
     """Put the site of each line before its path. A whole URL has one already."""
     if pc.all(pc.match_substring_regex(prefixes, r"^\S+ - ")).as_py():
         return paths
-    encoded = prefixes.dictionary_encode()
+    encoded = prefixes.dictionary_encode()  # a client sends many requests
     matches = pc.extract_regex(encoded.dictionary, _SITE)
     if matches.null_count == len(matches):
         return paths

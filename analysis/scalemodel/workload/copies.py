@@ -21,7 +21,7 @@ MIN_KEYS_OF_COPY = 20
 A key is rare if the other file has it at under half of the times, so this many hardly ever recur by chance.
 """
 
-MIN_COMPARED_ROWS = 2**15
+MIN_COMPARED_ROWS = 2**13
 COMPARED_ROWS_PER_FILE = 2**8
 """Beyond both numbers, only the rows of some keys are compared. A copy of all rows is also a copy of those."""
 
@@ -86,9 +86,10 @@ class _ComparedFiles:
     def suspects(self, file: int) -> list[int]:
         """Return the other files that have those rows of a file which are shared by the fewest."""
         items = self._items[self._rows_by_file[file]]
-        items = items[self._file_counts[items] > 1]
-        if len(items) < MIN_KEYS_OF_COPY:
+        is_shared = self._file_counts[items] > 1
+        if len(items[_longest_streak(is_shared)]) < MIN_KEYS_OF_COPY:
             return []
+        items = items[is_shared]
         file_count = self._file_counts[items].min()
         starts = self._first_of_item[items[self._file_counts[items] == file_count]]
         sources = self._sources[self._rows_by_item[starts[:, None] + np.arange(file_count)]]

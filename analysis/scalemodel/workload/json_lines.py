@@ -11,6 +11,7 @@ from itertools import chain, islice
 from typing import Any, NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from .._base.arrays import Ints
 from .._base.check import quoted
@@ -22,7 +23,7 @@ from .roles import RequestedFields
 from .table_columns import TableColumns, find_columns
 from .text_source import Source, opened
 
-BLOCK_BYTES = 2**22
+BLOCK_BYTES = 2**24
 
 MAX_LINE_BYTES = 2**20
 MAX_DEPTH = 100
@@ -147,16 +148,24 @@ def _blocks(source: Source) -> Iterator[_Block]:
 
 def _checked_block(data: bytes, first_line: int) -> _Block:
     codes = np.frombuffer(data, np.uint8)
-    ends = np.flatnonzero(codes == ord("\n")) + 1
+    ends = _positions(codes, "\n") + 1
     lengths = np.diff(ends, prepend=0)
     if lengths.max() > MAX_LINE_BYTES + 1:
         raise _too_long(first_line + int(np.argmax(lengths > MAX_LINE_BYTES + 1)))
-    is_opening = (codes | 0x20) == ord("{")  # or "["
-    opening_counts = np.add.reduceat(is_opening.view(np.uint8), ends - lengths, dtype=np.int32)
+    opening_counts = np.diff(np.searchsorted(_positions(codes, "{", 0x20), ends), prepend=0)  # "[" lacks that bit
     for index in np.flatnonzero(opening_counts > MAX_DEPTH).tolist():
         if _depth(data[ends[index] - lengths[index] : ends[index]]) > MAX_DEPTH:
             raise InputError(f"line {first_line + index:,} is nested more than {MAX_DEPTH} levels deep; remove it")
     return _Block(data, ends, first_line)
+
+
+def _positions(codes: NDArray[np.uint8], character: str, added_bits: int = 0) -> Ints:
+    """Find a character in pieces that stay in the CPU cache."""
+    step = 2**17
+    pieces = (codes[start : start + step] | added_bits for start in range(0, len(codes), step))
+    return np.concatenate(
+        [np.flatnonzero(piece == ord(character)) + step * index for index, piece in enumerate(pieces)]
+    )
 
 
 def _too_long(number: int) -> InputError:

@@ -3,17 +3,21 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
-from typing import Any, NamedTuple
+from contextlib import suppress
+from itertools import zip_longest
+from typing import Any
 
 import numpy as np
 
-from .._tables.dates import is_date
+from .._base.lazy import pa
+from .._tables.dates import form_of, is_date
 from .._tables.layout import is_empty
 from .operations import side_of
 from .origin import listed, shown, shown_name
 from .time_order import runs_like_a_clock
 
 SAMPLED_RECORDS = 200
+MAX_EXAMINED_RECORDS = 1000
 
 MAX_OPERATIONS = 50
 """A field with more distinct values among the first records is not one of operations."""
@@ -21,12 +25,18 @@ MAX_OPERATIONS = 50
 _UNIX_TIME = re.compile(r"1\d{9}(?:\d{3}){0,3}(?:\.\d+)?")
 
 
-class Records(NamedTuple):
+class Records:
     """The names of the fields of a log, and its first rows as texts. A row can lack its last fields."""
 
-    names: Sequence[Any]
-    rows: Sequence[Sequence[str]] = ()
-    has_header: bool = True
+    def __init__(self, names: Sequence[Any], rows: Sequence[Sequence[str]] = (), *, has_header: bool = True) -> None:
+        self.names = names
+        self._rows = rows
+        self.has_header = has_header
+
+    @property
+    def rows(self) -> Sequence[Sequence[str]]:
+        """The first rows. A subclass can read them on demand."""
+        return self._rows
 
     @classmethod
     def numbered(cls, rows: Sequence[Sequence[str]]) -> "Records":
@@ -37,7 +47,8 @@ class Records(NamedTuple):
     def values(self, name: Any) -> list[str]:
         """Return the values of a field in the rows that have one."""
         index = self.names.index(name)
-        return [row[index] for row in self.rows if index < len(row) and not is_empty(row[index])]
+        rows = self.rows[:MAX_EXAMINED_RECORDS]
+        return [row[index] for row in rows if index < len(row) and not is_empty(row[index])]
 
     def example(self) -> str:
         """Return a typical record with the names of its fields. The first line can be a header or a greeting.
@@ -57,7 +68,7 @@ class Records(NamedTuple):
 
     def listing(self) -> str:
         """Return what a user needs to choose a field."""
-        if self.rows and not self.has_header:
+        if not self.has_header and self.rows:
             return f"a record has {self.example()}"
         return f"columns found: {listed(map(shown_name, self.names)) or 'none'}"
 
@@ -78,7 +89,55 @@ class Records(NamedTuple):
         """Return the first of some fields whose values advance like dates or Unix times, or an empty text."""
         for name in names:
             values = self.values(name)
-            are_times = values and all(_UNIX_TIME.fullmatch(value) or is_date(value) for value in values[:10])
+            are_times = values and all(map(_is_moment, values[:10]))
             if are_times and runs_like_a_clock(np.unique(values, return_inverse=True)[1].astype(float)):
                 return str(name)
         return ""
+
+
+def _is_moment(text: str) -> bool:
+    """Return whether a text has both the day and the time of day. One of them alone could not order several files."""
+    return bool(_UNIX_TIME.fullmatch(text)) or (
+        ":" in text and is_date(text) and form_of([text], "day first") != "clock"
+    )
+
+
+class ParquetRecords(Records):
+    """The first rows of a Parquet file. A column is read on demand, because that decodes a whole page of it."""
+
+    def __init__(self, file: Any) -> None:
+        super().__init__(file.schema_arrow.names)
+        self._file = file
+
+    @property
+    def rows(self) -> Sequence[Sequence[str]]:
+        """The first rows. A column of other values than texts, numbers and dates is empty."""
+        return list(zip_longest(*map(self._texts, self.names), fillvalue=""))
+
+    def values(self, name: Any) -> list[str]:
+        """Return the values of a field in the rows that have one."""
+        return [text for text in self._texts(name) if not is_empty(text)]
+
+    def unread_write(self, names: Iterable[Any]) -> tuple[Any, str] | None:
+        """Look only at the columns of texts whose statistics do not rule out operations."""
+        if not (names := list(names)):
+            return None
+        metadata = self._file.metadata
+        chunks = map(metadata.row_group(0).column, range(metadata.num_columns)) if metadata.num_row_groups else ()
+        candidates = {chunk.path_in_schema for chunk in chunks if _may_have_operations(chunk)}
+        return super().unread_write(name for name in names if name in candidates)
+
+    def _texts(self, name: str) -> list[str]:
+        for batch in self._file.iter_batches(SAMPLED_RECORDS, columns=[name], use_threads=False):
+            with suppress(pa.ArrowException, UnicodeDecodeError):
+                return list(batch[0].cast(pa.string()).fill_null("").to_pylist())
+            break
+        return []
+
+
+def _may_have_operations(chunk: Any) -> bool:
+    if chunk.physical_type != "BYTE_ARRAY":
+        return False
+    if chunk.statistics is None or not chunk.statistics.has_min_max:
+        return True
+    return any(side_of(text.decode(errors="replace")) for text in (chunk.statistics.min_raw, chunk.statistics.max_raw))

@@ -4,12 +4,10 @@ import os
 import re
 from itertools import groupby
 from pathlib import Path
-from typing import Any
 
 import numpy as np
 
 from .._base.check import quoted, warn
-from .._base.lazy import pa, pc
 from .._tables import Table, is_value, plain
 from .._tables.layout import SEPARATORS, W3C_DIRECTIVE
 from ..errors import InputError
@@ -24,6 +22,7 @@ from .time_columns import TIME_NAMES
 from .time_order import runs_like_a_clock
 
 MIN_LINES_TO_DOUBT = 20
+MAX_LAST_LINES = 2**13
 
 MIN_LASTING_SHARE = 0.01
 """Of the last quarter of a list of keys, at least this share has a key from the first half. It is an assumption."""
@@ -127,18 +126,17 @@ def _has_header(lines: list[str]) -> bool:
     return 1 < width <= next_width and all(re.search(r"\d", line) for line in lines[1:])
 
 
-def warn_if_no_key_lasts(source: Source, keys: Any) -> None:
+def warn_if_no_key_lasts(source: Source, keys: list[str]) -> None:
     """Warn if the last of some lines that were guessed to be keys are nearly all new.
 
     Such lines have a clock or a counter, whatever its start and its unit.
     """
     if len(keys) < MIN_LINES_TO_DOUBT:
         return
-    lines = pa.array(keys)
-    last_lines = lines[len(lines) - len(lines) // 4 :][-(2**14) :]
-    lasting_lines = lines[: len(lines) // 2].filter(pc.is_in(lines[: len(lines) // 2], last_lines))
-    if pc.sum(pc.is_in(last_lines, lasting_lines)).as_py() < MIN_LASTING_SHARE * len(last_lines):
-        advice = _key_field_advice(source, lines[:SAMPLED_RECORDS].to_pylist())
+    last_lines = keys[-min(len(keys) // 4, MAX_LAST_LINES) :]
+    lasting_lines = set(last_lines).intersection(keys[: len(keys) // 2])
+    if sum(line in lasting_lines for line in last_lines) < MIN_LASTING_SHARE * len(last_lines):
+        advice = _key_field_advice(source, keys)
         warn(f"whole lines of the trace are read as keys, although hardly any of them recurs later{advice}")
 
 

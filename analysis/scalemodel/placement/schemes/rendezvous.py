@@ -51,8 +51,8 @@ class Rendezvous(Placement):
         A different seed gives an independent placement. With the variant ``"murmur3"``, it must be below 2^32.
     variant : {"fmix64", "murmur3"}
         The source of u. ``"fmix64"`` mixes the XXH64 hashes of the key and the node. ``"murmur3"`` uses the 32-bit
-        murmur3 of ``"node-key"``, matching clandestined and pymemcache bit for bit. In that variant, integers and
-        hashed keys are written in decimal, and ties go to the node whose name sorts last.
+        murmur3 of ``"node-key"``, matching clandestined bit for bit, and pymemcache for ASCII keys. In that variant,
+        integers and hashed keys are written in decimal, and ties go to the node whose name sorts last.
 
     Examples
     --------
