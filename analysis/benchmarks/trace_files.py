@@ -15,6 +15,11 @@ REQUESTS_PER_OBJECT = 5
 REQUESTS_PER_SECOND = 10_000
 START_TIME = 1_700_000_000
 
+BYTES_PER_REQUEST = 100
+"""The bytes of all possible objects of `write_sized`, divided by its requests."""
+
+SIZED_BLOCK = 2**16
+
 RECORD = np.dtype([("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])
 """A request in the format oracleGeneral."""
 
@@ -28,6 +33,36 @@ def write_binary(path: Path, requests: int) -> None:
     records["size"] = 1
     records["next"] = -1
     records.tofile(path)
+
+
+def write_sized(path: Path, requests: int) -> None:
+    """Write an oracleGeneral trace of any length, with ten requests per object, and objects of 500 to 1,500 bytes."""
+    with path.open("wb") as file:
+        for records in _sized_records(range(requests), requests):
+            file.write(records.data)
+
+
+def write_sized_parts(folder: Path, requests: int, parts: int) -> None:
+    """Write the requests of `write_sized` into successive compressed files."""
+    folder.mkdir()
+    for part in range(parts):
+        with pa.CompressedOutputStream(str(folder / f"part-{part}.oracleGeneral.zst"), "zstd") as file:
+            for records in _sized_records(range(part * requests // parts, (part + 1) * requests // parts), requests):
+                file.write(records.view(np.uint8))
+
+
+def _sized_records(rows: range, requests: int) -> Iterator[Any]:
+    """Yield blocks of records. Their ranks come from the inverse of the continuous Zipf distribution."""
+    generator = np.random.default_rng(rows.start)
+    for start in rows[::SIZED_BLOCK]:
+        records = np.empty(min(SIZED_BLOCK, rows.stop - start), RECORD)
+        roots = 1 + generator.random(len(records)) * ((requests / 10) ** (1 - EXPONENT) - 1)
+        ranks = (roots ** (1 / (1 - EXPONENT))).astype(np.uint64)
+        records["time"] = START_TIME + np.arange(start, start + len(records)) // REQUESTS_PER_SECOND
+        records["id"] = ranks
+        records["size"] = 500 + ranks % 1001
+        records["next"] = -1
+        yield records
 
 
 def write_csv(path: Path, requests: int) -> None:

@@ -156,12 +156,21 @@ def test_a_cluster_gives_the_local_results_even_if_a_worker_is_killed(tmp_path, 
         assert figures(sampled(executor=client)) == figures(sampled())
         client.register_plugin(Killer(tmp_path / "first"), name="killer")
         assert figures(sampled(executor=client)) == figures(sampled())
+        assert (tmp_path / "first").exists()
+
+        client.wait_for_workers(2, timeout=60)
+        raced = partial(cache.compare_curves, "logs", ["lru", "fifo"], "minisim", "bytes", rate=0.5, warmup=0.2)
+        with pytest.warns(UserWarning, match="several points off"):
+            local, shared = ([*map(figures, raced(executor=executor).curves)] for executor in (None, client))
+        client.register_plugin(Killer(tmp_path / "policies"), name="killer")
+        with pytest.warns(UserWarning, match="several points off"):
+            assert [*map(figures, raced(executor=client).curves)] == shared == local
+        assert (tmp_path / "policies").exists()
 
         client.wait_for_workers(2, timeout=60)
         client.register_plugin(Killer(tmp_path / "second"), name="killer")
         pickles = []
         monkeypatch.setattr(Trace, "__getstate__", lambda self: pickles.append(1) or vars(self), False)
         assert swept(executor=client).equals(swept())
-        assert (tmp_path / "first").exists()
         assert (tmp_path / "second").exists()
         assert 0 < len(pickles) < 8

@@ -79,6 +79,11 @@ class LoadedCurves:
     settings: CurveSettings
     may_sample: bool = True
 
+    @property
+    def title(self) -> str:
+        """One-line summary of the trace."""
+        return self.trace.title
+
     def curve(self, policy: PolicyLike, sizes: Iterable[int] | None) -> MissRatioCurve:
         """Return the curve of a policy, by default at sizes up to the footprint."""
         trace = self.trace

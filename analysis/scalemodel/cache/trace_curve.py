@@ -1,21 +1,25 @@
 """The miss ratio curve of a trace: its arguments, and the choice between a loaded trace and samples of files."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from types import EllipsisType
 from typing import Any, get_args
 
 from .._base import check as _check
-from ..errors import InputTypeError
+from .._base.threads import checked_executor
+from ..errors import InputError, InputTypeError
+from ..workload.file_set import TraceFiles
 from ..workload.popularity import Popularity
 from ..workload.trace import TraceLike, as_trace
 from .curve import MissRatioCurve
+from .file_curves import FileCurves, curves_of_files, files_named_by
 from .loaded_curves import CurveSettings, LoadedCurves, Method, warn_of_unused_ttls
 from .policies import PolicyLike, find_policy, label_of
-from .replay import By
+from .replay import By, cache_sizes
 from .sampled_curves import DEFAULT_SAMPLING_RATE
 
 
 def miss_ratio_curve(
-    trace: TraceLike,
+    trace: TraceLike | TraceFiles,
     method: Method = "exact",
     policy: PolicyLike = "lru",
     by: By = "objects",
@@ -25,15 +29,18 @@ def miss_ratio_curve(
     samples: int | None = None,
     salts: int = 10,
     seed: int = 0,
+    read_options: Mapping[str, Any] | EllipsisType | None = ...,
+    executor: Any = ...,
     **options: Any,
 ) -> MissRatioCurve:
     """Compute the miss ratio of a trace as a function of cache size.
 
     Parameters
     ----------
-    trace : Trace, Series of keys or DataFrame
+    trace : Trace, Series of keys, DataFrame, str, Path or list of Path
         The requests in arrival order. A DataFrame needs the column ``key``, and can have ``size``, ``time``, ``write``
-        and ``ttl``.
+        and ``ttl``. With "minisim", a file, a folder, a pattern or several `Path` objects name a trace that is sampled
+        while it is read, and need not fit in memory. A list of strings is one of keys.
     method : str
         - ``"exact"``: for LRU, all sizes in one pass from stack distances. Other policies, including "belady", are
           replayed at each of `sizes`.
@@ -49,13 +56,19 @@ def miss_ratio_curve(
         that are spaced logarithmically.
     rate : float
         Fraction of the objects in each sample of "shards" and "minisim". It is not a request rate. If a sample would
-        have fewer than ten objects, or if `AdaptSize` adapts within the trace, the result is the exact curve.
+        have fewer than ten objects, or if `AdaptSize` adapts within the trace, the result is the exact curve. For
+        files, a warning then says that they are loaded. Standard input is always loaded.
     samples : int, optional
-        Number of objects in each sample, instead of `rate`. This is the fixed-size variant of SHARDS.
+        Number of objects in each sample, instead of `rate`. This fixed-size variant of SHARDS needs a loaded trace.
     salts : int
         Number of disjoint samples, of which at most 1 / `rate` are taken. Two or more give a confidence band.
     seed : int
         Seed for sampling, and for randomised eviction and admission policies.
+    read_options : dict, optional
+        For files, the arguments of `Trace.read`, as in ``{"format": "csv", "key": "url", "ttl": "max_age"}``.
+    executor : concurrent.futures.Executor or Dask client, optional
+        For files, samples them in parallel, with one task per file. Its workers must find the files at the same paths.
+        The result is the same as without it.
     **options : dict
         Passed to `simulate`: policy options, ``admission=``, ``ttl=``, ``renew=`` and ``warmup=``. With any of them,
         LRU is replayed like other policies. For a policy's own ``rate`` or ``samples``, use `sweep`.
@@ -69,10 +82,10 @@ def miss_ratio_curve(
     Notes
     -----
     In the log of a cache (see ``count`` of `Trace`), only reads count: a write stores, a delete frees and a key
-    expires. Such a log is never sampled. Its LRU curve in objects is exact. Its LRU curve in bytes is exact for every
-    cache that can hold the largest object. The `method` of the curve is "estimated" for smaller caches, for other
-    policies, and with any option except ``warmup=``. The same holds for a log with commands that the replay ignores,
-    such as ``FLUSHDB``. The title then names those commands.
+    expires. Such a log is sampled only from files. Its LRU curve in objects is exact. Its LRU curve in bytes is exact
+    for every cache that can hold the largest object. The `method` of the curve is "estimated" for smaller caches, for
+    other policies, and with any option except ``warmup=``. The same holds for a log with commands that the replay
+    ignores, such as ``FLUSHDB``. The title then names those commands.
 
     A number in ``ttl=`` replaces the TTLs of such a log. A write to a cached key does not restart that TTL, because the
     write may only be the fill of an earlier miss.
@@ -82,6 +95,10 @@ def miss_ratio_curve(
     (SHARDS_adj). The published error of SHARDS, 0.01, does not hold at a 1% sampling rate if a few objects dominate the
     load, so check the confidence band. The band is a 99% Student's t interval, which gives 95% coverage when hot
     objects skew the samples.
+
+    The samples of files have other objects than those of a loaded trace, and hashes in place of their keys. There is a
+    warning if they have fewer than 1,000 keys each. In bytes, any sampled curve warns if the smaller caches of its
+    samples refuse objects that hold over a tenth of the bytes.
 
     Examples
     --------
@@ -99,7 +116,9 @@ def miss_ratio_curve(
     """
     if isinstance(trace, Popularity):
         raise InputTypeError("a popularity is not a trace: call che_curve(popularity), or draw a trace with irm_trace")
-    curves = curves_of(trace, [policy], method, by, rate=rate, samples=samples, salts=salts, seed=seed, **options)
+    sizes = None if sizes is None else cache_sizes(sizes)
+    options |= {"rate": rate, "samples": samples, "salts": salts, "seed": seed}
+    curves = curves_of(trace, [policy], method, by, read_options=read_options, executor=executor, **options)
     if method == "exact":
         _warn_of_hidden_options(policy, rate, samples)
     curve = curves.curve(policy, sizes)
@@ -108,7 +127,7 @@ def miss_ratio_curve(
 
 
 def curves_of(
-    trace: TraceLike,
+    trace: TraceLike | TraceFiles,
     policies: Sequence[PolicyLike],
     method: Method,
     by: By,
@@ -118,13 +137,31 @@ def curves_of(
     samples: int | None = None,
     salts: int = 10,
     seed: int = 0,
+    read_options: Any = ...,
+    executor: Any = ...,
     **options: Any,
-) -> LoadedCurves:
+) -> LoadedCurves | FileCurves:
     """Return what computes the curves of some policies. The arguments are those of `miss_ratio_curve`."""
     _check.one_of(by, "by", get_args(By))
+    settings = CurveSettings(method, by, rate, samples, salts, seed, options)
+    file_arguments = {"read_options": read_options, "executor": executor}
+    file_arguments = {name: value for name, value in file_arguments.items() if value is not ...}
+    if (files := files_named_by(trace)) is not None:
+        if method != "minisim":
+            raise InputTypeError(
+                f'a curve reads files only with the method "minisim" (got {_check.quoted(method)}): for other methods, '
+                "read a file with workload.Trace.read(path)"
+            )
+        pool = checked_executor(file_arguments.get("executor"))
+        return curves_of_files(files, policies, settings, file_arguments.get("read_options") or {}, pool)
+    for name, value in file_arguments.items():
+        if any(name in find_policy(policy)[0].options for policy in policies):
+            options[name] = value
+        elif value is not None:
+            raise InputError(f'{name} applies only to files: pass their path with the method "minisim", or omit it')
     trace = as_trace(trace)
     warn_of_unused_ttls(trace, options)
-    return LoadedCurves(trace, CurveSettings(method, by, rate, samples, salts, seed, options))
+    return LoadedCurves(trace, settings)
 
 
 def _warn_of_hidden_options(policy: PolicyLike, rate: float, samples: int | None) -> None:

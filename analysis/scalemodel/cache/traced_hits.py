@@ -28,8 +28,6 @@ MAX_FILLING_MISSES = 0.02
 Above it, a trace is too short.
 """
 
-_LONG_TRACE_ADVICE = "For the hit ratio of a longer trace, run scalemodel mrc --stream --method minisim."
-
 
 def replayed_hits(
     popularity: Traced,
@@ -113,21 +111,11 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
     if needed_requests > traced.MAX_REQUESTS:
         advice = (
             f"It takes {format_count(needed_requests)} requests, but a plan reads only "
-            f"{format_count(traced.MAX_REQUESTS)}. {_LONG_TRACE_ADVICE}"
+            f"{format_count(traced.MAX_REQUESTS)}. {traced.LONG_TRACE_ADVICE}"
         )
     return (
         f"{name} is too short for a cache of {format_count(objects)} objects: {reason}, "
         f"so the hit ratio may be up to {100 * fill_miss_share:.0f} points too low. {advice}"
-    )
-
-
-def partial_trace_warning(recording: Recording) -> str:
-    """Return a warning if a plan has read only the start of its trace, or else an empty string."""
-    if recording.complete:
-        return ""
-    return (
-        f"Warning: only the first {format_count(recording.trace.requests)} requests of {recording.name} were read, and "
-        f"later ones may have other hot keys and fewer hits. {_LONG_TRACE_ADVICE}"
     )
 
 

@@ -34,6 +34,8 @@ class Columns(NamedTuple):
     operations: Any = None
     responses: Any = None
     """The kind of each response in an access log, whose sizes are only the bytes sent. See `whole_sizes`."""
+    spans: Any = None
+    """In a sample, how many requests of the whole trace each row stands for."""
     ignored: frozenset[str] = frozenset()
     """The commands and columns that affect the hits of a real cache, but not those of a replay."""
     origin: Origin = Origin()
@@ -113,7 +115,8 @@ def checked_columns(part: Columns, n: int, start: int) -> dict[str, Any]:
                 f"request {start + index} has a size of {sizes[index]} bytes; "
                 "set a size of at least 1, or remove the request (for a curve in objects, mrc --stream needs no sizes)"
             )
-        columns["sizes"] = sizes.astype(np.int64)
+        is_ours = bool(part.origin.format) and sizes.flags.writeable  # a user may change an array that they passed
+        columns["sizes"] = sizes.astype(np.int64, copy=not is_ours)
     if "times" in columns:
         times = seconds(columns["times"], "times", dates=True)
         if not np.isfinite(times).all():

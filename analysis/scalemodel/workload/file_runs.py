@@ -102,12 +102,12 @@ class FileReader(NamedTuple):
         number: Callable[[Any], NDArray],
         begin: Callable[[FileHead], None],
         *,
-        with_moments: bool = True,
+        for_sampling: bool = False,
     ) -> Iterator[tuple[TraceFile, SortedRun]]:
         """Yield each run of a file, with the file as far as it was read.
 
-        `number` replaces keys by integers. `begin` gets the head first, and can refuse the file. A sampler leaves out
-        the moments, because `SortedRun.take` adds those of its rows.
+        `number` replaces keys by integers. `begin` gets the head first, and can refuse the file. Runs `for_sampling`
+        have no moments, because `SortedRun.take` adds those of the sampled rows. They end even within a tick.
         """
         with closing(self._checked_blocks(path)) as blocks:
             with naming(path):
@@ -117,14 +117,14 @@ class FileReader(NamedTuple):
             begin(file.head)
             with naming(path):
                 numbered_blocks = (block._replace(keys=number(block.keys)) for block in chain([first_block], blocks))
-                for group in _groups(numbered_blocks):
+                for group in _groups(numbered_blocks, splits_ticks=for_sampling):
                     run = _run_of(group)
                     file.requests += run.requests
                     file.start = min(file.start, run.start)
                     file.end = max(file.end, run.end)
                     file.longest_pause = max(file.longest_pause, run.longest_pause)
                     file.ignored = file.ignored.union(*(block.ignored for block in group))
-                    yield file, run.take(None) if with_moments else run
+                    yield file, run if for_sampling else run.take(None)
 
     def _checked_blocks(self, path: Path) -> Generator[Columns, None, None]:
         """Yield blocks with the checks of `Trace`. Beside `keys_only`, a missing time or size is no fault."""
@@ -163,14 +163,17 @@ def _head_of(path: Path, block: Columns) -> FileHead:
     )
 
 
-def _groups(blocks: Iterable[Columns]) -> Iterator[list[Columns]]:
-    """Yield the blocks of each run. Only the last run can lie within one tick, because nothing would order two such."""
+def _groups(blocks: Iterable[Columns], *, splits_ticks: bool) -> Iterator[list[Columns]]:
+    """Yield the blocks of each run.
+
+    Without `splits_ticks`, only the last run can lie within one tick, because nothing would order two such.
+    """
     group: list[Columns] = []
     rows = 0
     for block in blocks:
         group.append(block)
         rows += len(block.keys)
-        if rows >= RUN_ROWS and (block.times is None or (block.times != group[0].times[0]).any()):
+        if rows >= RUN_ROWS and (splits_ticks or block.times is None or (block.times != group[0].times[0]).any()):
             yield group
             group = []
             rows = 0

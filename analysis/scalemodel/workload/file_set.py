@@ -31,6 +31,9 @@ from .time_order import TooLargeToSort
 TraceFiles = str | Path | Iterable[str | Path]
 """A file, a folder, a pattern, or a list of these."""
 
+SAMPLING_ADVICE = "sample it while reading, with scalemodel mrc --stream --method minisim"
+"""For a trace that is too long to load."""
+
 MAX_IDLE_LOG_BYTES = 1000
 _IDLE_LOG = re.compile(rb"(?:(?:\+?OK|(?:Warning|Error): [^\n]*+)?[\r\n])*(?:\+?OK)?")
 """What redis-cli prints before the first command."""
@@ -110,9 +113,7 @@ def naming(path: Path) -> Iterator[None]:
     except TooLargeToSort as error:
         raise TooLargeToSort(f"{path}: {error}") from None
     except MemoryError:
-        raise InputError(
-            f"{path} does not fit in memory; check that it is not corrupt, or split it into smaller files"
-        ) from None
+        raise InputError(f"{path} does not fit in memory; check that it is not corrupt, or {SAMPLING_ADVICE}") from None
     except BAD_INPUT as error:
         if str(path) in str(error):
             raise

@@ -210,6 +210,20 @@ def test_a_long_trace_is_read_up_to_the_limit(path, tmp_path, monkeypatch):
     assert says(warning, snapshot("only the first {} requests of long.txt were read"), 500)
 
 
+def test_a_system_warns_that_it_has_read_only_the_start_of_a_trace(path, tmp_path, monkeypatch):
+    monkeypatch.setattr(traced, "MAX_REQUESTS", 500)
+    (tmp_path / "long.txt").write_bytes(path.read_bytes())
+    plan = tmp_path / "system.toml"
+    plan.write_text(
+        '[requests.page]\nrate = 100\nservice = "web"\n'
+        '[services.web]\nnodes = 3\nworkers = 4\nlatency = "5 ms"\ncalls = ["pages"]\n'
+        '[caches.pages]\nnodes = 3\nworkers = 1\nlatency = "1 ms"\nhits = { trace = "long.txt", objects = 5 }\n',
+        encoding="utf-8",
+    )
+    assert "only the first 500 requests of long.txt" in run("check", plan)
+    assert "only the first 500 requests of long.txt" in run("check", plan, "--output-format", "json")
+
+
 def test_a_trace_that_ends_at_the_limit_draws_no_warning(path, tmp_path, monkeypatch):
     monkeypatch.setattr(traced, "MAX_REQUESTS", REQUESTS)
     (tmp_path / "whole.txt").write_bytes(path.read_bytes())

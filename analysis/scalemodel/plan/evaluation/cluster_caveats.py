@@ -35,10 +35,6 @@ class ClusterCaveats(Caveats[ClusterModel]):
         notes += availability_notes(cluster.model, cluster.stated_targets.availability)
         notes += as_notes(timeout_warnings(cluster), "risk")
         notes.append(hit_ratio_note(design, cluster.workload, design.cache))
-        if isinstance(popularity := cluster.workload.popularity, Traced):
-            from ...cache.traced_hits import partial_trace_warning  # imported on use: most plans have no trace
-
-            notes.append(Note(partial_trace_warning(popularity.recording), "doubt"))
         notes += as_notes(machine_warnings(design.node.machine, placing.system), "doubt")
         notes += as_notes(connection_doubts(cluster), "doubt")
         notes += as_notes([node_price_note(design.node), trace_note(cluster.workload)])

@@ -1,0 +1,297 @@
+"""The curves of any policy for files that do not fit in memory, from samples that are drawn while reading."""
+
+import os
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property, partial
+from typing import Any
+
+import numpy as np
+
+from .._base import check as _check
+from .._base.arrays import Ints
+from .._base.progress import Stage
+from ..display import format_bytes, format_count
+from ..errors import InputError, InputTypeError
+from ..workload import Trace
+from ..workload.columns import Columns
+from ..workload.file_set import FileSet, file_set
+from ..workload.formats import STANDARD_INPUT
+from ..workload.operations import COUNTS, FOREIGN
+from ..workload.trace import as_replayed, rows_of
+from .admission import as_admission
+from .curve import GRID_POINTS, MissRatioCurve, with_limits
+from .file_sampler import SampleDesign, SampledFiles, read_samples
+from .loaded_curves import CurveSettings, LoadedCurves, require_sizes, warn_of_unused_ttls
+from .policies import PolicyLike, find_policy, policy_with
+from .replay import By, cache_sizes, warmup_length
+from .replay_limits import first_reads
+from .sample_limits import MIN_RELIABLE_KEYS, ObjectSizes, few_keys_text, warn_of_large_objects
+from .sampled_curves import (
+    MIN_SAMPLE_OBJECTS,
+    Samples,
+    adapts_within,
+    estimated_miss_ratios,
+    resolvable_sizes,
+    rows_by_sample,
+    sampling_at,
+)
+from .sampled_files import with_files_note
+from .served import distances_of, keeps_logged_ttls, logged_rows
+
+REPLAY_OPTIONS = ("admission", "ttl", "renew", "warmup", "window")
+"""The options of `simulate` that are not those of a policy."""
+
+READER_ARGUMENTS = ("format", "key", "time", "size", "operation", "write", "order", "count", "dates", "decimal")
+
+
+class _CannotSample(Exception):
+    """The samples cannot give a curve. The message says why."""
+
+
+def files_named_by(value: Any) -> FileSet | None:
+    """Return the files of a path or of several `Path` objects, and None for requests. A list of strings is of keys."""
+    if isinstance(value, str | os.PathLike | FileSet):
+        return file_set(value)
+    if not isinstance(value, list | tuple | set | frozenset | Iterator):
+        return None
+    items = list(value) if isinstance(value, Iterator) else value  # such as that of `Path.glob`
+    if not isinstance(next(iter(items), None), os.PathLike):
+        return None
+    return file_set(iter(items) if isinstance(value, Iterator) else items)
+
+
+@dataclass(frozen=True, eq=False)
+class FileCurves:
+    """Computes curves from the samples of some files, as `LoadedCurves` does from a trace.
+
+    Attributes
+    ----------
+    requests : int
+        The exact number of all requests.
+    object_sizes : ObjectSizes or None
+        Of the whole trace, with the largest size of each object.
+    sampled_bytes : int
+        The sum of those sizes within the samples.
+    """
+
+    samples: Samples
+    settings: CurveSettings
+    requests: int
+    files_note: str
+    object_sizes: ObjectSizes | None
+    sampled_bytes: int
+
+    @property
+    def trace(self) -> Trace:
+        """The longest sample, which shows the columns of the trace and how it was read."""
+        return max(self.samples.traces, key=len)
+
+    @property
+    def objects(self) -> float:
+        """The estimated number of objects."""
+        return min(self._sample_objects / self.samples.share, self.requests)
+
+    @property
+    def footprint_bytes(self) -> float | None:
+        """The estimated bytes of all objects. The samples show how their last sizes compare with their largest."""
+        if self.object_sizes is None:
+            return None
+        last_bytes = sum(trace.footprint_bytes or 0 for trace in self.samples.traces)
+        return float(self.object_sizes.cumulative_bytes[-1]) * last_bytes / self.sampled_bytes
+
+    @property
+    def title(self) -> str:
+        """One-line summary, like that of a `Trace`."""
+        size_text = "" if self.footprint_bytes is None else f" and {format_bytes(self.footprint_bytes)}"
+        objects_text = f"an estimated {format_count(round(self.objects))} objects{size_text}"
+        return f"Trace: {format_count(self.requests)} requests for {objects_text}"
+
+    def curve(self, policy: PolicyLike, sizes: Iterable[int] | None) -> MissRatioCurve:
+        """Return the curve of a policy, by default at sizes up to the footprint."""
+        samples = self.samples
+        method, by, *_, seed, options = self.settings
+        curve_sizes = self._default_sizes(samples.share) if sizes is None else cache_sizes(sizes)
+        ratios, low, high = estimated_miss_ratios(samples, method, policy, by, curve_sizes, seed, options)
+        compulsory_misses, first_read_count = self._certain_misses
+        curve = MissRatioCurve(
+            sizes=curve_sizes,
+            miss_ratios=ratios,
+            policy=find_policy(policy)[0].name,
+            method=method,
+            by=by,
+            requests=samples.counted,
+            compulsory=min(compulsory_misses / samples.counted, 1.0),
+            low=low,
+            high=high,
+            count="reads" if samples.counts_reads else "requests",
+        )
+        trace = self.trace
+        ignored = frozenset() if trace.operations is None else trace._ignored
+        return with_files_note(with_limits(curve, ignored, round(first_read_count)), self.files_note, trace.origin)
+
+    def shared_sizes(self, policies: Sequence[PolicyLike]) -> Ints:
+        """Return the default sizes, which are the same for all policies."""
+        return self._default_sizes(self.samples.share)
+
+    def warn_of_samples(self, policy: PolicyLike, curve: MissRatioCurve, has_default_sizes: bool) -> None:
+        """Warn if the samples cannot stand for the trace at the sizes of a curve."""
+        share = self.samples.share
+        if self._sample_objects < MIN_RELIABLE_KEYS and share < 1:
+            _check.warn(f"the curve can be several points off, because {few_keys_text(self._sample_objects, share)}")
+        if curve.by == "bytes" and self.object_sizes is not None:
+            sizes_at = self._default_sizes if has_default_sizes else lambda _: curve.sizes
+            warn_of_large_objects(self.object_sizes, share, sizes_at, self.settings.options)
+
+    def converted(self, convert: Callable[[Trace], Trace]) -> "FileCurves":
+        """Return the curves of the same requests with other sizes."""
+        return replace(self, samples=self.samples._replace(traces=[*map(convert, self.samples.traces)]))
+
+    @property
+    def _sample_objects(self) -> float:
+        return float(np.mean([trace.objects for trace in self.samples.traces]))
+
+    def _default_sizes(self, rate: float) -> Ints:
+        footprint = self.objects
+        min_size = 1
+        if self.settings.by == "bytes" and self.object_sizes is not None:
+            footprint = self.footprint_bytes or 0.0
+            min_size = int(self.object_sizes.sizes[-1])
+        grid = np.unique(np.rint(np.geomspace(min(min_size, footprint), footprint, GRID_POINTS)).astype(np.int64))
+        return resolvable_sizes(grid, footprint / self.objects, rate)
+
+    @cached_property
+    def _certain_misses(self) -> tuple[float, float]:
+        """The estimated misses of a cache of any size, and those of them that are `ReplayLimits.first_reads`."""
+        samples = self.samples
+        by = self.settings.by
+        misses = 0
+        first_read_count = 0
+        for trace, warmup in zip(samples.traces, samples.warmups, strict=True):
+            if not samples.counts_reads:
+                misses += trace.objects - 1 - int(trace.ids[:warmup].max(initial=-1))
+                continue
+            rows = logged_rows(trace, by)
+            distances = distances_of(trace, by, expires=keeps_logged_ttls(self.settings.options.get("ttl")))
+            misses += np.count_nonzero(((distances == 0) & (rows.operations & COUNTS > 0))[warmup:])
+            first_rows = first_reads(rows, distances_of(trace, by), np.zeros(trace.objects, np.bool_))
+            first_read_count += np.count_nonzero(first_rows >= warmup)
+        sampled_share = samples.share * len(samples.traces)
+        return misses / sampled_share, first_read_count / sampled_share
+
+
+def curves_of_files(
+    files: FileSet, policies: Sequence[PolicyLike], settings: CurveSettings, read_options: Any, executor: Any
+) -> FileCurves | LoadedCurves:
+    """Read the files once, and keep their samples. If these cannot give a curve, warn and load the trace."""
+    _check_before_reading(policies, settings)
+    if not isinstance(read_options, Mapping):
+        example = 'a dict of arguments of Trace.read, such as {"key": "url"}'
+        raise InputTypeError(_check.must_be("read_options", example, read_options))
+    design = SampleDesign(
+        sampling=sampling_at(settings.rate, settings.salts),
+        seed=_check.whole(settings.seed, "seed", 0, 2**63),
+        with_spans=bool(settings.options.get("warmup")),
+        check=partial(_require_sizes, settings.by),
+    )
+    is_pipe = not files.paths[0].is_file() and (files.paths[0].exists() or files.paths[0] is STANDARD_INPUT)
+    if is_pipe:
+        _check.warn(f"the whole trace is loaded into memory, because {files.paths[0]} is no file: save it to one first")
+    else:
+        ordering_roles = ("time",) if len(files.paths) > 1 else ()  # which even `keys_only` needs
+        options = {"with_roles": ordering_roles} | dict(read_options)
+        format = options.pop("format", "auto")
+        gather = partial(_gathered_samples, design, settings, bool(options.get("keys_only")))
+        try:
+            curves = read_samples(files, format, design, executor, gather, **options)
+        except _CannotSample as reason:
+            _check.warn(f"the whole trace is loaded into memory for the exact curve, because {reason}")
+        else:
+            assert curves is not None
+            warn_of_unused_ttls(curves.trace, settings.options)
+            return curves
+    with Stage("Reading"):
+        trace = Trace.read(files, **read_options)
+    warn_of_unused_ttls(trace, settings.options)
+    return LoadedCurves(trace, settings, may_sample=is_pipe)
+
+
+def _check_before_reading(policies: Sequence[PolicyLike], settings: CurveSettings) -> None:
+    if settings.samples is not None:
+        raise InputError("samples= needs the number of objects, which files show only at their end: set rate= instead")
+    _check.number(settings.options.get("warmup", 0), "warmup")
+    as_admission(settings.options.get("admission"))
+    for policy in policies:
+        for name in READER_ARGUMENTS:
+            if name in settings.options and name not in find_policy(policy)[0].options:
+                raise InputError(f"{name} is an argument of the reader: pass read_options={{{name!r}: ...}}")
+        policy_with(policy, {name: value for name, value in settings.options.items() if name not in REPLAY_OPTIONS})
+
+
+def _require_sizes(by: By, requests: Columns) -> None:
+    require_sizes(by, has_sizes=requests.sizes is not None)
+
+
+def _gathered_samples(
+    design: SampleDesign, settings: CurveSettings, keys_only: bool, files: SampledFiles
+) -> FileCurves:
+    """Split the merged requests into a small trace per sample."""
+    requests = files.requests
+    if not requests:
+        raise InputError("the trace contains no requests")
+    if adapts_within(requests, settings.options):
+        raise _CannotSample("AdaptSize adapts within it: SizeLimit and SizeProbability can be sampled")
+    is_cache_log = files.is_cache_log()
+    counts_reads = is_cache_log and files.counts_reads()
+    warmup = _Warmup(warmup_length(settings.options.get("warmup", 0), requests))
+    sample_count = design.sampling.sample_count
+    parts: list[list[Columns]] = [[] for _ in range(sample_count)]
+    warmups = np.zeros(sample_count, np.int64)
+    for block in files:
+        indices = design.indices(block.keys).astype(np.int64)
+        warmups += np.bincount(indices[: warmup.rows_of(block)], minlength=sample_count)
+        block = block._replace(operations=block.operations % FOREIGN if is_cache_log else None, spans=None)
+        block = block._replace(times=None, sizes=None, responses=None) if keys_only else block
+        for sample_parts, rows in zip(parts, rows_by_sample(indices, sample_count), strict=True):
+            if len(rows):
+                sample_parts.append(block.take(rows))
+    traces = [as_replayed(rows_of(_emptied(sample_parts))) for sample_parts in parts if sample_parts]
+    sample_objects = sum(trace.objects for trace in traces) / sample_count
+    if len(traces) < sample_count or sample_objects < MIN_SAMPLE_OBJECTS:
+        raise _CannotSample(few_keys_text(sample_objects, design.sampling.rate))
+    counted = files.totals.reads - warmup.reads if counts_reads else requests - warmup.requests
+    if not counted:
+        raise InputError(f"warmup must end before the last read of the log (got {settings.options['warmup']!r})")
+    return FileCurves(
+        samples=Samples(traces, warmups.tolist(), design.sampling.rate, counted, counts_reads),
+        settings=settings,
+        requests=requests,
+        files_note=files.note(),
+        object_sizes=None if traces[0].sizes is None else files.totals.sizes.object_sizes(),
+        sampled_bytes=sum(int(trace._largest_sizes.sum()) for trace in traces),
+    )
+
+
+def _emptied(blocks: list[Columns]) -> Iterator[Columns]:
+    """Yield the blocks of a list, and free each."""
+    while blocks:
+        yield blocks.pop(0)
+
+
+class _Warmup:
+    """Finds the sampled rows within the first `requests` of the whole trace, and counts the `reads` among those."""
+
+    def __init__(self, requests: int) -> None:
+        self.requests = requests
+        self.reads = 0
+        self._position = 0
+
+    def rows_of(self, block: Columns) -> int:
+        """Return how many rows of the next block lie within the warm-up."""
+        if self._position >= self.requests:
+            return 0
+        ends = self._position + np.cumsum(block.spans["requests"])
+        rows = int(np.searchsorted(ends, self.requests, "right"))
+        self.reads += int(block.spans["reads"][:rows].sum())
+        self._position = int(ends[-1])
+        return rows

@@ -1,0 +1,278 @@
+"""Sample the keys of files while reading them. Each file is filtered by itself, and so on any worker.
+
+A loaded trace is sampled by the numbers of its objects, which a worker cannot know. Here the keys are hashed.
+"""
+
+import concurrent.futures  # loads its pools when they are first used
+from collections.abc import Callable, Generator, Iterator, Sequence
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+from itertools import groupby
+from pathlib import Path
+from threading import Event
+from typing import Any, NamedTuple, TypeVar
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .._base.arrays import Floats, Ints, Words
+from .._base.check import one_of, warn
+from .._base.progress import Stage
+from .._base.worker_warnings import collected_warnings
+from ..errors import InputError
+from ..hashing import hash_keys
+from ..workload.columns import Columns
+from ..workload.counted import Counted
+from ..workload.file_order import ORDERS
+from ..workload.file_runs import FileReader, SortedRun, TraceFile
+from ..workload.file_set import FileSet, hashes_of
+from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills
+from ..workload.merged_files import MergedFiles
+from ..workload.operations import COUNTS, FOREIGN, GET, STORES
+from ..workload.streaming import until_settled
+from .sampled_curves import Sampling
+from .size_sketch import SizeSketch
+
+T = TypeVar("T")
+
+SPAN = np.dtype([("requests", np.int64), ("reads", np.int64)])
+"""The requests of a file that a sampled one stands for: itself, and those since the sampled one before it."""
+
+
+class SampleDesign(NamedTuple):
+    """Which requests are kept.
+
+    Attributes
+    ----------
+    with_spans : bool
+        Whether the sampled requests get `spans`, which locate them in the whole trace.
+    check : callable, optional
+        Gets the columns of each run before they are sampled, and can refuse the file without reading all of it.
+    """
+
+    sampling: Sampling
+    seed: int = 0
+    with_spans: bool = False
+    check: Callable[[Columns], None] | None = None
+
+    def hashes(self, keys: Any) -> Words:
+        """Return the hashes that replace some keys."""
+        return hash_keys(hashes_of(keys), seed=self.seed) if self.seed else hashes_of(keys)
+
+    def indices(self, hashes: Words) -> Floats:
+        """Return numbers whose whole parts are the samples of some hashes."""
+        return hashes / (2.0**64 * self.sampling.rate)
+
+    def sampled_rows(self, hashes: Words) -> Ints:
+        """Return the positions of the hashes that are in some sample. Comparing integers first saves time."""
+        sample_count, rate, _ = self.sampling
+        rows = np.flatnonzero(hashes <= np.uint64(min(int(1.001 * sample_count * rate * 2**64), 2**64 - 1)))
+        return rows[self.indices(hashes[rows]) < sample_count]
+
+
+@dataclass
+class TraceTotals:
+    """What all requests of some files show, and their samples may not."""
+
+    operation_counts: Ints = field(default_factory=lambda: np.zeros(2 * FOREIGN, np.int64))
+    sizes: SizeSketch = field(default_factory=SizeSketch)
+
+    def count(self, requests: Columns) -> None:
+        """Take the requests of a run."""
+        if requests.operations is not None:
+            self.operation_counts += np.bincount(requests.operations, minlength=len(self.operation_counts))
+        if requests.sizes is not None:
+            self.sizes.add(requests.keys, requests.sizes)
+
+    def add(self, other: "TraceTotals") -> None:
+        """Take the totals of another file."""
+        self.operation_counts += other.operation_counts
+        self.sizes.add(other.sizes.hashes, other.sizes.sizes)
+
+    @property
+    def operations(self) -> NDArray[np.uint8]:
+        """The distinct operations."""
+        return np.flatnonzero(self.operation_counts).astype(np.uint8)
+
+    @property
+    def reads(self) -> int:
+        """The number of operations that count in a cache's log."""
+        return int(self.operation_counts[self.operations[self.operations & COUNTS > 0]].sum())
+
+
+@dataclass
+class _FileSample:
+    """What a worker returns. The `opening` has all of the first requests, if they have operations."""
+
+    file: TraceFile | None = None  # None if it is empty
+    runs: list[SortedRun] = field(default_factory=list)
+    opening: SortedRun | None = None
+    totals: TraceTotals = field(default_factory=TraceTotals)
+    warnings: list[str] = field(default_factory=list)
+
+
+class SampledFiles:
+    """Yields the sampled requests of all files in arrival order, with hashes in place of their keys."""
+
+    def __init__(self, files: FileSet, reader: FileReader, order: str) -> None:
+        self.file_set = files
+        self.merged = MergedFiles(files, reader, order)
+        self.totals = TraceTotals()
+        self.warnings: dict[Path, list[str]] = {}
+        self._openings = MergedFiles(files, reader, order)  # a read and its fill can be in different files
+
+    def add(self, path: Path, sample: _FileSample) -> None:
+        """Take the sample of a file."""
+        self.merged.add(path, sample.file, sample.runs)
+        self._openings.add(path, sample.file, [] if sample.opening is None else [sample.opening])
+        self.totals.add(sample.totals)
+        self.warnings[path] = sample.warnings
+
+    def __iter__(self) -> Iterator[Columns]:
+        return iter(self.merged)
+
+    @property
+    def requests(self) -> int:
+        """The number of all requests, whether or not they were sampled."""
+        return sum(file.requests for file in self.merged.files)
+
+    def is_cache_log(self) -> bool:
+        """Return what `fills.is_cache_log` does for the whole trace. Call it only once."""
+        operations = self.totals.operations
+        if not len(operations):
+            return False
+        if has_cache_commands(operations):
+            return True
+        blocks: list[Columns] = []
+        with collected_warnings():  # the merge of the samples has the same ones
+            for block in self._openings:
+                if sum(len(earlier.keys) for earlier in blocks) < EXAMINED_REQUESTS:
+                    blocks.append(block)
+        opening = Columns.joined(blocks)
+        return has_fills(opening.keys.view(np.int64), opening.operations)
+
+    def counts_reads(self) -> bool:
+        """Return whether a cache's log has both reads and other effects, as `Trace._reads` asks."""
+        return bool(self.totals.reads) and not are_plain_reads(self.totals.operations)
+
+    def note(self) -> str:
+        """Return what an answer says about the files, once they have been merged."""
+        return self.merged.describe() if len(self.file_set.paths) > 1 else self.file_set.lone_note
+
+
+def are_plain_reads(operations: NDArray[np.uint8]) -> bool:
+    """Return whether all operations read, so that every request counts even in a cache's log."""
+    return bool((operations % FOREIGN | STORES == GET).all())
+
+
+def read_samples(
+    files: FileSet,
+    format: str,
+    design: SampleDesign,
+    executor: Any,
+    consume: Callable[[SampledFiles], T | None],
+    /,
+    *,
+    order: str = "auto",
+    **options: Any,
+) -> T | None:
+    """Sample each file, and return the result of `consume`. The options are those of `read_blocks`.
+
+    If `consume` returns None, the caller reads the files in another way, so their warnings are left out.
+    """
+    one_of(order, "order", ORDERS)
+
+    def read(options: dict[str, Any]) -> T | None:
+        reader = FileReader(format, options)
+        sampled = SampledFiles(files, reader, order)
+        with (
+            Stage("Sampling", len(files.paths), "files") as stage,
+            closing(_file_samples(reader, design, files.paths, executor)) as samples,
+        ):
+            for path, sample in samples:
+                sampled.add(path, sample)
+                stage.advance()
+        if (result := consume(sampled)) is not None:
+            for text in dict.fromkeys(text for path in files.paths for text in sampled.warnings[path]):
+                warn(text)
+        return result
+
+    # As texts, the keys of all tables have one type, even if some file has only integers.
+    return until_settled(read, {"keys_as": "str"} | options)
+
+
+def _file_samples(
+    reader: FileReader, design: SampleDesign, paths: Sequence[Path], executor: Any
+) -> Generator[tuple[Path, _FileSample], None, None]:
+    """Yield the sample of each file, in the order in which they finish."""
+    if executor is None:
+        yield from ((path, _sample_of_file(reader, design, path, None)) for path in paths)
+        return
+    has_threads = isinstance(executor, concurrent.futures.ThreadPoolExecutor)
+    stop_signal = Event() if has_threads else None  # Ctrl-C reaches no other thread
+    futures: dict[concurrent.futures.Future[_FileSample], Path] = {}
+    try:
+        for path in paths:
+            futures[executor.submit(_sample_of_file, reader, design, path.absolute(), stop_signal)] = path
+        for future in concurrent.futures.as_completed(futures):
+            path = futures.pop(future)
+            if isinstance(future.exception(), FileNotFoundError) and path.exists():
+                raise InputError(f"a worker cannot find {path.absolute()}; keep the files where all workers see them")
+            yield path, future.result()
+    finally:
+        for future in futures:
+            future.cancel()
+        if stop_signal is not None:
+            stop_signal.set()
+
+
+def _sample_of_file(reader: FileReader, design: SampleDesign, path: Path, stop_signal: Event | None) -> _FileSample:
+    sample = _FileSample()
+    try:
+        with collected_warnings() as sample.warnings, Stage("Reading", unit="requests", shown=False) as stage:
+            for sample.file, run in reader.read(path, design.hashes, lambda _: None, for_sampling=True):
+                if stop_signal is not None and stop_signal.is_set():
+                    raise concurrent.futures.CancelledError
+                _add_run(sample, run, design)
+                stage.advance(run.requests)
+    except Counted as error:  # which has no pickle
+        raise InputError(str(error)) from None
+    return replace(sample, runs=list(_with_whole_ticks(sample.runs)))
+
+
+def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
+    requests = Columns(**run.columns)
+    if design.check is not None:
+        design.check(requests)
+    sample.totals.count(requests)
+    if requests.operations is not None and (sample.opening is None or run.start < sample.opening.start):
+        opening = run.take(np.arange(min(run.requests, EXAMINED_REQUESTS)))
+        names = {"keys", "sizes", "operations", "times", "moments"} & set(opening.columns)
+        sample.opening = opening._replace(columns={name: opening.columns[name] for name in names})
+    rows = design.sampled_rows(requests.keys)
+    sample.runs.append(run.take(rows))
+    if design.with_spans:
+        sample.runs[-1].columns["spans"] = _spans(requests, rows)
+
+
+def _spans(requests: Columns, rows: Ints) -> NDArray:
+    """Return the `SPAN` of each sampled row. The last one also stands for the rest of its run."""
+    spans = np.zeros(len(rows), SPAN)
+    if len(rows):
+        starts = np.append(0, rows[:-1] + 1)
+        spans["requests"] = np.diff(starts, append=len(requests.keys))
+        if requests.operations is not None:
+            spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, starts, dtype=np.int64)
+    return spans
+
+
+def _with_whole_ticks(runs: list[SortedRun]) -> Iterator[SortedRun]:
+    """Join the runs that lie within the same tick of the clock, because a merge would interleave them."""
+    for (start, end), group in groupby(runs, lambda run: (run.start, run.end)):
+        parts = list(group)
+        if start < end or len(parts) == 1 or "times" not in parts[0].columns:
+            yield from parts
+            continue
+        columns = {name: np.concatenate([part.columns[name] for part in parts]) for name in parts[0].columns}
+        columns["moments"] = np.linspace(1 / 3, 2 / 3, len(columns["keys"]), dtype=np.float32)
+        yield SortedRun(columns, sum(part.requests for part in parts), start, end)
