@@ -201,6 +201,54 @@ def test_another_default_or_closure_is_computed_again(run_cell, stored, source):
     assert outcomes == [(5, True), (5, False), (4, True)]
 
 
+STATEFUL = """
+import functools, time
+def timed(function):
+    seconds = []
+    calls = 0
+    @functools.wraps(function)
+    def wrapper(*arguments):
+        nonlocal calls
+        calls += 1
+        seconds.append(time.perf_counter())
+        return function(*arguments)
+    return wrapper
+def memo(n, factors=[2], known={}):
+    return known.setdefault((n, *factors), n * factors[0])
+def keyword(n, factors=[2], *, known={}):
+    return known.setdefault((n, *factors), n * factors[0])
+@timed
+def decorated(n, factors=[2]):
+    return n * factors[0]
+class Model:
+    def __repr__(self): return "Model()"
+    @timed
+    def __call__(self, n, factors=[2]): return n * factors[0]
+model = Model()
+"""
+
+
+def of_three(value):
+    return {"result": value(3)}
+
+
+@pytest.mark.parametrize("name", ["memo", "keyword", "decorated", "model"])
+def test_state_that_a_sweep_changes_is_no_edit(run_cell, stored, name):
+    function = getattr(run_cell(STATEFUL), name)
+    assert [stored(of_three, function), stored(of_three, function)] == [(6, True), (6, False)]
+    function(4)
+    assert stored(of_three, function) == (6, False)
+    assert stored(of_three, getattr(run_cell(STATEFUL), name)) == (6, False)
+    assert stored(of_three, getattr(run_cell(STATEFUL.replace("[2]", "[5]")), name)) == (15, True)
+
+
+def test_a_default_that_the_user_changes_beside_a_memo_is_an_edit(run_cell, stored):
+    memo = run_cell(STATEFUL).memo
+    assert stored(of_three, memo) == (6, True)
+    memo.__defaults__[0][0] = 5
+    assert stored(of_three, memo) == (15, True)
+
+
 def test_a_scheme_with_another_bound_option_is_computed_again(stored, monkeypatch):
     def client(nodes, index):
         return lambda key: nodes[index]
