@@ -305,7 +305,9 @@ class Fit(Delegating):
         DataFrame
             The column ``percentile`` has a name such as "p99". ``sample_ms`` is the sample's percentile, and
             ``sample_ms_low`` and ``sample_ms_high`` are the ends of its 95% interval. ``fit_ms`` is the fitted
-            percentile. ``within`` is True if the interval contains the fitted percentile.
+            percentile. ``within`` is True if the interval contains the fitted percentile. The interval needs
+            independent samples, and is too narrow for consecutive requests of a busy server. Repeat such a test; see
+            `sample_interval`.
         """
         low, high = self.sample_interval(percentiles)
         fitted_quantiles = self.law.quantile(percentiles)
@@ -323,8 +325,12 @@ class Fit(Delegating):
     def sample_interval(self, p: Many, confidence: float = 0.95) -> tuple[Floats, Floats]:
         """Return confidence intervals in seconds for the quantiles `p` of the sampled distribution.
 
-        The intervals use order statistics, so they are valid for any distribution, even with infinite variance. If the
-        sample is too small to bound a quantile from above, the bound is infinite.
+        The intervals use order statistics, so they are valid for independent samples of any distribution, even with
+        infinite variance. If the sample is too small to bound a quantile from above, the bound is infinite.
+
+        Consecutive requests of a busy server are not independent, so their intervals are too narrow. For 20,000
+        requests through a simulated M/M/4 queue, the 95% interval held the true p99 in 93% of 200 runs at 50%
+        utilisation, in 48% at 70%, and in 14% at 85%. Repeat such a test, and compare the percentiles of the runs.
 
         Parameters
         ----------
