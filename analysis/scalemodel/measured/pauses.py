@@ -26,7 +26,7 @@ def without_pauses(
     order = np.argsort(starts, kind="stable")
     sorted_starts = starts[order]
     idle_times = sorted_starts[1:] - np.maximum.accumulate(sorted_starts + durations[order])[:-1]
-    longest_gaps = np.sort(idle_times[idle_times > 0])[::-1][:MAX_PAUSES]
+    longest_gaps = np.sort(idle_times[idle_times > 0])[::-1][: MAX_PAUSES + 1]
 
     def mean_gap(pause_count: int) -> float:
         return float(sorted_starts[-1] - sorted_starts[0] - longest_gaps[:pause_count].sum()) / max(
@@ -34,7 +34,7 @@ def without_pauses(
         )
 
     pause_count = 0
-    for count, gap in enumerate(longest_gaps.tolist(), 1):
+    for count, gap in enumerate(longest_gaps[:MAX_PAUSES].tolist(), 1):
         next_gap = longest_gaps[count] if count < len(longest_gaps) else 0.0
         min_steps = 2 if count <= MAX_SHORT_PAUSES else 10
         if gap > max(MIN_PAUSE_IN_GAPS * mean_gap(count), 10 * next_gap, min_steps * step, 1.0):

@@ -8,9 +8,16 @@ import numpy as np
 from ..._base.arrays import Floats
 from ...capacity.load_curve import LoadCurve, stretch
 from ...latency import Latency
+from ...measured.saturation import MAX_LOAD_VARIATION
 from ..file.tables.latency import MAX_CONTENTION
 
 MIN_STEPS = 3
+
+MIN_LOAD_SPAN = 2.0
+"""The unsaturated steps of a log must span this factor in load."""
+
+MAX_STRETCH_OF_LOWEST_STEP = 2.0
+"""A log's idle latency is at least half that of its lowest step. Large contentions all fit the steps about as well."""
 
 MAX_STEP_UTILISATION = 0.92
 """Closer to saturation, latency depends on the clients and the length of the test more than on the node."""
@@ -42,8 +49,20 @@ class MeasuredCurve(NamedTuple):
         return self.squared_error(node.quantile(0.99, self.utilisations))
 
 
-def best_contention(curves: Sequence[MeasuredCurve]) -> float:
+def are_distinct_steps(utilisations: Floats) -> bool:
+    """Return whether the steps of a log are stages of its test. Noise alone splits one stage into close steps."""
+    levels = [utilisations.min()]
+    for utilisation in np.sort(utilisations):
+        if utilisation > MAX_LOAD_VARIATION * levels[-1]:
+            levels.append(utilisation)
+    unsaturated = utilisations[utilisations <= MAX_STEP_UTILISATION]
+    return bool(len(levels) >= MIN_STEPS and unsaturated.max(initial=0) >= MIN_LOAD_SPAN * levels[0])
+
+
+def best_contention(curves: Sequence[MeasuredCurve], max_stretch: float = np.inf) -> float:
     """Return the contention that fits some curves best, each with its own idle latency.
+
+    It stretches the lowest step of all curves by at most `max_stretch`.
 
     Examples
     --------
@@ -57,4 +76,6 @@ def best_contention(curves: Sequence[MeasuredCurve]) -> float:
             for curve in curves
         )
 
-    return float(f"{min(CONTENTION_CANDIDATES, key=error):.3g}")
+    lowest = min(curve.utilisations.min() for curve in curves)
+    candidates = CONTENTION_CANDIDATES[1 + CONTENTION_CANDIDATES * lowest / (1 - lowest) <= max_stretch]
+    return float(f"{min(candidates, key=error):.3g}")

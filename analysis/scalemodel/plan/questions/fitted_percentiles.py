@@ -57,7 +57,8 @@ def _candidate_percentiles(sample: Measurement) -> dict[str, _Candidate]:
     has_latencies = np.isfinite(sample.high).any() or sample.low.any()
     if not has_latencies:
         return {}
-    skipped_name = _redundant_percentile(sample)
+    timeouts = _timeouts(sample)
+    skipped_name = None if timeouts else _redundant_percentile(sample)  # interpolating up to a timeout is too high
     candidates = {}
     previous_seconds = 0.0
     for name, share in PERCENTILES.items():
@@ -66,11 +67,32 @@ def _candidate_percentiles(sample: Measurement) -> dict[str, _Candidate]:
         seconds = (low + high) / 2 if is_reported else float(sample.law.quantile(share))
         jumps = low > MIN_TAIL_JUMP * previous_seconds
         has_enough_requests = round((1 - share) * sample.requests, 6) >= MIN_SLOWER_REQUESTS
-        if name != skipped_name and has_enough_requests and seconds > 0 and (jumps or math.isfinite(high)):
+        # Each percentile among the timeouts is stated. Otherwise the plan would extrapolate a tail beyond them.
+        is_timeout = timeouts >= MIN_SLOWER_REQUESTS and math.isinf(high)
+        is_supported = is_timeout or (has_enough_requests and (jumps or math.isfinite(high)))
+        if name != skipped_name and is_supported and seconds > 0:
             seconds = max(seconds, previous_seconds)  # percentiles must not decrease
             candidates[name] = _Candidate(seconds, low, high, jumps_above_previous=jumps)
             previous_seconds = seconds
+    if timeouts and "p50" not in candidates and all(math.isinf(candidate.high) for candidate in candidates.values()):
+        return {}  # the successes are logged as 0 ms, and the timeouts alone are not the latency
     return candidates
+
+
+def _timeouts(sample: Measurement) -> float:
+    """Return the number of failed requests whose latency has only a lower bound."""
+    return float(sample.count[~sample.ok & np.isinf(sample.high)].sum())
+
+
+def timed_out(sample: Measurement, percentiles: Mapping[str, float]) -> dict[str, float]:
+    """Return those percentiles of a sample that lie among its timeouts."""
+    if not _timeouts(sample):
+        return {}
+    return {
+        name: seconds
+        for name, seconds in percentiles.items()
+        if math.isinf(percentile_range(sample, PERCENTILES[name])[1])
+    }
 
 
 def _redundant_percentile(sample: Measurement) -> str | None:

@@ -1,0 +1,246 @@
+"""`fit` finds the peak, the limit and the idle latency that a load test really had."""
+
+import numpy as np
+import pandas as pd
+import pytest
+from paths import DATA
+from staged_load_tests import CAPACITY, PROFILES, access_log, arrivals, queued, staged_test
+
+from scalemodel.measured import MeasuredLoad, Measurement
+from scalemodel.measured.rows import Rows
+from scalemodel.plan import fit_plan
+
+
+def peak_rate(log):
+    load = MeasuredLoad(log)
+    return load.rate.value * (load.peak.value if load.peak else 1)
+
+
+def is_saturated(log):
+    return fit_plan(log).capacity.note.startswith("saturated")
+
+
+@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("profile", PROFILES)
+def test_a_test_below_the_capacity_has_its_peak_and_no_limit(profile, seed):
+    test = staged_test(seed, profile, 0.6)
+    assert 0.88 < peak_rate(test.log) / test.peak_rate < 1.25
+    assert not is_saturated(test.log)
+
+
+@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("profile", ["ramp", "steps", "spike", "spike after a rest"])
+def test_an_overload_has_its_peak_and_its_capacity(profile, seed):
+    test = staged_test(seed, profile, 1.5)
+    assert 0.88 < peak_rate(test.log) / test.peak_rate < 1.25
+    assert is_saturated(test.log)
+    assert fit_plan(test.log).planned_capacity.estimate.value == pytest.approx(CAPACITY, rel=0.1)
+
+
+@pytest.mark.slow
+@pytest.mark.weekly(after=len(PROFILES))
+@pytest.mark.parametrize("profile", PROFILES)
+@pytest.mark.parametrize("seed", range(4))
+def test_the_idle_latency_is_not_below_that_of_the_workers(profile, seed):
+    test = staged_test(seed, profile, 0.75)
+    p50, p99 = fit_plan(test.log).laws["read"].quantile([0.5, 0.99])
+    assert 0.85 < p50 / test.idle_p50 < 3  # one worker at 75% has a queue throughout
+    assert 0.8 < p99 / test.idle_p99 < 5
+
+
+# ---- contention
+
+
+def steps_of(rng, rows, requests=30_000):
+    """Return log-normal requests for steps that each have a rate, and a p50 and a p99 in milliseconds."""
+    rates, p50s, p99s = np.array(rows).T
+    seconds = requests / rates.sum()
+    times = arrivals(rng, *((seconds, rate) for rate in rates))
+    step = (times // seconds).astype(int)
+    return Measurement(p50s[step] * (p99s / p50s)[step] ** (rng.normal(size=len(times)) / 2.326) / 1e3, times)
+
+
+@pytest.mark.slow
+def test_noise_within_one_stage_gives_no_contention():
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (200, 100))
+    assert "contention" not in fit_plan(Measurement(rng.exponential(0.01, len(times)), times)).tables["latency"]
+
+
+@pytest.mark.slow
+def test_the_stretch_that_is_removed_is_that_of_the_sample():
+    """The first step is too short to be the only sample, and the second is stretched by 2."""
+    steps = [(100, 1 / 0.9), (500, 2), (600, 2.5), (750, 4), (1000, 30)]
+    times = np.concatenate([12 * number + np.arange(0, 12, 1 / rate) for number, (rate, _) in enumerate(steps)])
+    stretches = np.array([stretch for _, stretch in steps])[(times // 12).astype(int)]
+    fitted = fit_plan(Measurement(stretches * np.random.default_rng(0).lognormal(np.log(0.01), 0.3, len(times)), times))
+    assert fitted.tables["latency"]["read"]["p50"] == pytest.approx(0.01, rel=0.15)
+
+
+def measured_steps(store):
+    """Return the steps of a real server at 20, 40, 55, 70 and 85% of its saturation."""
+    runs = pd.read_csv(DATA / "measured" / "latency" / f"latency_{store}.csv")
+    return runs.groupby("load")[["achieved_rate", "p50_ms", "p99_ms"]].median().to_numpy()[:5]
+
+
+@pytest.mark.parametrize("store", ["redis", "postgresql"])
+def test_a_real_server_that_slows_down_is_saturated_only_near_its_limit(store):
+    steps = measured_steps(store)
+    rng = np.random.default_rng(0)
+    assert [is_saturated(steps_of(rng, steps[:count])) for count in (3, 4, 5)] == [False, False, True]
+
+
+@pytest.mark.slow
+def test_a_tail_that_rises_alone_does_not_make_the_idle_node_much_faster():
+    steps = measured_steps("redis")
+    fitted = fit_plan(steps_of(np.random.default_rng(0), steps[:3], 60_000))
+    assert 0.45 < 1e3 * fitted.tables["latency"]["read"]["p50"] / steps[0, 1] <= 1
+
+
+# ---- saturation
+
+
+def test_a_lull_between_equal_loads_is_no_limit():
+    for rng in map(np.random.default_rng, range(20)):
+        times = arrivals(rng, (50, 100), (20, 10), (50, 100))
+        assert not is_saturated(Measurement(rng.exponential(0.1, len(times)), times))
+
+
+@pytest.mark.parametrize("failure_share", [0.1, 0.5])
+def test_quick_failures_at_an_unchanged_latency_are_no_limit(failure_share):
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (40, 100), (40, 200), (40, 300))
+    has_failed = (times > 90) & (rng.random(len(times)) < failure_share)
+    latencies = np.where(has_failed, 0.001, rng.exponential(0.1, len(times)))
+    assert not is_saturated(Measurement(latencies, times, ok=~has_failed))
+
+
+def test_quick_responses_in_the_middle_of_a_steady_log_are_no_lower_load():
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (120, 200))
+    assert not is_saturated(Measurement(rng.lognormal(np.where(abs(times - 60) < 8, -7, -3), 0.3), times))
+
+
+def test_health_checks_at_night_do_not_make_the_day_an_overload():
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (100, 5), (100, 200))
+    assert not is_saturated(Measurement(rng.lognormal(np.where(times < 100, -7, -3), 0.3), times))
+
+
+@pytest.mark.parametrize("rate", [100, 1000])
+def test_a_median_that_jumps_between_hits_and_misses_is_no_queue(rate):
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (10, rate / 2), (20, rate))
+    assert not is_saturated(Measurement(rng.choice([0.002, 0.05], len(times)), times))
+
+
+def test_a_median_that_moves_to_the_next_bucket_is_no_queue():
+    steps = [(1000, 0.025, 0.05)] * 10 + [(2000, 0.05, 0.1)] * 10
+    rows = [Rows(low, high, float(second), count=count, step=1.0) for second, (count, low, high) in enumerate(steps)]
+    assert not is_saturated(Measurement.of(rows))
+
+
+def test_a_second_client_that_only_waits_for_the_first_shows_the_limit():
+    times = np.arange(4000) / 100
+    assert is_saturated(Measurement(np.where(times < 20, 0.0101, 0.0202), times, concurrency=1 + (times >= 20)))
+
+
+def test_a_short_ramp_up_into_a_lasting_overload_shows_the_limit():
+    times = np.arange(30_000) / 100
+    users = np.minimum(1 + 10 * times, 100)
+    assert is_saturated(Measurement(users / 100, times, concurrency=users))
+
+
+# ---- peaks
+
+
+def requests_at(times, rng):
+    return Measurement(rng.lognormal(np.log(0.01), 0.4, len(times)), times)
+
+
+@pytest.mark.parametrize(
+    "stages",
+    [
+        [(60, 200), (30, 0), (30, 400), (60, 200)],
+        [(60, 300), (30, 10), (5, 1500), (60, 300)],
+        [(150, 20), (5, 80), (145, 20)],
+    ],
+    ids=["after a rest", "after a lull", "shorter than a window"],
+)
+def test_a_stage_keeps_its_peak(stages):
+    rng = np.random.default_rng(0)
+    log = requests_at(arrivals(rng, *stages), rng)
+    assert peak_rate(log) == pytest.approx(max(rate for _, rate in stages), rel=0.12)
+    assert not any("latency was higher" in note or "burst" in note for note in MeasuredLoad(log).notes)
+
+
+def test_a_spike_without_a_gap_has_no_note_and_the_plan_gives_its_length():
+    times = np.sort(np.append(np.arange(0, 300, 0.05), np.arange(150, 152, 0.01)))
+    fitted = fit_plan(Measurement(np.full(len(times), 0.01), times))
+    assert fitted.load.notes == ()
+    assert next(fitted._direct_values()).estimate.value * fitted.load.peak.value == pytest.approx(120, rel=0.03)
+    assert list(fitted._direct_values())[1].note.endswith("in the busiest 2 s")
+
+
+def test_an_access_log_has_a_peak_above_the_capacity():
+    times = arrivals(np.random.default_rng(0), (60, 50), (30, 150), (60, 50))
+    assert peak_rate(access_log(times, queued(times, np.full(len(times), 0.01)))) == pytest.approx(150, rel=0.08)
+
+
+def test_latencies_that_change_give_a_steady_access_log_no_peak():
+    times = np.arange(24_000) / 200
+    assert peak_rate(access_log(times, 0.2 + 0.6 * np.sin(times / 5) ** 2)) < 1.1 * 200
+
+
+@pytest.mark.parametrize("end", [35.0, 35.3, 35.95])
+def test_the_responses_after_a_stall_give_an_access_log_no_peak(end):
+    times = np.arange(24_000) / 400
+    assert peak_rate(access_log(times, 0.003 + (end - times) * (abs(times - end + 2) < 2))) < 1.2 * 400
+
+
+@pytest.mark.parametrize("page_seconds", [0.2, 3])
+def test_the_requests_of_a_page_are_no_spike(page_seconds):
+    rng = np.random.default_rng(0)
+    pages = arrivals(rng, (3600, 1))
+    load = MeasuredLoad(requests_at(np.repeat(pages, 20) + rng.uniform(0, page_seconds, 20 * len(pages)), rng))
+    assert (load.rate.value, load.notes) == (pytest.approx(20, rel=0.05), ())
+    assert load.peak.value < 2
+
+
+def paused_sender(*pauses, rate=200, seconds=120):
+    """Return evenly spaced times, for pauses that each have a start, a length and the time of catching up."""
+    times = np.arange(rate * seconds) / rate
+    for start, gap, catch_up in pauses:
+        is_held = (start <= times) & (times < start + gap + catch_up)
+        times = np.where(is_held, start + gap + (times - start) * catch_up / (gap + catch_up), times)
+    return times
+
+
+def load_of(times):
+    return MeasuredLoad(Measurement(np.full(len(times), 0.01), times))
+
+
+def test_a_burst_that_is_left_out_is_named_with_its_time_rate_and_peak():
+    load = load_of(paused_sender((50, 2, 0.2)))
+    assert load.peak is None
+    (note,) = load.notes
+    assert "600/s at second 52 is left out" in note
+    assert note.endswith("peak = 3")
+
+
+def test_the_time_of_a_burst_includes_the_pause_between_runs():
+    load = load_of(np.append(paused_sender(seconds=30), 1000 + paused_sender((50, 2, 0.2))))
+    assert "at second 1,052 " in load.notes[1]
+
+
+def test_many_bursts_are_all_left_out_and_counted():
+    load = load_of(paused_sender(*((start, 2, 0.2) for start in range(20, 220, 40)), seconds=240))
+    assert load.peak is None
+    assert len(load.notes) == 4
+    assert "backlogs: 2," in load.notes[-1]
+
+
+def test_a_long_time_of_catching_up_is_a_peak_that_followed_a_gap():
+    load = load_of(paused_sender((50, 10, 5)))
+    assert load.peak.value == pytest.approx(3, rel=0.02)
+    assert "followed a gap" in load.notes[0]

@@ -1,0 +1,103 @@
+"""Requests that timed out belong to the latency of a log. Other failures do not."""
+
+import numpy as np
+import pytest
+from paths import GOLDEN
+
+from scalemodel.measured import Measurement, read
+from scalemodel.plan import fit_plan
+from scalemodel.plan.questions.fitted_percentiles import plan_percentiles
+
+NUMBERS = np.arange(4000)
+QUICK = (50 + NUMBERS * 37 % 101 % 100) / 1000
+IS_FORTIETH = NUMBERS % 40 == 39
+
+
+def fitted(latencies, has_failed):
+    return fit_plan(Measurement(latencies, np.arange(len(latencies)) / 20, ok=~has_failed))
+
+
+def percentiles(latencies, has_failed):
+    return plan_percentiles(fitted(latencies, has_failed).samples["read"])
+
+
+@pytest.fixture(scope="module")
+def timed_out():
+    return fitted(np.where(IS_FORTIETH, 1.0, QUICK), IS_FORTIETH)
+
+
+@pytest.mark.slow
+def test_the_p99_is_the_timeout_and_no_tail_lies_beyond_it(timed_out):
+    assert timed_out.laws["read"].quantile([0.95, 0.99, 0.99999]) == pytest.approx([0.147, 1, 1], rel=0.01)
+    assert "p99 1 s or more" in timed_out.to_toml()
+    assert timed_out.tables["risks"]["errors"] == 0.025
+
+
+@pytest.mark.slow
+def test_the_plan_misses_its_p99_and_meets_its_p95(timed_out):
+    plan = timed_out.plan.with_values({"cluster.capacity": 1000})
+    assert plan.with_values({"targets.read_p95": "200 ms"}).evaluate().holds
+    assert not plan.with_values({"targets.read_p99": "500 ms"}).evaluate().holds
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("timeout", ["1 s", "2 s"])
+def test_a_plan_with_the_timeout_counts_its_requests_once(timed_out, timeout):
+    model = timed_out.plan.with_values({"cluster.capacity": 1000, "clients.timeout": timeout}).evaluate().model
+    assert model._with_timeouts(0.025, 20) == pytest.approx(0.025, rel=0.02)
+    assert "a clients.timeout below 1 s counts them twice" in timed_out.known[-1].note
+
+
+@pytest.mark.parametrize("latencies", [np.where(IS_FORTIETH, 0.002, QUICK), QUICK], ids=["quick", "ordinary"])
+def test_other_failures_change_no_percentile(latencies):
+    assert percentiles(latencies, IS_FORTIETH) == pytest.approx({"p50": 0.0995, "p90": 0.14, "p99": 0.149}, rel=0.015)
+
+
+def test_the_slowest_of_ordinary_errors_are_no_timeouts():
+    for rng in map(np.random.default_rng, range(10)):
+        latencies = rng.lognormal(np.log(0.03), 0.8, 10_000)
+        assert fitted(latencies, rng.random(10_000) < 0.3).samples["read"].failures == 0
+
+
+@pytest.mark.parametrize("name", ["hey.csv", "nginx.log"])
+def test_real_errors_that_are_as_slow_as_the_slow_successes_are_no_timeouts(name):
+    assert fit_plan(read(GOLDEN / "measured" / name)).samples["read"].failures == 0
+
+
+@pytest.mark.parametrize("error_latency", [0.002, QUICK], ids=["quick", "ordinary"])
+def test_other_failures_do_not_hide_the_timeouts(error_latency):
+    is_error = NUMBERS % 10 < 3
+    latencies = np.select([IS_FORTIETH, is_error], [1.0, error_latency], QUICK)
+    assert fitted(latencies, IS_FORTIETH | is_error).samples["read"].failures == 100
+
+
+def test_a_few_successes_can_be_slower_than_the_timeout():
+    latencies = np.select([IS_FORTIETH, NUMBERS % 400 == 0], [1.0, 1.5], QUICK)
+    assert percentiles(latencies, IS_FORTIETH)["p99"] == 1
+
+
+def test_a_timeout_that_cuts_off_the_tail_is_the_p99():
+    latencies = np.random.default_rng(0).lognormal(np.log(0.2), 0.8, 4000)
+    assert percentiles(latencies.clip(max=1), latencies > 1)["p99"] == 1
+
+
+def test_timeouts_in_an_overload_stay_out_of_the_idle_latency():
+    times = np.append(NUMBERS / 20, 200 + NUMBERS / 100)
+    latencies = np.append(QUICK, np.where(NUMBERS % 4, 6 * QUICK, 1.0))
+    sample = fit_plan(Measurement(latencies, times, ok=latencies < 1)).samples["read"]
+    assert plan_percentiles(sample)["p99"] == pytest.approx(0.149, rel=0.01)
+
+
+def test_an_idle_node_has_the_same_timeout(timed_out):
+    idle = timed_out._idle_percentiles(2)["read"]
+    assert idle["p50"] < 0.07
+    assert idle["p99"] == 1
+
+
+def test_timeouts_beside_successes_of_0_ms_are_not_the_whole_latency():
+    assert percentiles(1.0 * IS_FORTIETH, IS_FORTIETH) == {}
+
+
+def test_a_replica_has_the_timeout_of_its_requests():
+    log = Measurement(np.where(IS_FORTIETH, 1.0, QUICK), NUMBERS / 20, ok=~IS_FORTIETH)
+    assert fit_plan(log, nodes=3, operations=2).laws["read"].quantile(0.99) == pytest.approx(1)
