@@ -62,7 +62,7 @@ def test_count_and_order_are_those_of_mrc(tmp_path):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.parametrize("plan_with", [cluster_with])
+@pytest.mark.parametrize("plan_with", [cluster_with, system_with])
 def test_a_plan_says_how_its_log_was_read_and_what_that_assumes(tmp_path, plan_with):
     plan = plan_with(table_for(tmp_path, "nginx", 3))
     assert "every response can be stored" in notes_of(plan, "assumed")
@@ -76,7 +76,7 @@ def test_a_plan_says_how_its_log_was_read_and_what_that_assumes(tmp_path, plan_w
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("plan_with", [cluster_with])
+@pytest.mark.parametrize("plan_with", [cluster_with, system_with])
 def test_the_name_of_a_field_stays_text(tmp_path, plan_with):
     lines = ['5 ms,"<b>""k""</b>",10 kB,1 h,n', *(f"{START + row},k{row % 9},500,60,{row % 2}" for row in range(99))]
     roles = {"key": ['<b>"k"</b>', 5], "time": "5 ms", "size": "10 kB", "ttl": "1 h"}
@@ -126,3 +126,13 @@ def test_check_sees_each_changed_file(tmp_path, monkeypatch, trace):
     changes = {Path(change["old"]).name: change["new"] for change in result["base"]["inputs"]}
     assert changes == {"0.csv": "modified file", "2.csv": "deleted file", "3.csv": "added file"}
     assert not result["passed"]
+
+
+def test_data_in_memory_has_roles_and_an_origin_too(tmp_path):
+    plan = cluster_with({"file": REQUESTS[::-1].assign(site="a"), "key": ["site", "path"], "time": "date", "size": 3})
+    trace = plan.workload.popularity.recording.trace
+    assert (trace.ids.tolist(), trace.sizes.tolist()) == (EXPECTED.ids.tolist(), EXPECTED.sizes.tolist())
+    with pytest.raises(InputError, match="is no DataFrame"):
+        cluster_with({"file": REQUESTS["path"], "size": 3})
+    plan = cluster_with(Trace.read(saved(tmp_path, log_lines("nginx", REQUESTS))))
+    assert plan.workload.popularity.recording.trace.origin.assumption

@@ -181,10 +181,16 @@ def _trace(value: Any, key: str) -> HeldData:
     from ....workload.trace import Trace, requests_in
 
     if isinstance(value, Mapping):
-        value = _with_key_column(value, key)
-    if isinstance(value, Trace):
+        value = _with_named_columns(value, key)
+    if isinstance(value, Columns):
+        requests = value.counting("auto")
+    elif isinstance(value, Trace):
         requests = Columns(
-            keys=value.names[value.ids], sizes=value.sizes, writes=value.writes, operations=value.operations
+            keys=value.names[value.ids],
+            sizes=value.sizes,
+            writes=value.writes,
+            operations=value.operations,
+            origin=value.origin,
         )
     else:
         requests = requests_in(value, key).counting("auto")
@@ -204,15 +210,28 @@ def _trace_digest(trace: "Trace") -> str:
     return digest.hexdigest()
 
 
-def _with_key_column(table: Mapping[str, Any], key: str) -> Any:
-    """Return the data of a table with `file` and `column`. The other keys describe only text."""
+def _with_named_columns(table: Mapping[str, Any], key: str) -> Any:
+    """Return the data of a table with `file`, or the requests in its named columns. Other keys describe only files."""
+    from ....workload.roles import named_fields
+    from ....workload.table_columns import frame_columns
+
+    role_names = ("key", "time", "size", "operation")
     for name in table:
-        _check.known(name, ("file", "column"), f"key {_check.quoted(name)} for data in {key}")
+        _check.known(name, ("file", "column", *role_names), f"key {_check.quoted(name)} for data in {key}")
     frame = table["file"]
-    if "column" not in table or not _check.is_frame(frame):
+    if "column" in table and _check.is_frame(frame):
+        if "key" in table:
+            raise InputError(f"{key}.key and {key}.column both name the field of the key: remove one")
+        _check.known(
+            table["column"], list(map(str, frame.columns)), f"column {_check.quoted(table['column'])} in {key}"
+        )
+        frame = frame.assign(key=frame[table["column"]])
+    if not (roles := {name: table[name] for name in role_names if name in table}):
         return frame
-    _check.known(table["column"], list(map(str, frame.columns)), f"column {_check.quoted(table['column'])} in {key}")
-    return frame.assign(key=frame[table["column"]])
+    if not _check.is_frame(frame):
+        raise InputError(f"{key}.{next(iter(roles))} names a column, but {key}.file is no DataFrame: remove it")
+    with prefixed(f"{key}: "):
+        return frame_columns(frame, named_fields(roles), with_ttls=False)
 
 
 def _latency(latency: Latency, key: str) -> HeldData:
