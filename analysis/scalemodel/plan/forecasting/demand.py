@@ -1,7 +1,7 @@
 """The demand of the coming months as sample paths: from a history, or from the plan's growth."""
 
 import datetime
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import NamedTuple
@@ -72,9 +72,11 @@ def paths_of(
     """Return the paths of a plan. A certain growth rate without a history has a single one."""
     calendar = Calendar.of(timeline)
     growth_rates = np.array([demand.growth]) if growth is None else growth.quantile((np.arange(PATHS) + 0.5) / PATHS)
+    season_of_mean, season_of_peak = kept_season(timeline, months)
     if timeline.load is None:
-        data = mean = (1 + growth_rates[:, None]) ** calendar.ends(months)
-        peak = np.maximum(demand.peak, kept_spikes(timeline, months)) * mean
+        data = grown = (1 + growth_rates[:, None]) ** calendar.ends(months)
+        mean = season_of_mean * grown
+        peak = np.maximum(demand.peak, kept_spikes(timeline, months)) * season_of_peak * grown
     else:
         peak, mean = (part / timeline.load.history.recent for part in timeline.load.paths(calendar.first, months))
         data = np.ones((1, months))
@@ -99,9 +101,8 @@ def paths_of(
             row = calendar.row(timeline.events[name])
             load = np.zeros(mean.shape)
             if row < months:
-                mean_at_event = (
-                    (1 + growth_rates) ** years_ahead if timeline.load is None else mean_without_lasting[:, row]
-                )
+                stated_mean = season_of_mean[row] * (1 + growth_rates) ** years_ahead
+                mean_at_event = stated_mean if timeline.load is None else mean_without_lasting[:, row]
                 load[:, row] = multiple / (1 + demand.growth) ** years_ahead * mean_at_event
             dated_loads = np.maximum(dated_loads, load)
         empty_group = np.zeros(mean.shape), np.zeros(months), [""] * months, name
@@ -123,11 +124,24 @@ def paths_of(
 
 def kept_spikes(timeline: Timeline, months: int) -> Floats:
     """Return the yearly spike of each month of a plan whose history was replaced, in times the mean, or else 0."""
+    return _by_row(timeline, months, [timeline.kept_spikes.get(month, 0.0) for month in range(12)], neutral=0.0)
+
+
+def kept_season(timeline: Timeline, months: int) -> tuple[Floats, Floats]:
+    """Return the factors on the mean and on the peak of each month of a plan whose history was replaced, or else 1."""
+    season = timeline.kept_season
+    if season is None:
+        return np.ones(months), np.ones(months)
+    return _by_row(timeline, months, season.means, neutral=1.0), _by_row(timeline, months, season.peaks, neutral=1.0)
+
+
+def _by_row(timeline: Timeline, months: int, by_calendar_month: Sequence[float], *, neutral: float) -> Floats:
+    """Return the value of each month of a forecast. A first month that is already over has the neutral value."""
     calendar = Calendar.of(timeline)
-    spikes = np.array([timeline.kept_spikes.get((calendar.first + row) % 12, 0.0) for row in range(months)])
+    values = np.array(by_calendar_month)[(calendar.first + np.arange(months)) % 12]
     if calendar.start is not None and month_of(calendar.start + datetime.timedelta(days=1)) > calendar.first:
-        spikes[0] = 0.0  # that month is over
-    return spikes
+        values[0] = neutral
+    return values
 
 
 def _lasting_levels(timeline: Timeline, calendar: Calendar, months: int) -> tuple[Floats, Floats]:
