@@ -91,15 +91,24 @@ def inputs_of(plan: BaseDescription) -> dict[str, KeyValue]:
 def differences(old: Mapping[str, KeyValue], new: Mapping[str, KeyValue]) -> dict[str, tuple[Any, Any]]:
     """Return the old and the new value of each key that differs, as typed. None stands for a key that is not set.
 
-    "20 ms" and "0.02 s" do not differ.
+    "20 ms" and "0.02 s" do not differ, whereas the same regions in another order do.
     """
     unset = KeyValue(None, None)
     pairs = {key: (old.get(key, unset), new.get(key, unset)) for key in {**old, **new}}
     return {
         key: (before.typed, after.typed)
         for key, (before, after) in pairs.items()
-        if before.value != after.value and before.typed != after.typed
+        if (before.value != after.value and before.typed != after.typed) or _is_reordered(key, before, after)
     }
+
+
+def _is_reordered(key: str, before: KeyValue, after: KeyValue) -> bool:
+    """Return whether the nodes by place have another order. The first place has the leaders and the judged clients."""
+    table, _, name = key.rpartition(".")
+    if name not in ("regions", "zones") or table.rpartition(".")[2] == "workload":
+        return False
+    are_tables = isinstance(before.value, Mapping) and isinstance(after.value, Mapping)
+    return are_tables and list(before.value) != list(after.value)
 
 
 def alternatives_of(plan: BaseDescription) -> dict[str, dict[str, Any]]:
