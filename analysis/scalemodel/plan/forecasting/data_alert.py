@@ -6,14 +6,16 @@ from typing import NamedTuple
 import numpy as np
 
 from .demand import DATA, RETAINED
+from .models import GrowingCluster, decimal_bytes, is_measured_by_node
 from .outlook import Outlook
 
 
 class DataAlert(NamedTuple):
-    """A threshold as a multiple of today's data, and as the plan measures its data."""
+    """A threshold as a multiple of today's data, and as the plan measures its data, with its reason."""
 
     multiple: float
     text: str
+    reason: str
 
 
 def data_alert(outlook: Outlook | None) -> DataAlert | None:
@@ -25,13 +27,21 @@ def data_alert(outlook: Outlook | None) -> DataAlert | None:
         return None
     levels = np.median(outlook.paths.highest[RETAINED if cause.of_retained else DATA], axis=0)
     multiple = float(levels[: max(month - math.ceil(outlook.lead_months), 0)].max(initial=1.0))
-    name = cause.limit.target.subject
-    size = outlook.model.data_text(name, multiple) or f"{multiple:.2f} times today's data"
-    return DataAlert(multiple, f"{size} in {name}" if name else size)
+    reason = "the data grows to a limit first" if cause.of_data else "more data lowers the limit of the load"
+    return DataAlert(multiple, _threshold_text(outlook, cause.limit.target.subject, multiple), reason)
+
+
+def _threshold_text(outlook: Outlook, component: str, multiple: float) -> str:
+    model = outlook.model
+    stored = outlook.timeline.stored
+    if stored and isinstance(model, GrowingCluster) and not is_measured_by_node(model.model):
+        return f"{decimal_bytes(multiple * stored)} of data as its history counts it"
+    size = model.data_text(component, multiple) or f"{multiple:.2f} times today's data"
+    return f"{size} in {component}" if component else size
 
 
 def alert_order(outlook: Outlook | None, load_clause: str) -> str:
     """Advise an alert on the load, after one on the data if the data ends the plan."""
     alert = data_alert(outlook)
-    data_clause = "" if alert is None else f"at {alert.text}, because the data grows to a limit first. Set another "
+    data_clause = "" if alert is None else f"at {alert.text}, because {alert.reason}. Set another "
     return f"Set an alert {data_clause}{load_clause}"

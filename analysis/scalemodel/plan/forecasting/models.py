@@ -256,11 +256,16 @@ def stated_data_text(model: Model, factor: float) -> str:
     """Write a multiple of the data: of one copy if the plan states that, and otherwise of the fullest node."""
     if model.largest_node is None:
         return ""
-    calibration = model.design.node.calibration
-    if model.workload.retention is None and (calibration is None or calibration.value("disk") is None):
+    if not is_measured_by_node(model):
         return f"{decimal_bytes(factor * model.workload.data_bytes)} of data"
     grown_model = Model(model.design, scaled_workload(model.workload, 1.0, factor))
     return f"{decimal_bytes(grown_model.largest_node or 0.0)} on the fullest node"
+
+
+def is_measured_by_node(model: Model) -> bool:
+    """Return whether a plan has its data from a retention or an observed disk, and not from the size of a copy."""
+    calibration = model.design.node.calibration
+    return model.workload.retention is not None or (calibration is not None and calibration.value("disk") is not None)
 
 
 def decimal_bytes(size: float) -> str:
