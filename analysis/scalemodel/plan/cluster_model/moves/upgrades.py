@@ -330,7 +330,8 @@ class HardwareSearch:
             return None
         if adds_undersized_nodes(current, sized_cluster.design):
             return None
-        cluster = sized_cluster.having(design).with_nodes(sized_cluster.design.nodes)
+        sized = sized_cluster.design
+        cluster = sized_cluster.having(replace(design, nodes=sized.nodes, nodes_in=sized.nodes_in))
         machine_remedies = [] if design.machine == current.machine else [machine_remedy(current, design.machine)]
         for margin in VOLUME_MARGINS:
             upgraded, volume_remedies = self._with_volume(cluster, margin)

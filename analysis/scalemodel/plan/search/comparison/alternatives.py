@@ -10,6 +10,7 @@ from typing import Any
 
 from ...._base.progress import steps
 from ...._base.reprs import summarised
+from ...._base.worker_warnings import collected_warnings
 from ...._planner.moves import RESIZES, MoveChoice
 from ....errors import BAD_INPUT, InputError
 from ...evaluation.display.speed_wording import scaled_note, unscaled_note
@@ -203,6 +204,9 @@ def with_varied_values(
         ]
         name = "; ".join([option.name, *value_labels] if len(options) > 1 else value_labels)
         try:
+            if is_typed:
+                with collected_warnings():  # of how `rf` is read, which the printed table shows by region
+                    change = option.plan._by_full_keys(change)
             valid_options[name] = _fitted_option(option, name, change, is_typed=is_typed, is_sized=is_sized)
         except BAD_INPUT as error:
             errors[name] = str(error)

@@ -68,7 +68,7 @@ def title_text(passing: Sequence[EvaluatedOption], skipped_count: int) -> str:
     if not passing:
         return f"No option meets all targets{skipped}"
     best = passing[0]
-    name = joined(f'"{best.name}"', _design_text(best))
+    name = joined(f'"{best.name}"', _design_text(best, _hardware_text(best) if hides_machines(passing) else ""))
     pays_for_safety = any(_saves_by_risking_writes(option, best) for option in passing)
     if best.cost is None or any(option.cost is None for option in passing):
         claim = "is the best" if pays_for_safety else "has the fewest nodes"
@@ -110,15 +110,32 @@ def case_text(option: EvaluatedOption) -> str:
     return f"{text}. With today's size, {runs_out(outlook, briefly=True)}."
 
 
-def _design_text(option: EvaluatedOption) -> str:
-    """Describe an option in parentheses: its nodes, replicas and regions, and its downtime.
+def hides_machines(options: Sequence[EvaluatedOption]) -> bool:
+    """Return whether sized clusters have different machines, which their names do not show."""
+    machines = {option.name: _machine_of(option) for option in options if option.is_sized}
+    return len(set(machines.values())) > 1 and any(machine not in name for name, machine in machines.items())
 
-    An option that is named after its replicas gets only the store's own setting.
+
+def _machine_of(option: EvaluatedOption) -> str:
+    cluster = option.figures.stores.get("")
+    return "" if cluster is None else cluster.machine
+
+
+def _hardware_text(option: EvaluatedOption) -> str:
+    """Write the nodes and the machine of a cluster. Empty if it lacks either."""
+    machine = _machine_of(option)
+    return counted(option.nodes, f"{machine} node") if option.nodes and machine else ""
+
+
+def _design_text(option: EvaluatedOption, hardware: str) -> str:
+    """Describe an option in parentheses: its nodes or its hardware, its replicas and regions, and its downtime.
+
+    An option that is named after its replicas gets only the store's own setting and the hardware.
     """
     figures = option.figures
     if (cluster := figures.stores.get("")) is not None and option.name == f"replicas {cluster.replicas}":
-        return own_replica_setting(cluster, cluster.replicas)
-    phrases = [counted(figures.nodes, "node")] if figures.nodes else []
+        return joined(own_replica_setting(cluster, cluster.replicas), hardware and f"({hardware})")
+    phrases = [hardware or counted(figures.nodes, "node")] if figures.nodes else []
     for name, design in figures.stores.items():
         is_changed = (f"stores.{name}.replicas" if name else "placement.replicas") in option.changes
         if is_changed or not name:
@@ -213,14 +230,18 @@ def unsafe_level_text(plan_guarantees: dict[str, Guarantees], passing: Sequence[
 def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None) -> Iterator[str]:
     """Describe each option after the best. Its gains begin with those that no cheaper option has."""
     known_gains = set[str]()
+    names_machines = hides_machines(passing)
     for option in passing[1:]:
         is_saving = _saves_by_risking_writes(option, passing[0])
         gains = [] if is_saving else sorted(_gains(option, passing[0]), key=known_gains.__contains__)
         known_gains.update(gains)
-        yield _offer_text(option, passing[0], gains[:max_gains], is_brief=max_gains == 1)
+        hardware = _hardware_text(option) if names_machines else ""
+        yield _offer_text(option, passing[0], gains[:max_gains], hardware, is_brief=max_gains == 1)
 
 
-def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], *, is_brief: bool) -> str:
+def _offer_text(
+    option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], hardware: str, *, is_brief: bool
+) -> str:
     """Describe the cost of an option against the best one, its gains, and the main guarantee that it lacks."""
     drawbacks = _advantages(best, option)
     drawback_clause = f", but {drawbacks[0].loss}" if drawbacks else ""
@@ -233,10 +254,11 @@ def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[
     else:
         extra_cost = per_year(option.cost - best.cost, option.evaluation.words.currency)
         if is_brief and gains and not drawbacks:
-            return f'"{option.name}" (+{extra_cost}) offers {listed(gains)}.'
+            return f'"{option.name}" ({hardware and f"{hardware}, "}+{extra_cost}) offers {listed(gains)}.'
         cost_clause = f"costs {extra_cost} more"
     gain_clause = f" and offers {listed(gains) if gains else 'no clear gain'}" if gains or not drawbacks else ""
-    return f'"{option.name}" {cost_clause}{gain_clause}{drawback_clause}.'
+    name = joined(f'"{option.name}"', hardware and f"({hardware})")
+    return f"{name} {cost_clause}{gain_clause}{drawback_clause}."
 
 
 def _advantages(option: EvaluatedOption, other: EvaluatedOption) -> list[Advantage]:
@@ -272,16 +294,16 @@ def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
             yield f"{availability_text(1 - unavailability)} availability (instead of {option_availability_text(best)})"
     latency_margin = LATENCY_UNCERTAINTY if _differ_by_guess("latency", option, best) else 1.0
     cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, best) else 1.0
-    comparable_subjects = best_figures.p99.keys() - {side for side, _ in option.remote_misses}
+    has_more_headroom = _clearly_less(cpu_margin * (1 + best.headroom), 1 + option.headroom)
+    if _clearly_less(best.months, option.months) and (cpu_margin == 1 or has_more_headroom):
+        period = f"for {duration(option.months)}" if math.isfinite(option.months) else "beyond the forecast"
+        yield f"capacity {period} (instead of {duration(best.months)})"
+    comparable_subjects = best_figures.p99.keys() - {side for side, _, _ in option.remote_misses}
     for subject, seconds in figures.p99.items():
         text, best_text = (percentile_text(compared, subject) for compared in (option, best))
         is_comparable = subject in comparable_subjects and text != best_text
         if is_comparable and _clearly_less(latency_margin * seconds, best_figures.p99[subject]):
             yield f"a {subject} p99 of {text} (instead of {best_text})"
-    has_more_headroom = _clearly_less(cpu_margin * (1 + best.headroom), 1 + option.headroom)
-    if _clearly_less(best.months, option.months) and (cpu_margin == 1 or has_more_headroom):
-        period = f"for {duration(option.months)}" if math.isfinite(option.months) else "beyond the forecast"
-        yield f"capacity {period} (instead of {duration(best.months)})"
     if has_more_headroom:
         yield f"{headroom_text(option.headroom)} headroom (instead of {headroom_text(best.headroom)})"
 
