@@ -115,7 +115,7 @@ QUESTIONS = {
     )
 }
 
-_OTHER_NAMES = {
+OTHER_NAMES = {
     "availability": "replicas-and-zones",
     "replication-factor": "replicas-and-zones",
     "hit-rate": "cache-size",
@@ -133,8 +133,8 @@ def question_of(name: str) -> Question:
         If the name is unknown.
     """
     normalised_name = name.strip().lower().replace("_", "-").replace(" ", "-")
-    _check.known(normalised_name, [*QUESTIONS, *_OTHER_NAMES], f"question {_check.quoted(name)}")
-    return QUESTIONS[_OTHER_NAMES.get(normalised_name, normalised_name)]
+    _check.known(normalised_name, [*QUESTIONS, *OTHER_NAMES], f"question {_check.quoted(name)}")
+    return QUESTIONS[OTHER_NAMES.get(normalised_name, normalised_name)]
 
 
 def options_of(question: Question, option_texts: Iterable[str]) -> dict[str, float | str]:

@@ -260,6 +260,15 @@ class Result(Shown, Taught):
         return *self.evaluation.files_read, *self.evaluation.file_warnings
 
     @property
+    def _short_file_notes(self) -> list[str]:
+        """The `file_notes` of the short answer, which repeats a stated unit only if the question is about the load."""
+        if self._question in ("headroom", "forecast"):
+            return list(self.file_notes)
+        readings = self.evaluation._decision.timeline.readings
+        certain_texts = {reading.text for reading in readings if not reading.is_assumed}
+        return [note for note in self.file_notes if note not in certain_texts]
+
+    @property
     @abstractmethod
     def numbers(self) -> Mapping[str, Any]:
         """The key figures by name, in SI units. Unknown values are None."""
@@ -335,7 +344,7 @@ class Result(Shown, Taught):
         }
 
     def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:
-        bullets = (f"- {reason}" for reason in (*self._short_reasons, *self.file_notes, *self._short_notes))
+        bullets = (f"- {reason}" for reason in (*self._short_reasons, *self._short_file_notes, *self._short_notes))
         text = Answer("\n".join([f"**{self.decision}.**", *bullets]))
         return {"text/markdown": text._repr_markdown_(), "text/plain": text.text}
 
@@ -343,7 +352,8 @@ class Result(Shown, Taught):
         return short_repr(self.title)
 
     def __str__(self) -> str:
-        blocks = list(filter(None, [self._sentences_text(self._short_reasons), options_table(self._analysis)]))
+        sentences = self._sentences_text([*self._short_reasons, *self._short_file_notes])
+        blocks = list(filter(None, [sentences, options_table(self._analysis)]))
         table = self._short_table
         caveats = "\n".join(map(wrap_text, [*self._short_notes, ALL_HINT] if self.applies else self.caveats))
         used_lines = sum(block.count("\n") + 2 for block in (*blocks, caveats) if block)  # each with a blank line
@@ -355,8 +365,9 @@ class Result(Shown, Taught):
         """Return the text of ``scalemodel ask --all``, with every reason, option, row and note."""
         options = str(self.options) if any(option.change for option in self.options) else ""
         notes = "\n".join(wrap_text(text, "- ") for text in texts_of(self._closing_notes))
-        return "\n\n".join(filter(None, [self._sentences_text(self.reasons), options, repr(self.table), notes]))
+        sentences = self._sentences_text([*self.reasons, *self.file_notes])
+        return "\n\n".join(filter(None, [sentences, options, repr(self.table), notes]))
 
     def _sentences_text(self, reasons: Sequence[str]) -> str:
-        bullets = (wrap_text(reason, "- ") for reason in (*reasons, *self.file_notes))
+        bullets = (wrap_text(reason, "- ") for reason in reasons)
         return "\n".join([wrap_text(f"{self.decision}."), *bullets])

@@ -22,6 +22,9 @@ FILL_COLOURS = {MISSED_MARK: "#f9dccb", MET_MARK: "#cfe6f5", "": "#ececec"}
 
 MIN_LABEL_WIDTH = 20
 NARROW_CELL_WIDTH = 11
+
+MAX_UNBROKEN_WIDTH = 24
+"""A longer text in an HTML cell may take several lines, so that the other columns stay in view."""
 """Widths to which row labels and cells may be wrapped to keep a table in one piece."""
 
 PADDING = "padding:.25em .7em;"
@@ -132,8 +135,7 @@ def html_of(rows: Sequence[Sequence[TableEntry]]) -> str:
                 if share
                 else ""
             )
-            entries.append(
-                f'<td style="{PADDING}white-space:nowrap;{fill}color:{COLOURS[mark]}">{html_text(text)} {mark}</td>'
-            )
+            one_line = "white-space:nowrap;" if mark or len(text) <= MAX_UNBROKEN_WIDTH else ""
+            entries.append(f'<td style="{PADDING}{one_line}{fill}color:{COLOURS[mark]}">{html_text(text)} {mark}</td>')
         lines.append(f"<tr>{''.join(entries)}</tr>")
     return f"<table>{''.join(lines)}</table>"

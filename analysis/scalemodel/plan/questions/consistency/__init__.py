@@ -7,6 +7,7 @@ from typing import Any
 
 from ...._base.lazy import Axes, pd
 from ....errors import InputError
+from ...cluster_model.checks.targets import optional_percentiles
 from ...cluster_model.state.consistency import consistencies
 from ...file.descriptions.cluster_description import ClusterDescription
 from ..analysis import as_planned_with
@@ -89,8 +90,10 @@ class ConsistencyChoice(Result):
         DataFrame
             The columns are ``consistency`` (the plan's level is marked "(now)"), ``read_p99_ms`` and ``write_p99_ms``
             at peak, ``stale_reads_percent``, ``replicas_of_a_new_write`` (when it is acknowledged), ``targets`` and
-            ``drawback``. ``targets`` is "met", "met, less safe", "met, less available" or "missed".
+            ``drawback``. ``targets`` is "met", "met, less safe", "met, less available" or "missed". A p90 or p95
+            with a target follows, such as ``read_p95_ms``.
         """
+        percentiles = optional_percentiles(self.plan.targets)
         return pd.DataFrame(
             {
                 "consistency": f"{choice.name}{' (now)' if choice is self.today else ''}",
@@ -100,6 +103,7 @@ class ConsistencyChoice(Result):
                 "replicas_of_a_new_write": choice.stored,
                 "targets": self._short_verdict(choice),
                 "drawback": drawbacks_text(self._analysis, choice),
+                **{f"{side}_{name}_ms": 1e3 * choice._quantile(side, share) for side, name, share in percentiles},
             }
             for choice in self.ranked
         )

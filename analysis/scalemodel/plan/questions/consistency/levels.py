@@ -38,9 +38,11 @@ class ConsistencyOption:
     @cached_property
     def p99(self) -> tuple[float, float]:
         """The read p99 and the write p99, in seconds. NaN stands for an unknown latency."""
-        latencies = self.state.reads, self.state.writes
-        read, write = (math.nan if latency is None else float(latency.quantile(0.99)) for latency in latencies)
-        return read, write
+        return self._quantile("read", 0.99), self._quantile("write", 0.99)
+
+    def _quantile(self, side: str, share: float) -> float:
+        latency = self.state.reads if side == "read" else self.state.writes
+        return math.nan if latency is None else float(latency.quantile(share))
 
     @property
     def wait(self) -> float:
