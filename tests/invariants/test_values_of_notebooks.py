@@ -45,6 +45,7 @@ def test_parallel_columns_are_matched_by_label():
     zipf = workload.Zipf(1000, 0.9)
     tree = cache.cache_tree(zipf, S({"eu": 10, "us": 500}), 200, S({"us": 0.9, "eu": 0.1}))
     assert tree.miss_ratio == cache.cache_tree(zipf, [10, 500], 200, [0.1, 0.9]).miss_ratio
+    assert workload.Trace(S({"x": "a", "y": "b"}), sizes=S({"y": 20, "x": 10})).sizes.tolist() == [10, 20]
     assert capacity.erlang_c(S({"a": 1, "b": 2}), S({"b": 1.0, "a": 0.5})) == pytest.approx([1 / 2, 1 / 3])
 
 
@@ -212,7 +213,8 @@ def test_a_narrow_integer_does_not_overflow():
 
 def test_numbers_print_as_they_were_given():
     assert repr(resilience.Delivery(0, 0, 3)) == "Delivery(request_lost=0, response_lost=0, retries=3)"
-    assert "np.int64(3)" in repr(resilience.Delivery(0, 0, np.int64(3)))  # the label of a stored sweep
+    for kind in (np.int32, np.int64):  # a stored sweep identifies a model by the types of its fields too
+        assert type(resilience.Delivery(0, 0, kind(3)).retries) is kind
 
 
 def test_a_generator_is_read_once():

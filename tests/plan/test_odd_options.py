@@ -27,11 +27,27 @@ def test_a_time_may_be_a_duration():
 def test_a_wrong_option_is_refused_when_the_question_is_asked():
     system = Plan.of(**SYSTEM)
     for name, ask in {
+        "correlation": lambda: Plan.of(**CLUSTER).tail_latency(correlation=30),
         "outage": lambda: system.recovery(-5),
         "load": lambda: system.latency("GET /", load=-1),
     }.items():
         with pytest.raises(InputError, match=f"^{name} must be"):
             ask()
+
+
+def test_a_budget_above_one_and_a_text_as_a_flag_warn():
+    plan = Plan.of(**CLUSTER)
+    with pytest.warns(UserWarning, match="for 5%, give 0.05"):
+        plan.tail_latency(budget=5)
+    with pytest.warns(UserWarning, match="read as False"):
+        assert plan.compare(sized="no", nodes=[9, 12]).to_frame()["nodes"].tolist() == [9, 12]
+
+
+def test_the_warning_of_an_evaluation_advises_what_works():
+    plan = Plan.of(**CLUSTER).replace(nodes=3)
+    with pytest.warns(UserWarning, match="always true") as caught:
+        assert plan.evaluate()
+    assert eval(str(caught[0].message).rpartition("test ")[2], {"plan": plan}) is False
 
 
 def test_a_missing_value_of_pandas_is_like_nan():

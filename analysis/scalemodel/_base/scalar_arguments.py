@@ -35,7 +35,7 @@ def scalar_parameters(function: FunctionType) -> list[ScalarParameter]:
         kinds = _type_names(function.__annotations__.get(name), function.__globals__) - {"None"}
         position = index if index < code.co_argcount else sys.maxsize
         if kinds == {"bool"}:
-            parameters.append(ScalarParameter(position, name, frozenset({bool, NoneType}), _flag))
+            parameters.append(ScalarParameter(position, name, frozenset({bool, NoneType}), flag_of))
         elif "bytes" in kinds:  # a key or an array, whose own checks know its types
             continue
         elif "float" in kinds:
@@ -78,15 +78,15 @@ def _number(value: Any, name: str) -> Any:
 
 def _count(value: Any, name: str) -> Any:
     """Return a whole float as an int. Other floats are left to the function, whose message knows the range."""
-    number = _number(value, name)
+    number = value if type(value) is np.int32 else _number(value, name)  # wide enough for a count
     return int(number) if isinstance(number, float) and number.is_integer() and abs(number) < 2**64 else number
 
 
-def _flag(value: Any, name: str) -> Any:
+def flag_of(value: Any, name: str) -> Any:
     """Return 0 or 1 as a bool. Refuse a missing value, and say how a text or another number is read."""
-    number = _number(value, name)
-    if isinstance(value, np.bool_):
+    if isinstance(value, bool | np.bool_):
         return value
+    number = _number(value, name)
     if is_na(value) or (isinstance(number, float) and math.isnan(number)):
         raise InputTypeError(must_be(name, "True or False", value))
     if not isinstance(number, str | int | float | np.number):

@@ -2,7 +2,7 @@
 
 import itertools
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -301,7 +301,7 @@ def _check_unique(names: Sequence[str], subject: str, hint: str) -> None:
 
 
 def _checked_names(names: Sequence[str], parameter: str, min_count: int = 1) -> tuple[str, ...]:
-    if isinstance(names, str) or not all(isinstance(name, str) for name in names):
+    if isinstance(names, str | Iterator) or not all(isinstance(name, str) for name in names):
         raise InputTypeError(f"{parameter} must be a list of names (got {_check.quoted(names)})")
     if len(names) < min_count:
         raise InputError(f"{parameter} is empty: name at least one location")

@@ -407,6 +407,7 @@ def compare_detectors(detectors: Sequence[FailureDetector]) -> "pd.DataFrame":
     >>> rows.p50_ms.round(-2).tolist()
     [2500.0, 4500.0]
     """
+    detectors = list(detectors)
     if not detectors:
         raise InputError("there are no detectors: give at least one")
     return pd.concat([detector.to_frame() for detector in detectors], ignore_index=True)

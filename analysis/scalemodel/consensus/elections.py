@@ -299,7 +299,7 @@ class RaftElection(Election):
         """
         tick = _check.duration(heartbeat, "the heartbeat interval", may_be_zero=False)
         election = _check.duration(election, "the election timeout", may_be_zero=False)
-        ticks = int(election / tick * (1 + 1e-12))
+        ticks = int(election / tick * (1 + 1e-6))  # also for a float32
         if ticks < 1:
             raise InputError(
                 f"the election timeout of {format_time(election)} is below the heartbeat interval of "

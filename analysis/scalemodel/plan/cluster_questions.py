@@ -2,6 +2,7 @@
 
 from typing import TYPE_CHECKING, Any, cast
 
+from .._base.check import question_percentage
 from ..failures import FAILOVERS_PER_YEAR
 from .base_plan import BasePlan
 from .file.descriptions.cluster_description import ClusterDescription
@@ -134,7 +135,9 @@ class ClusterQuestions(ClusterDescription, BasePlan):
         """
         from .questions.tail_latency import tail_latency
 
-        return tail_latency(self, page_reads, correlation, budget)
+        answer = tail_latency(self, page_reads, correlation, budget)
+        question_percentage(answer.budget, "budget")
+        return answer
 
     def consistency(self) -> "ConsistencyChoice":
         """How many replicas should a request wait for?

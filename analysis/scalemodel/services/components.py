@@ -12,6 +12,7 @@ from typing import Literal, NamedTuple, Protocol, TypeVar, get_args, runtime_che
 from .._base import check as _check
 from .._base.mapping import FrozenMapping
 from .._base.reprs import summarised
+from .._base.scalar_arguments import flag_of
 from ..capacity.lag_scaling import LagScaler
 from ..errors import InputError
 from ..latency import Constant, Latency
@@ -70,6 +71,7 @@ class Call:
     _trip: float = field(default=0.0, repr=False)
 
     def __post_init__(self) -> None:
+        vars(self).update(write=flag_of(self.write, "write"), every_node=flag_of(self.every_node, "every_node"))
         if is_latency_like(self.latency):
             convert_latencies(self, "latency")
         _check.share(self.share, f"share of the call of {self.to}")

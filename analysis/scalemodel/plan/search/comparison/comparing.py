@@ -6,6 +6,7 @@ from typing import Any, overload
 
 from ...._base import check as _check
 from ...._base.progress import steps
+from ...._base.scalar_arguments import flag_of
 from ...._planner.moves import RESIZES
 from ....errors import InputTypeError
 from ...file.inputs.differences import inputs_of
@@ -58,7 +59,7 @@ def compare(  # type: ignore[misc]
     >>> compare(plan, nodes=[3, 12, 24]).best
     'nodes 12'
     """
-    return comparison_of(plans, vary, sized=sized, is_typed=False)
+    return comparison_of(plans, vary, sized=flag_of(sized, "sized"), is_typed=False)
 
 
 def comparison_of(

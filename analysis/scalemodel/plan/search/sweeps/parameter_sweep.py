@@ -189,6 +189,8 @@ def sweep_of(plan: BaseDescription, key: str, values: Iterable[Any]) -> SweepRes
     >>> print(sweep_of(plan, "rate", [2000, 5000, 8000]).title)
     All targets are met for workload.rate up to 2,000
     """
+    if not isinstance(key, str):
+        raise InputTypeError(_check.must_be("key", 'the name of a key, such as "rate"', key))
     if isinstance(values, str) or not isinstance(values, Iterable):
         raise InputTypeError(f"the values of {key!r} must be a list (got {_check.quoted(values)})")
     name = key
