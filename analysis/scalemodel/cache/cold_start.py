@@ -228,6 +228,8 @@ def warm_up(
 ) -> WarmUp:
     """Compute how an LRU cache warms up after a restart, a node failure or resharding.
 
+    The model ignores the order of a trace's requests. To see a trace fill an empty cache, use `simulate` with `window`.
+
     Parameters
     ----------
     popularity : Popularity, Trace, Series of keys, Series of counts or DataFrame

@@ -65,6 +65,9 @@ def cache_tree(
 ) -> CacheNetwork:
     """Approximate a set of LRU caches with a shared LRU parent. Every cache on the path stores a missed object.
 
+    The model ignores the order of a trace's requests. To keep it, `simulate` each leaf on its own requests, and the
+    parent on their misses.
+
     Parameters
     ----------
     popularity : Popularity, Trace, Series of keys, Series of counts or DataFrame
@@ -160,7 +163,8 @@ def tandem(popularity: PopularityLike, sizes: Sequence[float]) -> CacheNetwork:
 
     The model is that of `cache_tree`. For caches that hold a small share of the objects, hit ratios are within two
     percentage points of a replay. Larger ones are overrated: with two caches for half of ``Zipf(10_000, 0.8)`` each,
-    the second has 37% hits, and 26% in a replay.
+    the second has 37% hits, and 26% in a replay. The model ignores the order of a trace's requests. To keep it,
+    `simulate` each cache on the `miss_trace()` of the previous one.
 
     Parameters
     ----------

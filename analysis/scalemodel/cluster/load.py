@@ -183,7 +183,7 @@ def _split_hot_keys(cluster: Cluster, keys: Keys, hot_keys: tuple[HotKey, ...]) 
         other_share = 1 - math.fsum(key.share for key in hot_keys)
         named_keys = np.array([(key.share * key.missed, key.share) for key in hot_keys]).T
         read_write_mix = np.array([[reads[0]], [writes[0]]]) / (reads[0] + writes[0])
-        if any(key.missed < 1 for key in hot_keys):  # a cache answers reads of the others, too
+        if not cluster.reads.searched or any(key.missed < 1 for key in hot_keys):  # a cache skews the mix of a key
             read_write_mix = np.array([[1 - counts @ writes], [counts @ writes]])
         named_keys = named_keys * read_write_mix
         hot = np.hstack([named_keys, other_share * hot])

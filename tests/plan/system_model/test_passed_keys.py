@@ -273,6 +273,21 @@ def test_a_named_hot_key_keeps_its_share_among_skewed_keys():
     assert store_use(CASSANDRA | {"alpha": 0.9, "hot_keys": {"config": "40%"}}, rate=400_000) > 1.3
 
 
+def test_a_named_hot_key_keeps_its_mix_of_reads_and_writes():
+    def use(store):
+        plan = system({"cache": {"hits": "80%"}}, store, 100_000, calls=["cache", {"to": "db.write", "share": 0.02}])
+        return state_of(plan).utilisation("db")
+
+    store = CASSANDRA | {"hot_keys": {"config": "40%"}}
+    assert use(store | {"alpha": 0.9}) == pytest.approx(use(store), rel=0.02)
+
+
+def test_a_cache_of_the_store_finds_no_hot_keys_behind_another_cache():
+    store = CASSANDRA | {"alpha": 1.2, "cache": {"objects": 100}}
+    assert direct_use(store, 80_000) < 0.5 * store_use(CASSANDRA, "95%", 1_600_000)
+    assert store_use(store, "95%", 1_600_000) == pytest.approx(store_use(CASSANDRA, "95%", 1_600_000), rel=0.02)
+
+
 def test_a_trace_is_recorded_at_the_store_unless_the_cache_has_it_too(trace):
     store = {"system": "cassandra", "nodes": 12, "capacity": 30_000, "trace": trace}
     assert store_use(store) == pytest.approx(direct_use(store, 10_000))
@@ -292,6 +307,20 @@ def test_a_cache_without_hits_or_a_cold_one_passes_on_the_popular_keys():
     assert store_use(POSTGRES, "0%", 10_000) == direct_use(POSTGRES, 10_000) == pytest.approx(0.37, abs=0.005)
     planned = system({"cache": {"hits": "80%"}}, POSTGRES).system
     assert cold(planned).of(planned).utilisation("db") == pytest.approx(direct_use(POSTGRES, 10_000))
+
+
+def test_the_headroom_with_cold_caches_is_that_of_the_store_alone():
+    limits = system({"cache": {"hits": "80%"}}, POSTGRES).headroom().to_frame()
+    assert limits["requests_per_s"].iloc[-1] == pytest.approx(10_000 / direct_use(POSTGRES, 10_000), rel=0.01)
+
+
+@pytest.mark.parametrize("size", [{"objects": 300}, {"bytes": "200 kB"}, {"objects": 1, "policy": "s3fifo"}], ids=str)
+def test_one_cache_has_the_hits_that_it_has_in_a_cluster(tmp_path, size):
+    rows = (f"{key},{100 + key % 900},{'set' if index % 7 == 0 else 'get'}" for index, key in enumerate(KEYS[:5000]))
+    (path := tmp_path / "log.csv").write_text("\n".join(["key,size,operation", *rows]), encoding="utf-8")
+    cluster = Plan.of(workload={"rate": 1, "trace": str(path)}, cluster={"nodes": 3, "capacity": 9}, cache=size)
+    plan = system({"near": {"hits": {"trace": str(path), **size}}})
+    assert plan.system.parts["near"].hits == pytest.approx(cluster._model.model.hits(1.0).hit_ratio, rel=1e-12)
 
 
 def test_direct_calls_and_misses_add_up():

@@ -107,7 +107,7 @@ def with_priced_speeds(system: System) -> System:
         if not isinstance(part.rules, StoreRules) or not has_volumes(design := part.rules.design):
             continue
         cluster = store_cluster(system, name)
-        speeds = volume_performance(design, cluster.workload, None)
+        speeds = volume_performance(design, cluster.workload, cluster.model.hits(cluster.workload.load.mean()))
         design = with_node(design, **{SPEED_KEYS[resource]: speed or None for resource, speed in speeds.items()})
         slower = replace(cluster, model=Model(design, cluster.workload))
         if any(

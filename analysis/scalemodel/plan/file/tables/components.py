@@ -11,7 +11,6 @@ from ...._base import check as _check
 from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
-from ....services.traced_cache import TracedCache
 from ...cluster_model.design.node import Node, on_demand_ratio
 from ...values.managed_machines import component_system, system_machine
 from ...values.names import system_name
@@ -20,7 +19,7 @@ from .connections import ConnectionCount, PoolerTable
 from .latency import DistributionTable, distribution_of
 from .limits import MAX_STATED_NODES
 from .observed import ObservedCacheTable, ObservedCpuTable
-from .trace import TracedHitsTable, read_trace
+from .trace import TracedHitsTable
 from .values import Amount, CodeTable, Count, Down, Share, StrictTable, Whole, Within
 
 Rate = Annotated[float, Amount("rate", above=True)]
@@ -215,12 +214,7 @@ class CacheComponentTable(ComponentTable):
         )
         if not isinstance(self.hits, TracedHitsTable):
             return replace(cache, hits=self.hits)
-        key = f"caches.{name}.hits"
-        self.hits.replay(key)
-        size = self.hits.objects or self.hits.bytes or 0.0
-        recording = read_trace(self.hits.trace, f"{key}.trace")
-        trace = TracedCache(recording, size, "objects" if self.hits.objects else "bytes", self.hits.policy, cache.nodes)
-        return replace(cache, _trace=trace)
+        return replace(cache, _trace=self.hits.build(f"caches.{name}.hits", cache.nodes))
 
 
 class QueueTable(ComponentTable):
