@@ -111,7 +111,7 @@ def _replay(cache: TracedCache) -> Replay:
     shares = np.bincount(trace.ids[arrives], minlength=1) / max(np.count_nonzero(arrives), 1)
     hottest = float(shares.max())
     skew = KeySkew(hottest, max(float(shares @ shares) - hottest**2, 0.0))
-    return Replay(np.count_nonzero(hit) / max(np.count_nonzero(is_read), 1), skew, arrives & ~hit, hit)
+    return Replay(float(np.count_nonzero(hit) / max(np.count_nonzero(is_read), 1)), skew, arrives & ~hit, hit)
 
 
 def _arriving(feeds: tuple[Feed, ...], requests: int, random: np.random.Generator) -> Bools:

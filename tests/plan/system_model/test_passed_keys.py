@@ -318,7 +318,8 @@ def test_the_headroom_with_cold_caches_is_that_of_the_store_alone():
 def test_one_cache_has_the_hits_that_it_has_in_a_cluster(tmp_path, size):
     rows = (f"{key},{100 + key % 900},{'set' if index % 7 == 0 else 'get'}" for index, key in enumerate(KEYS[:5000]))
     (path := tmp_path / "log.csv").write_text("\n".join(["key,size,operation", *rows]), encoding="utf-8")
-    cluster = Plan.of(workload={"rate": 1, "trace": str(path)}, cluster={"nodes": 3, "capacity": 9}, cache=size)
+    cache = size if "policy" in size else size | {"writes": "write-through"}
+    cluster = Plan.of(workload={"rate": 1, "trace": str(path)}, cluster={"nodes": 3, "capacity": 9}, cache=cache)
     plan = system({"near": {"hits": {"trace": str(path), **size}}})
     assert plan.system.parts["near"].hits == pytest.approx(cluster._model.model.hits(1.0).hit_ratio, rel=1e-12)
 
