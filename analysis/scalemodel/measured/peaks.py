@@ -11,8 +11,8 @@ from .._base.arrays import Bools, Floats
 from .._base.lazy import scipy
 from .saturation import MAX_BACKLOG_SECONDS, MAX_LOAD_VARIATION, highest_equal_count
 
-MIN_PERIOD_SECONDS = 1.0
-"""The shortest period that can be the peak, unless the windows are shorter."""
+MIN_PERIOD_SECONDS = 2.0
+"""The shortest period that can be the peak, unless the windows are shorter. New users often all start in one second."""
 
 STARTS_PER_PERIOD = 8
 """Periods overlap, so that one of them lies within a spike. This many start during each period."""
@@ -69,10 +69,10 @@ def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> P
 
     Examples
     --------
-    >>> counts = np.array([500.0] * 20 + [0, 0, 1500] + [500] * 20 + [900] + [500] * 16)
+    >>> counts = np.array([500.0] * 20 + [0, 0, 1500] + [500] * 20 + [900, 900] + [500] * 15)
     >>> peak = find_peak(counts, 1.0, 10)
     >>> peak.period.rate, [backlog.rate for backlog in peak.backlogs]
-    (900.0, [1500.0])
+    (900.0, [1000.0])
     """
     counts = counts.copy()
     backlogs: list[Period] = []
