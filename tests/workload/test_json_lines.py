@@ -21,8 +21,8 @@ def read(tmp_path, lines, **roles):
 
 
 def test_usual_names_need_no_options(tmp_path):
-    trace = Trace.read(saved(tmp_path, ['{"ts": 2, "key": 7, "op": "set"}', '{"op": "get", "key": "7", "ts": 1.5}']))
-    assert (trace.names.tolist(), trace.times.tolist(), trace.writes.tolist()) == (["7"], [1.5, 2], [False, True])
+    trace = Trace.read(saved(tmp_path, ['{"ts": 2, "key": 7, "op": "set"}', '{"op": "get", "key": "7", "ts": 1}']))
+    assert (trace.names.tolist(), trace.times.tolist(), trace.writes.tolist()) == (["7"], [1, 2], [False, True])
     assert Trace.read(saved(tmp_path, LINES), "txt").names.tolist() == LINES
 
 

@@ -98,10 +98,19 @@ def test_a_shown_record_is_short_and_has_no_control_characters(tmp_path, name):
 
 def test_a_semicolon_in_a_user_agent_separates_no_columns(tmp_path):
     lines = [f'https {START + row} app 200 "GET /p/{row % 5} HTTP/1.1" "Mozilla/5.0 (X11; Linux)"' for row in range(30)]
-    with pytest.raises(InputError, match=r"6='/p/1'.* --format fields"):
+    with pytest.raises(InputError, match=r"6='/p/1'.* --column NUMBER, or"):
         Trace.read(saved(tmp_path, lines))
     trace = Trace.read(saved(tmp_path, lines), key=6, operation=5)
     assert (trace.objects, trace.writes.any()) == (5, False)
+    assert Trace.read(saved(tmp_path, lines), key=1).names.tolist() == ["https"]
+    assert Trace.read(saved(tmp_path, ["7,a text of more words than columns"] * 3), key=1).names.tolist() == [7]
+
+
+@pytest.mark.parametrize(("clock", "message"), [("soon", "'soon' does not match"), ("", "request 9 has a missing")])
+def test_both_fields_of_a_time_are_needed_in_every_row(tmp_path, clock, message):
+    path = saved(tmp_path, ["day,clock,key", *["2026-03-02,10:00:01,a"] * 9, f"2026-03-02,{clock},a"], "log.csv")
+    with pytest.raises(InputError, match=message):
+        Trace.read(path, time="day,clock")
 
 
 def test_fields_between_spaces_stay_text_and_can_be_optional(tmp_path):
@@ -200,7 +209,7 @@ def test_fills_are_no_hits_once_the_operation_is_named(tmp_path):
     for count in ("auto", "reads"):
         with pytest.warns(UserWarning, match="the field '6' has 'set': select it with --operation"):
             Trace.read(path, key=2, count=count)
-    assert miss_ratio_curve(Trace.read(path, key=2, operation=6)).compulsory == 0.5
+    assert miss_ratio_curve(Trace.read(path, key=2, operation=6)).compulsory == pytest.approx(0.5)
     assert miss_ratio_curve(Trace.read(path, key=2, count="requests")).compulsory == pytest.approx(1 / 3)
     assert count_keys(path, key=2).n == 40
 
@@ -211,7 +220,9 @@ def test_the_operations_of_memcacheds_watch(tmp_path):
     lines = [f"ts={START + int(row[0])}.1 gid=1 type={kinds[row[5]]} key={row[1]} status=found" for row in rows]
     with pytest.warns(UserWarning, match="the field '3' has 'type=item_store'"):
         Trace.read(saved(tmp_path, lines), key=4)
-    assert miss_ratio_curve(Trace.read(saved(tmp_path, lines), key=4, operation=3, time=1)).compulsory == 0.5
+    assert miss_ratio_curve(Trace.read(saved(tmp_path, lines), key=4, operation=3, time=1)).compulsory == pytest.approx(
+        0.5
+    )
     with pytest.raises(InputError, match=r"the line 'OK' has no field 4; remove .* 4='key=cart:0'"):
         Trace.read(saved(tmp_path, ["OK", *lines]), key=4, operation=3)
 

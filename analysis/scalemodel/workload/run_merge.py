@@ -170,5 +170,5 @@ def _refuse_copies(requests: Columns, runs: list[_WaitingRun], lengths: list[int
         periods[run.head.path] = Period(run.head.path, min(period.start, run.start), max(period.end, run.end))
     if len(periods) > 1:
         number_by_path = {path: number for number, path in enumerate(periods)}
-        sources = np.repeat(np.array([number_by_path[run.head.path] for run in runs], np.int32), lengths)
+        sources = np.repeat(np.array([number_by_path[run.head.path] for run in runs], np.int64), lengths)
         refuse_copies(requests, sources[order], list(periods.values()))

@@ -9,7 +9,7 @@ import numpy as np
 
 from .._base.check import quoted, warn
 from .._tables import Table, is_value, plain
-from .._tables.layout import SEPARATORS, W3C_DIRECTIVE
+from .._tables.layout import SEPARATORS, W3C_DIRECTIVE, TableLayout
 from ..errors import InputError
 from . import logs
 from .counted import UNIQ_LINE
@@ -69,7 +69,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     if are_numbers(key):
         layout = Table(source, named=False).layout
         is_within_table = max(map(int, key)) <= len(layout.names) or layout.separator == "\t"
-        return "csv" if layout.separator and is_within_table else "fields"
+        return "csv" if _has_columns(layout) and is_within_table else "fields"
     complete_lines = [line for line in complete_lines if not W3C_DIRECTIVE.match(line)] or complete_lines
     fields = [line.split() for line in complete_lines]
     widths = {len(line_fields) for line_fields in fields}
@@ -81,7 +81,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
         if is_value(fields[0][0]) and is_value(fields[-1][0]):
             raise InputError(f"each line has several fields{_key_field_advice(source, complete_lines)}")
     has_no_separator = not any(separator in line for line in complete_lines for separator in SEPARATORS)
-    if not has_no_separator and (_is_table(source) or (key and _has_column(source, key[0]))):
+    if not has_no_separator and (_is_table(source) or (key and _names_a_column(source, key[0]))):
         return "csv"
     return _format_of_lines(source, complete_lines, key)
 
@@ -145,9 +145,9 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
     records = records_of_lines(lines[:SAMPLED_RECORDS])
     layout = Table(source, named=False).layout
     format_option = ""
-    if layout.separator == "\t" or (layout.separator and 2 * len(layout.names) >= len(records.names)):
+    if _has_columns(layout) and (layout.separator == "\t" or 2 * len(layout.names) >= len(records.names)):
         records = Records.numbered(layout.sample)
-    elif layout.separator:  # such as the semicolon of a user agent
+    elif _has_columns(layout):  # such as a list within one field
         format_option = " and --format fields"
     return (
         f" ({records.listing()}); select the key field with --column NUMBER{format_option}, or use --format txt if "
@@ -156,7 +156,13 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
     )
 
 
-def _has_column(source: Source, name: str) -> bool:
+def _has_columns(layout: TableLayout) -> bool:
+    """Return whether lines have a separator. One within quotes, as in a user agent, belongs to a field."""
+    split_quotes = sum(row[0].count('"') % 2 for row in layout.sample)
+    return layout.separator == "\t" or (bool(layout.separator) and 2 * split_quotes <= len(layout.sample))
+
+
+def _names_a_column(source: Source, name: str) -> bool:
     table = Table(source)
     return bool(table.find(name, *name.split(",")))
 

@@ -109,13 +109,11 @@ class TimeColumns:
         """Refuse two specified columns unless one has dates, and the other what to add to them."""
         self.names.sort(key=lambda name: name in self._first_times and self._first_times[name].max() < MIN_UNIX_TIME)
         dates, offsets = map(self._first_times.get, self.names)
-        if dates is None or offsets is None or dates.min() < MIN_UNIX_TIME or np.abs(offsets).max() > 1 * days:
-            examples = [pa.array(_first_rows(block[name]))[:1].to_pylist() for name in self.names]
-            if all(examples):
-                raise InputError(
-                    f"the two fields of the time must be a date and a time of day (got {quoted(examples[0][0])} and "
-                    f"{quoted(examples[1][0])})"
-                )
+        if dates is None or offsets is None:  # `seconds` names the value that is no time
+            return
+        if dates.min() < MIN_UNIX_TIME or np.abs(offsets).max() > 1 * days:
+            first, second = (quoted(pa.array(_first_rows(block[name]))[0].as_py()) for name in self.names)
+            raise InputError(f"the two fields of the time must be a date and a time of day (got {first} and {second})")
 
     def _warn_of_unread_days(self, block: Any, names: list[Any]) -> None:
         """Warn if another column shows that the specified times of day belong to several days."""
@@ -158,7 +156,7 @@ class TimeColumns:
                 raise InputError(f"the fields {quoted(self.names)} do not have a time in every row: {error}") from None
             warn_of_unread_times(error)
             times = np.full(len(block[self.names[0]]), np.nan)
-        return self._gapless_times.of(times)
+        return times if self._is_specified else self._gapless_times.of(times)
 
     def warn_if_unfit_for_ttls(self) -> None:
         """Warn if the clock has only whole days, or if its numbers could be days as well as seconds."""
