@@ -70,17 +70,17 @@ def sections(results: Path) -> list[str]:
         unit=advice["unit"].replace("B", " B"),
     )
     return [
-        STANDBYS.format(table=_cases_table(standbys, "commit", "{measured:.1f} ms ({predicted:.1f})")),
-        RESIZED_CACHE.format(table=_cases_table(caches, "trace", "{measured:.1f}% ({predicted:.1f}%)")),
-        CACHE_LOGS.format(table=_cases_table(logs, "client", "{measured:.1f}% ({predicted:.1f}%)")),
+        STANDBYS.format(table=cases_table(standbys, "commit", "{measured:.1f} ms ({predicted:.1f})")),
+        RESIZED_CACHE.format(table=cases_table(caches, "trace", "{measured:.1f}% ({predicted:.1f}%)")),
+        CACHE_LOGS.format(table=cases_table(logs, "client", "{measured:.1f}% ({predicted:.1f}%)")),
         ADVISED_CACHES.format(
-            table=_cases_table(advice, "values", "{measured:,.{digits}f}{unit} ({predicted:,.{digits}f})")
+            table=cases_table(advice, "values", "{measured:,.{digits}f}{unit} ({predicted:,.{digits}f})")
         ),
-        CAPACITY.format(table=_cases_table(capacities, "prediction", "{difference:+.0%}")),
+        CAPACITY.format(table=cases_table(capacities, "prediction", "{difference:+.0%}")),
     ]
 
 
-def _cases_table(measurements: pd.DataFrame, heading: str, cell: str) -> str:
+def cases_table(measurements: pd.DataFrame, heading: str, cell: str) -> str:
     """Return a table of quantities that are named "CASE: FIGURE", with a row per case and a column per figure."""
     rows: dict[str, dict[str, str]] = {}
     for _, measurement in measurements.iterrows():

@@ -10,7 +10,7 @@ from typing import Any
 
 from scalemodel.measured.predicted import Predicted, read_predicted
 
-from . import error_sections, java_page, latency_page
+from . import error_sections, java_page, latency_page, path_sections
 from .behaviour import QUESTIONS
 from .findings import read_findings
 from .latency_errors import write_errors
@@ -146,7 +146,7 @@ def exporters_section(results: Path = RESULTS) -> str:
 def generated_sections() -> list[str]:
     """Return the generated sections of the page. A section starts with its heading."""
     sections = [section(), observed_section(), exporters_section(), latency_page.section(RESULTS)]
-    return sections + java_page.sections(RESULTS) + error_sections.sections(RESULTS)
+    return sections + java_page.sections(RESULTS) + error_sections.sections(RESULTS) + path_sections.sections(RESULTS)
 
 
 def write() -> None:

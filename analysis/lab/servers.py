@@ -21,11 +21,13 @@ from scalemodel.measured.benchmark.psql import debian_folders
 
 PACKAGES = {
     "etcd": "etcd-server",
+    "faketime": "faketime",
     "haproxy": "haproxy",
     "java": "openjdk-17-jre-headless",
     "memcached": "memcached",
     "mvn": "maven",
     "nats-server": "nats-server",
+    "nginx": "nginx",
     "patroni": "patroni",
     "postgres": "postgresql",
     "prometheus": "prometheus",
@@ -34,13 +36,14 @@ PACKAGES = {
     "prometheus-redis-exporter": "prometheus-redis-exporter",
     "redis-server": "redis-server",
     "ss": "iproute2",
+    "varnishd": "varnish",
 }
 """The Debian and Ubuntu package of each program."""
 
 CONDA_PACKAGES = {"mongod": "mongodb", "rabbitmq-server": "rabbitmq-server"}
 """The conda-forge package of each program that Debian lacks, or has only in an old version."""
 
-VERSION = {"haproxy": "-v", "memcached": "-V"}
+VERSION = {"haproxy": "-v", "memcached": "-V", "nginx": "-v", "varnishd": "-V"}
 """The version option of the programs that do not accept ``--version``."""
 
 VERSION_FILES = {"rabbitmq-server": "**/plugins/rabbit-*"}
@@ -84,7 +87,7 @@ def version(program: str) -> str:
     else:
         asked = subprocess.run([path, VERSION.get(program, "--version")], capture_output=True, text=True)
         said = asked.stdout + asked.stderr
-    words = [word.lstrip("v") for word in re.split(r"[\s,=\x1b-]+", said)]
+    words = [word.lstrip("v") for word in re.split(r"[\s,=/\x1b-]+", said)]
     number = next((word for word in words if word[:1].isdigit() and "." in word), "of unknown version")
     return f"{program.removesuffix('-server')} {number}"
 

@@ -1,0 +1,59 @@
+"""The sections of the manual on what stands before a store: HTTP caches, load balancers and a client's cache."""
+
+from pathlib import Path
+
+from scalemodel.measured.predicted import read_predicted
+
+from .error_sections import cases_table
+
+HTTP_CACHES = """\
+## HTTP caches
+
+`./dev measure nginx_cache varnish_cache` sends 24,000 requests for 4,000 objects of 1 kB to 1 MB through nginx 1.22 and
+Varnish 7.1, in one run. Cells have the share of the requests that did not reach the origin. The prediction is an LRU
+replay in bytes of the server's default access log.
+
+{table}
+
+Mixed traffic has the ranges too, and two sites with the same paths. 4% of its requests are POSTs, 8% must not be
+stored, and 3% are for missing pages. **A log overrates such traffic**, because it does not show which responses can be
+stored, and nginx's does not name the site. [Filter the log](../guides/measuring.md) before you size a cache from it."""
+
+BALANCERS = """\
+## Load balancers
+
+`./dev measure balancers` sends 96 requests/s through nginx 1.22 to twelve mock nodes with one worker each. Arrivals are
+Poisson, and service times are exponential with a mean of 100 ms. Each routing has six runs of 92 s after a warm-up.
+nginx has one worker process, so its `least_conn` knows every open request.
+
+{table}"""
+
+STORE_BEHIND_CACHE = """\
+## A store behind a cache
+
+`./dev measure store_behind_cache` reads 40,000 rows with Zipf(1) popularity from PostgreSQL 15, through an LRU cache in
+the client. Each row fills a page, and `shared_buffers` has room for 4,096 pages. The plan is a whole system whose store
+has a page cache of that size, and it gets the client's hit ratio. Cells count 150,000 requests after a warm-up.
+
+{table}
+
+**The plan is too low where the client's cache is about as large as the store's, or larger.** The plan knows that the
+store gets few popular keys, but takes their requests as independent. In reality, a key that has left the client's cache
+has usually left the store's too. Observe the store's `iops` if its disk is near the limit."""
+
+
+def sections(results: Path) -> list[str]:
+    """Return the sections on HTTP caches, load balancers and a store behind a cache."""
+    table = read_predicted(results).measured
+    experiments = table["experiment"]
+    http_caches = table[experiments.isin(["nginx_cache", "varnish_cache"])]
+    shares = "{measured:.1f}% ({predicted:.1f}%)"
+    return [
+        HTTP_CACHES.format(table=cases_table(http_caches, "traffic", shares)),
+        BALANCERS.format(
+            table=cases_table(table[experiments == "balancers"], "`routing`", "{measured:,.0f} ms ({predicted:,.0f})")
+        ),
+        STORE_BEHIND_CACHE.format(
+            table=cases_table(table[experiments == "store_behind_cache"], "client's cache", shares)
+        ),
+    ]
