@@ -264,7 +264,7 @@ def test_no_signature_expands_arraylike(subject):
 def test_the_truth_of_a_verdict_warns_and_stays_true(names):
     assert not names["verdict"].holds
     for verdict in (names["verdict"], names["system"].evaluate()):
-        with pytest.warns(UserWarning, match=r"test verdict\.holds") as caught:
+        with pytest.warns(UserWarning, match=r"test plan\.evaluate\(\)\.holds") as caught:
             assert verdict
         assert caught[0].filename == __file__
 
