@@ -193,10 +193,10 @@ class SimulationTables:
     def _called_nodes(self, call: Call) -> list[int]:
         """Return the nodes that a call goes to; -1 for any node. Any node of a store also has a failed one's shards."""
         callee = self.parts[call.to]
-        if not call.every_node or callee.rules is not None:
+        if not call.every_node or (callee.rules is not None and self.pools[call.to].queues > 1):
             return [-1]
         nodes = nodes_left(callee, self.situation.lost)
-        lost_shards = callee.nodes - nodes if callee.kind == "store" and nodes else 0
+        lost_shards = callee.nodes - nodes if callee.kind == "store" and callee.rules is None and nodes else 0
         return [*range(self.pools[call.to].queues), *[-1] * lost_shards]
 
     @cached_property

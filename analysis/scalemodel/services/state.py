@@ -165,7 +165,7 @@ class SystemState:
     @cached_property
     def _other_regions(self) -> dict[int, "SystemState"]:
         """The states of the regions whose calls have other round trips."""
-        states = {}
+        states: dict[int, SystemState] = {}
         for region in range(1, region_count(self.system)):
             if (system := seen_from(self.system, region)) is not self.system:
                 states[region] = _RegionState(system, self.load, self.lost, self.cold, self.after_outage)
@@ -203,10 +203,11 @@ class SystemState:
 
     @property
     def held_nodes(self) -> dict[str, float]:
-        """The nodes that each component needs for its threads and pools, unless requests already fail for them."""
+        """The nodes whose threads or pools each component of a fixed size needs, unless these are overloaded."""
         shares = [(load.owner, load.share) for load in self.response_times.pools.values() if load.owner != load.store]
         shares += [(name, self._held(name)) for name, part in self.system.parts.items() if part.threads]
-        return {name: self.nodes[name] * share for name, share in sorted(shares) if share < FULL}  # the largest is last
+        shares = [(name, share) for name, share in shares if share < FULL and self.system.parts[name].scale is None]
+        return {name: self.nodes[name] * share for name, share in sorted(shares)}  # the largest share comes last
 
     def lacks_threads(self, name: str) -> bool:
         """Return whether threads are scarcer than workers, not counting threads that only wait for a worker."""

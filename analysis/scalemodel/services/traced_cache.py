@@ -108,10 +108,10 @@ def _replay(cache: TracedCache) -> Replay:
                 hit[own_positions] = _hits(trace.take(own_positions), cache)
     is_read = arrives & ~recording.trace.writes if recording.read_fraction else arrives  # type: ignore[operator]
     hit &= is_read
-    shares = np.bincount(trace.ids[arrives], minlength=1) / max(np.count_nonzero(arrives), 1)
+    shares = np.bincount(trace.ids[arrives], minlength=1) / max(int(arrives.sum()), 1)
     hottest = float(shares.max())
     skew = KeySkew(hottest, max(float(shares @ shares) - hottest**2, 0.0))
-    return Replay(float(np.count_nonzero(hit) / max(np.count_nonzero(is_read), 1)), skew, arrives & ~hit, hit)
+    return Replay(int(hit.sum()) / max(int(is_read.sum()), 1), skew, arrives & ~hit, hit)
 
 
 def _arriving(feeds: tuple[Feed, ...], requests: int, random: np.random.Generator) -> Bools:
