@@ -84,9 +84,11 @@ def test_a_front_says_that_it_samples_a_long_range():
 )
 def test_a_report_does_not_replace_a_file_of_an_alternative(tmp_path, alternative):
     cluster = "cluster = { nodes = 3, capacity = 5000 }"
-    (tmp_path / "load.csv").write_text("time,rps")
-    (tmp_path / "store.toml").write_text(f'workload.history = "load.csv"\n{cluster}')
-    (tmp_path / "plan.toml").write_text(f"workload.rate = 900\n{cluster}\n[alternatives.other]\n{alternative}")
+    (tmp_path / "load.csv").write_text("time,rps", encoding="utf-8")
+    (tmp_path / "store.toml").write_text(f'workload.history = "load.csv"\n{cluster}', encoding="utf-8")
+    (tmp_path / "plan.toml").write_text(
+        f"workload.rate = 900\n{cluster}\n[alternatives.other]\n{alternative}", encoding="utf-8"
+    )
     with pytest.raises(InputError, match="would replace"):
         read_plan(tmp_path / "plan.toml").report(tmp_path / "load.csv")
-    assert (tmp_path / "load.csv").read_text() == "time,rps"
+    assert (tmp_path / "load.csv").read_text(encoding="utf-8") == "time,rps"

@@ -66,13 +66,13 @@ def test_an_error_ends_with_its_cause(client, tmp_path, form):
     path = tmp_path / "size.txt"
 
     def read(name):
-        with open(name) as file:
+        with open(name, encoding="utf-8") as file:
             return {"size": int(file.read())}
 
     with pytest.raises(PointFailed, match="FileNotFoundError") as failure:  # which keeps the failed task alive
         sweep(read, {"name": [str(path)]}, None, executor=executor)
     for size in (5, 7):
-        path.write_text(str(size))
+        path.write_text(str(size), encoding="utf-8")
         assert sweep(read, {"name": [str(path)]}, None, executor=executor)["size"].tolist() == [size]
     del failure
 
@@ -80,11 +80,11 @@ def test_an_error_ends_with_its_cause(client, tmp_path, form):
 def test_a_repaired_log_is_read(client, tmp_path):
     rows = [f"{1_800_000_000 + row},{row % 301}\n" for row in range(6000)]
     logs = ["time,key\n" + "".join(rows[server::2]) for server in (0, 1)]
-    (tmp_path / "a.csv").write_text(logs[0])
-    (tmp_path / "b.csv").write_text(logs[1] + "1,2,3\n")
+    (tmp_path / "a.csv").write_text(logs[0], encoding="utf-8")
+    (tmp_path / "b.csv").write_text(logs[1] + "1,2,3\n", encoding="utf-8")
     with pytest.raises(InputError, match=r"b\.csv") as failure:
         read_lru_curve(tmp_path, rate=0.5, executor=client)
-    (tmp_path / "b.csv").write_text(logs[1])
+    (tmp_path / "b.csv").write_text(logs[1], encoding="utf-8")
     assert read_lru_curve(tmp_path, rate=0.5, executor=client).at(100) == read_lru_curve(tmp_path, rate=0.5).at(100)
     del failure
 

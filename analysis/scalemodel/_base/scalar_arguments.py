@@ -52,7 +52,9 @@ def _type_names(annotation: Any, module_names: dict[str, Any]) -> set[str]:
         return {name for kind in members for name in ({kind} if isinstance(kind, str) else _type_names(kind, {}))}
     if typing.get_origin(annotation) in (typing.Union, UnionType):
         return {name for member in typing.get_args(annotation) for name in _type_names(member, module_names)}
-    return {"None" if annotation is NoneType else annotation.__name__ if type(annotation) is type else ""}
+    if annotation is NoneType:
+        return {"None"}
+    return {annotation.__name__ if type(annotation) is type else ""}
 
 
 def with_plain_scalars(

@@ -68,7 +68,9 @@ def test_the_usual_numbers_of_python_are_silent(change):
 
 def test_the_values_of_a_file_are_silent(tmp_path):
     path = tmp_path / "plan.toml"
-    path.write_text('workload.rate = 900\ncluster = { nodes = 3, capacity = 5000 }\ntargets.read_p99 = "2 s"')
+    path.write_text(
+        'workload.rate = 900\ncluster = { nodes = 3, capacity = 5000 }\ntargets.read_p99 = "2 s"', encoding="utf-8"
+    )
     plan = read_plan(path)
     assert plan.replace(peak=2, read_p99=plan.value("read_p99")).value("read_p99") == 2
 

@@ -28,7 +28,7 @@ def named_files(tables: Mapping[str, Any], own_file: Path | None) -> set[Path]:
             for text in _texts(tables.get(key))
             for folder in folders
         ]
-        for new_file in {Path(found).resolve() for name in names for found in existing_files(name)} - files:
+        for new_file in {match.resolve() for name in names for match in existing_files(name)} - files:
             files.add(new_file)
             if new_file.suffix == ".toml":
                 with suppress(OSError, *BAD_INPUT):
