@@ -361,6 +361,7 @@ def test_ctrl_c_stops_a_thread_within_its_file(tmp_path, monkeypatch):
     [
         ({"policy": "lur"}, "lru"),
         ({"key": "url"}, "read_options"),
+        ({"ttl": "max_age"}, "read_options"),
         ({"samples": 100}, "set rate="),
         ({"sizes": [0]}, "cache size"),
         ({"by": "kB"}, "by must be"),

@@ -220,6 +220,11 @@ def _check_before_reading(policies: Sequence[PolicyLike], settings: CurveSetting
     if settings.samples is not None:
         raise InputError("samples= needs the number of objects, which files show only at their end: set rate= instead")
     _check.number(settings.options.get("warmup", 0), "warmup")
+    if isinstance(ttl := _check.in_seconds(settings.options.get("ttl")), str) and ttl != "trace":
+        raise InputError(
+            f"ttl must be a number of seconds (got {_check.quoted(ttl)}): for the TTLs in a field, pass ttl='trace' "
+            "and name it in read_options"
+        )
     as_admission(settings.options.get("admission"))
     for policy in policies:
         for name in READER_ARGUMENTS:
