@@ -192,7 +192,7 @@ def test_an_access_logs_sizes_are_corrected_over_all_files(tmp_path):
     for second, (status, size) in enumerate([(206, 1_000), (206, 1_000), (200, 1_000_000)]):
         keys = np.random.default_rng(second).permutation(1000)
         (tmp_path / f"{second}.log").write_text(
-            "".join(line.format(second, key, status, size) for key in keys), "utf-8"
+            "".join(line.format(second, key, status, size) for key in keys), encoding="utf-8"
         )
     curve = sampled(tmp_path, by="bytes", sizes=[2 * 10**7, 2 * 10**9], rate=0.1)
     assert curve.miss_ratios == pytest.approx([1, 1 / 3], abs=0.02)

@@ -21,7 +21,7 @@ def advised_rate(warning):
 def test_a_sample_that_refuses_the_large_objects_names_a_rate_that_does_not():
     with pytest.warns(UserWarning, match="objects with up to 91% of the bytes") as warnings:
         assert miss_ratio_curve(MIXED, "minisim", by="bytes", sizes=[5_000_000]).miss_ratios < 0.3
-    assert advised_rate(warnings[0]) == 100_000 / 5_000_000
+    assert advised_rate(warnings[0]) == pytest.approx(100_000 / 5_000_000)
     curve = miss_ratio_curve(MIXED, "minisim", by="bytes", sizes=[5_000_000], rate=advised_rate(warnings[0]))
     assert curve.low <= simulate(MIXED, "lru", 5_000_000, "bytes").miss_ratio <= curve.high
 
