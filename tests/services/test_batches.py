@@ -79,6 +79,14 @@ def test_any_of_many_keys_can_lack_a_quorum():
     assert cassandra_downtime(30, 50) == pytest.approx(expected, rel=0.25)
 
 
+def test_only_the_misses_of_a_batch_count_as_keys_of_the_store():
+    store = {"system": "cassandra", "nodes": 30, "capacity": 90_000, "replicas": 3}
+    cache = PROVIDER | {"down": 0, "hits": "90%", "calls": ["db"]}
+    risks = {"down": {"node": "1%", "zone": 0}}
+    plan = plan_of(store, [{"to": "cache", "times": 50}], caches={"cache": cache}, risks=risks)
+    assert downtime(plan) == pytest.approx(cassandra_downtime(30, 5), rel=0.05)
+
+
 def test_keys_with_the_same_replicas_and_a_zone_count_once():
     assert cassandra_downtime(3, 50) == pytest.approx(3 * 0.01**2 * 0.99 + 0.01**3, rel=0.01)
     assert cassandra_downtime(30, 50, node=0, zone="1%") == pytest.approx(3 * 0.01**2 * 0.99 + 0.01**3, rel=0.01)

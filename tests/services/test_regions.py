@@ -65,6 +65,13 @@ def test_a_service_calls_on_from_its_own_region():
     assert trips(remote, plan_of(POSTGRES, ["api"], services={"api": api}, tables={})) == [0, 1]
 
 
+@pytest.mark.parametrize("order", [["api", "near"], ["near", "api"]], ids=str)
+def test_a_store_that_is_called_from_two_regions_is_judged_from_that_of_the_request(order):
+    services = {"api": WEB | {"calls": ["db"], "regions": 1}, "near": WEB | {"calls": ["db"]}}
+    first, second = p99s(plan_of(POSTGRES, order, services=services))
+    assert second - first > 1.9 * TRIP  # to api, and from near to the primary
+
+
 def test_a_call_goes_to_the_nearest_region_of_its_callee():
     pairs = {(US, EU): TRIP, (US, WEST): 3 * TRIP, (EU, WEST): 2 * TRIP}
     round_trips = [{"between": list(pair), "seconds": seconds} for pair, seconds in pairs.items()]

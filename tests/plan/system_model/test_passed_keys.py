@@ -188,6 +188,14 @@ def test_equally_popular_keys_and_random_routing_have_no_hot_node(trace, tmp_pat
         assert 2 / 3 - 1e-9 < state.utilisation("near") < 0.7
 
 
+@pytest.mark.parametrize(("capacity", "downtime"), [(5_100, 1 - 0.99**3), (7_000, 3 * 0.01**2 * 0.99 + 0.01**3)])
+def test_a_cache_is_down_while_its_hot_node_is_overloaded(trace, capacity, downtime):
+    assert 5_100 < 10_000 * busiest_node(KEYS, 2) < 7_000
+    store = {"nodes": 1, "capacity": 50_000, "latency": "1 ms", "down": 0}
+    plan = system({"near": traced(trace, 500, capacity=capacity)}, store, risks={"down": {"node": "1%", "zone": 0}})
+    assert 1 - plan.evaluate().availability == pytest.approx(downtime, rel=0.01)
+
+
 def test_an_observed_cpu_is_that_of_the_node_with_the_hot_key(trace):
     observed = {"rate": 10_000, "nodes": 12, "cpu": "60%"}
     plan = system({"near": traced(trace, 500, nodes=12, capacity=None, observed=observed)})
@@ -328,6 +336,17 @@ def test_direct_calls_and_misses_add_up():
     plan = system({"cache": {"hits": "80%"}}, POSTGRES, 10_000, calls=["cache", "db"])
     expected = store_use(POSTGRES, rate=10_000) + direct_use(POSTGRES, 10_000)
     assert state_of(plan).utilisation("db") == pytest.approx(expected, rel=1e-4)
+
+
+def test_writes_beside_a_cache_leave_its_misses_as_they_are():
+    plan = system({"cache": {"hits": "80%"}}, POSTGRES, 10_000, calls=["cache", "db.write"])
+    reads = plan.system.parts["db"].rules.under(2_000, 0.0, ())
+    assert reads.utilisation == pytest.approx(store_use(POSTGRES, rate=10_000))
+
+
+def test_two_stated_ratios_in_series_act_like_their_product():
+    plan = system({"near": {"hits": "60%", "calls": ["far"]}, "far": {"hits": "50%"}}, POSTGRES, 50_000)
+    assert state_of(plan).utilisation("db") == pytest.approx(store_use(POSTGRES, "80%"), rel=0.02)
 
 
 def test_observed_disk_operations_win_over_the_model():
