@@ -173,9 +173,9 @@ class FileCurves:
                 continue
             rows = logged_rows(trace, by)
             distances = distances_of(trace, by, expires=keeps_logged_ttls(self.settings.options.get("ttl")))
-            misses += np.count_nonzero(((distances == 0) & (rows.operations & COUNTS > 0))[warmup:])
+            misses += int(np.count_nonzero(((distances == 0) & (rows.operations & COUNTS > 0))[warmup:]))
             first_rows = first_reads(rows, distances_of(trace, by), np.zeros(trace.objects, np.bool_))
-            first_read_count += np.count_nonzero(first_rows >= warmup)
+            first_read_count += int(np.count_nonzero(first_rows >= warmup))
         sampled_share = samples.share * len(samples.traces)
         return misses / sampled_share, first_read_count / sampled_share
 

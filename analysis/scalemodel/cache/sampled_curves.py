@@ -95,7 +95,7 @@ def estimated_miss_ratios(
         raise CacheTooSmall(f"{problem}; use sizes of at least {1 / samples.share:.0f}, or a higher rate")
     scaled_sizes = np.maximum(np.rint(sizes * samples.share), 1).astype(np.int64)
     expected_requests = samples.share * samples.counted
-    estimates = []
+    estimates: list[Any] = []
     for trace, warmup in steps(zip(samples.traces, samples.warmups, strict=True), "Samples", len(samples.traces)):
         if samples.counts_reads:
             misses = _read_misses(trace, warmup, policy, by, scaled_sizes, seed, options)

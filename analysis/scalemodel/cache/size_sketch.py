@@ -52,11 +52,11 @@ class SizeSketch:
         largest_sizes = np.ones(len(hashes), np.int64)
         np.maximum.at(largest_sizes, object_of_row, sizes)
         priorities = _priorities(hashes, largest_sizes)
-        kept = np.argsort(priorities, kind="stable")[-SKETCH_OBJECTS:]
-        self.hashes = hashes[kept]
-        self.sizes = largest_sizes[kept]
-        if len(kept) == SKETCH_OBJECTS:
-            self._min_priority = float(priorities[kept[0]])
+        rows = np.argsort(priorities, kind="stable")[-SKETCH_OBJECTS:]
+        self.hashes = hashes[rows]
+        self.sizes = largest_sizes[rows]
+        if len(rows) == SKETCH_OBJECTS:
+            self._min_priority = float(priorities[rows[0]])
 
     def object_sizes(self) -> ObjectSizes:
         """Estimate the bytes of the objects by size. The first object of a full sketch only sets the weights."""
