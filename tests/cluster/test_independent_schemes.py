@@ -77,6 +77,18 @@ def test_a_lost_zone_and_writes_are_not_spread():
     assert utilisations(plan_of(workload={"read_fraction": 0})).tolist() == pytest.approx([0.75, 0.75], rel=1e-3)
 
 
+@pytest.mark.parametrize("nodes", [12, 24])
+@pytest.mark.parametrize("placement", [{"reads_from": "primary"}, {"replicas": 1, "successors": True}], ids=str)
+def test_the_leaders_of_a_lost_zone_are_succeeded_evenly(nodes, placement):
+    figure = utilisations(plan_of(nodes, zones=3, reads=1, **placement))["1 zone down"]
+    assert figure == pytest.approx(RATE / (nodes * 2 / 3) / CAPACITY, rel=1e-3)
+
+
+def test_a_client_that_ignores_zones_finds_a_successor_outside_a_lost_one():
+    plan = plan_of(zones=3, reads=1, replicas=1, successors=True, spread="none", workload={"rate": 1000})
+    assert plan.replace(tolerate="zone").evaluate().holds
+
+
 def test_the_reads_of_a_hot_key_move_only_to_its_other_replicas():
     figures = utilisations(plan_of(workload={"hot_keys": {"star": 0.5}}))
     assert figures["1 node down"] == pytest.approx((0.5 + 0.5 * 2 / 11) * RATE / CAPACITY, rel=0.01)

@@ -5,8 +5,8 @@ than the others, and the worst failure finds the closest pair. Exchanging replic
 Every node keeps its number of ranges, and every range its zones.
 """
 
-from collections import Counter
-from collections.abc import Iterable, Iterator
+import math
+from collections.abc import Iterator
 from itertools import cycle, islice, permutations
 
 import numpy as np
@@ -16,6 +16,7 @@ from .._base.arrays import Ints
 from ..streams import stream
 from .placing import (
     ENOUGH_RANGES_PER_NODE,
+    MAX_RANGES,
     RANGES_PER_NODE,
     Spread,
     count_ranges,
@@ -28,14 +29,14 @@ from .tables import Shards
 MAX_EXCESS_LOAD = 0.01
 """The part of its load that a node may gain in a failure beyond its even share, before rounding to whole ranges."""
 
+LED_RANGES_PER_NODE = 48
+"""The ranges that each node leads. They move whole to a successor, so each is a rounding error of 2%."""
+
 MAX_TRIED_ROWS = 64
 """The ranges that are tried for one exchange. Where none suits, the pair stays close, which errs on the safe side."""
 
 MAX_SEPARATED_REPLICAS = 16
 """With more replicas, each takes so little from a failed one that the closest pair hardly differs from the mean."""
-
-Link = tuple[int, int]
-"""Two columns of a table."""
 
 
 @array_cache(maxsize=256)
@@ -47,37 +48,31 @@ def independent_ranges(
     has_equal_zones = all(len(set(sizes)) == 1 for sizes in zones)
     fewest_copies = min(filter(None, replicas))
 
-    def placed(range_count: int) -> Ints:
+    def placed(ranges_per_node: int) -> Ints:
+        range_count = count_ranges(zones, replicas, ranges_per_node)
         members = place_in_zones(zones, replicas, range_count, spread, allocated=True, levelled=has_equal_zones)
         return _with_even_partners(members, zone, fewest_copies)
 
-    # Where one node takes over a whole range, the ranges must be finer for the same rounding error.
-    has_one_heir = leads or fewest_copies <= 2
-    range_count = count_ranges(zones, replicas, ENOUGH_RANGES_PER_NODE if has_one_heir else RANGES_PER_NODE)
     copies = replicas[0]
-    rotated_count = count_ranges(zones, replicas, ENOUGH_RANGES_PER_NODE // max(copies, 1))
-    if not leads:
-        members = placed(range_count)
-    elif has_equal_zones and copies * rotated_count <= range_count:
-        members = _led_by_each_member(placed(rotated_count), copies)
+    orders = copies * (copies - 1)
+    if not leads:  # where one node takes over a whole range, the ranges must be finer for the same rounding error
+        members = placed(ENOUGH_RANGES_PER_NODE if fewest_copies <= 2 else RANGES_PER_NODE)
+    elif has_equal_zones and 0 < orders <= LED_RANGES_PER_NODE <= MAX_RANGES / len(zone):
+        members = _in_every_order(placed(math.ceil(LED_RANGES_PER_NODE / orders)), copies)
     else:
-        members = placed(range_count)
+        members = placed(LED_RANGES_PER_NODE)
         members[:, :copies] = with_even_leaders(members[:, :copies], zone, sum(zones[0]))
-    if leads and copies > 1:
-        members = _separated(members, zone, [(0, 1)], 0.0, range(2, copies))  # the second member succeeds the leader
     return Shards(members, np.full(len(members), 1 / len(members)))
 
 
-def _led_by_each_member(members: Ints, copies: int) -> Ints:
-    """Split each range among its first `copies` members, so that nodes with equally many ranges lead equally many.
+def _in_every_order(members: Ints, copies: int) -> Ints:
+    """Split each range into one part for each leader and successor among its first `copies` members.
 
-    The other members, and with them their zones, take turns to succeed the leader.
+    A node then leads in proportion to its ranges, and succeeds another in proportion to the ranges that they share.
     """
-    rotations = [np.roll(np.sort(members[:, :copies], axis=1), -slot, axis=1) for slot in range(copies)]
-    leaders, followers = np.hsplit(np.vstack(rotations), [1])
-    turn = leaders.ravel().argsort(kind="stable").argsort(kind="stable")  # consecutive in the ranges of one leader
-    order = (turn[:, None] + np.arange(copies - 1)) % max(copies - 1, 1)
-    return np.hstack([leaders, np.take_along_axis(followers, order, axis=1), np.tile(members[:, copies:], (copies, 1))])
+    columns = range(members.shape[1])
+    orders = [[*pair, *(other for other in columns if other not in pair)] for pair in permutations(range(copies), 2)]
+    return np.vstack([members[:, order] for order in orders])
 
 
 def _with_even_partners(members: Ints, zone: Ints, copies: int) -> Ints:
@@ -87,91 +82,71 @@ def _with_even_partners(members: Ints, zone: Ints, copies: int) -> Ints:
     """
     if not 1 < members.shape[1] <= MAX_SEPARATED_REPLICAS:
         return members
-    allowed_excess = MAX_EXCESS_LOAD * max(copies - 1, 1) * members.size / len(zone)
-    return _separated(members, zone, list(permutations(range(members.shape[1]), 2)), allowed_excess)
-
-
-def _separated(
-    members: Ints, zone: Ints, links: list[Link], allowed_excess: float, spare_columns: Iterable[int] = ()
-) -> Ints:
-    """Replace the second node of each link that joins two nodes more often than the mean of their zones allows.
-
-    The replacement comes from one of the row's own `spare_columns`, which are in no link, or else from another row.
-    """
-    firsts, seconds = (members[:, list(columns)] for columns in zip(*links, strict=True))
-    sizes = np.bincount(zone)
-    zone_pairs = zone[firsts] * len(sizes) + zone[seconds]
-    node_pairs = np.maximum(np.outer(sizes, sizes) - np.diag(sizes), 1).ravel()
-    means = np.bincount(zone_pairs.ravel(), minlength=len(node_pairs)) / node_pairs
-    limits = np.ceil(means + allowed_excess - 1e-9).astype(np.int64).reshape(len(sizes), -1)
-    table = _PairedTable(members, zone, links, limits)
-
+    table = _PairedTable(members, zone, MAX_EXCESS_LOAD * max(copies - 1, 1) * members.size / len(zone))
     shuffled_rows = stream(6).random(len(members)).argsort(kind="stable")
     peers: dict[tuple[int, int], Iterator[int]] = {}
-    for row, (first, column) in table.close_links:
-        room = table.room(table.members.item(row, first), table.members.item(row, column))
-        if room >= 0 or any(table.reorder(row, (first, column), spare) for spare in spare_columns):
+    for row, partner_column, column in table.close_pairs:
+        nodes = table.rows[row]
+        room = table.room(nodes[partner_column], nodes[column])
+        if room >= 0:
             continue
-        place = column, zone.item(table.members.item(row, column))
+        place = column, zone.item(nodes[column])
         if place not in peers:
-            peers[place] = cycle(shuffled_rows[zone[table.members[shuffled_rows, column]] == place[1]].tolist())
+            peers[place] = cycle(shuffled_rows[zone[members[shuffled_rows, column]] == place[1]].tolist())
         # Where all other pairs are full, it still helps to leave them less close than this one.
         for min_room in (1,) if room == -1 else (1, 0):
             if any(table.exchange(row, other, column, min_room) for other in islice(peers[place], MAX_TRIED_ROWS)):
                 break
-    return table.members
+    return np.array(table.rows)
 
 
 class _PairedTable:
-    """A copy of a table, with the number of links between any two nodes and its limit for any two zones."""
+    """The rows of a table, and how many more of them any two nodes may share: the mean of their zones, and an excess.
 
-    def __init__(self, members: Ints, zone: Ints, links: list[Link], limits: Ints) -> None:
-        self.members = members.copy()
+    Attributes
+    ----------
+    close_pairs : list of list of int
+        The row and the two columns of each pair of nodes that shares too many at first.
+    """
+
+    def __init__(self, members: Ints, zone: Ints, allowed_excess: float) -> None:
+        self.rows: list[list[int]] = members.tolist()
+        columns = np.array(np.triu_indices(members.shape[1], 1))
+        firsts, seconds = members[:, columns[0]], members[:, columns[1]]
+        sizes = np.bincount(zone)
+        shared = np.bincount((zone[firsts] * len(sizes) + zone[seconds]).ravel(), minlength=len(sizes) ** 2)
+        shared = shared.reshape(len(sizes), -1)
+        means = (shared + shared.T) / np.maximum(np.outer(sizes, sizes) - np.diag(sizes), 1)
+        limits = np.ceil(means + allowed_excess - 1e-9).astype(np.int64)
+        codes = np.minimum(firsts, seconds) * len(zone) + np.maximum(firsts, seconds)
+        distinct_codes, index, counts = np.unique(codes.ravel(), return_inverse=True, return_counts=True)
+        rows, pairs = np.nonzero(counts[index].reshape(codes.shape) > limits[zone[firsts], zone[seconds]])
+        self.close_pairs: list[list[int]] = np.column_stack([rows, *columns[:, pairs]]).tolist()
         self._zone: list[int] = zone.tolist()
         self._limits: list[list[int]] = limits.tolist()
-        self._links = links
-        firsts, seconds = (members[:, list(columns)] for columns in zip(*links, strict=True))
-        self._linked_nodes = seconds.ravel()[firsts.ravel().argsort(kind="stable")]
-        self._starts = [0, *np.bincount(firsts.ravel(), minlength=len(zone)).cumsum().tolist()]
-        self._counts: dict[int, Counter[int]] = {}
-        codes = firsts * len(zone) + seconds
-        pairs, counts = np.unique(codes, return_counts=True)
-        close_pairs = pairs[counts > limits[zone[pairs // len(zone)], zone[pairs % len(zone)]]]
-        self.close_links = [(row, links[link]) for row, link in np.argwhere(np.isin(codes, close_pairs)).tolist()]
+        self._counts: dict[int, int] = dict(zip(distinct_codes.tolist(), counts.tolist(), strict=True))
 
-    def _partners(self, node: int) -> Counter[int]:
-        """Count the links of a node on first use, because most nodes of a large table need no exchange."""
-        if node not in self._counts:
-            self._counts[node] = Counter(self._linked_nodes[self._starts[node] : self._starts[node + 1]].tolist())
-        return self._counts[node]
+    def _code(self, first: int, second: int) -> int:
+        return first * len(self._zone) + second if first < second else second * len(self._zone) + first
 
     def room(self, first: int, second: int) -> int:
-        """Return how many more links two nodes may have."""
-        return self._limits[self._zone[first]][self._zone[second]] - self._partners(first)[second]
-
-    def reorder(self, row: int, link: Link, spare_column: int) -> bool:
-        """Exchange the second node of a link for another of its row that has room, and return whether it had."""
-        first, second, spare = self.members[row, [*link, spare_column]].tolist()
-        if self.room(first, spare) <= 0:
-            return False
-        self._partners(first).update({second: -1, spare: 1})
-        self.members[row, [link[1], spare_column]] = spare, second
-        return True
+        """Return how many more rows two nodes may share."""
+        return self._limits[self._zone[first]][self._zone[second]] - self._counts.get(self._code(first, second), 0)
 
     def exchange(self, row: int, other_row: int, column: int, min_room: int) -> bool:
         """Exchange one member of two rows if all of their new pairs have enough room, and return whether they had."""
-        rows = one, other = self.members[row].tolist(), self.members[other_row].tolist()
-        if one[column] in other or other[column] in one or self._zone[one[column]] != self._zone[other[column]]:
+        one, other = self.rows[row], self.rows[other_row]
+        if one[column] in other or other[column] in one:
             return False
-        links = [link for link in self._links if column in link]
-        old_pairs = [(nodes[first], nodes[second]) for nodes in rows for first, second in links]
-        one[column], other[column] = other[column], one[column]
-        new_pairs = [(nodes[first], nodes[second]) for nodes in rows for first, second in links]
-        if any(self.room(*pair) < min_room for pair in new_pairs):
-            return False
-        for change, pairs in ((-1, old_pairs), (1, new_pairs)):
-            for first, second in pairs:
-                self._partners(first)[second] += change
-        self.members[row, column] = one[column]
-        self.members[other_row, column] = other[column]
+        moves = ((one, one[column], other[column]), (other, other[column], one[column]))
+        for nodes, leaving, joining in moves:
+            if any(self.room(node, joining) < min_room for node in nodes if node != leaving):
+                return False
+        for nodes, leaving, joining in moves:
+            for node in nodes:
+                if node != leaving:
+                    self._counts[self._code(node, leaving)] -= 1
+                    code = self._code(node, joining)
+                    self._counts[code] = self._counts.get(code, 0) + 1
+            nodes[column] = joining
         return True
