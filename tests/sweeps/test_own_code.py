@@ -249,6 +249,21 @@ def test_a_default_that_the_user_changes_beside_a_memo_is_an_edit(run_cell, stor
     assert stored(of_three, memo) == (15, True)
 
 
+SETTINGS_BESIDE_STATE = """
+settings = {"factor": 2, "calls": 0}
+def counted(n, settings=settings):
+    settings["calls"] += 1
+    return n * settings["factor"]
+"""
+
+
+def test_a_setting_that_the_user_changes_in_the_same_dictionary_as_state_is_an_edit(run_cell, stored):
+    cell = run_cell(SETTINGS_BESIDE_STATE)
+    assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(6, True), (6, False)]
+    cell.settings["factor"] = 5
+    assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(15, True), (15, False)]
+
+
 def test_a_scheme_with_another_bound_option_is_computed_again(stored, monkeypatch):
     def client(nodes, index):
         return lambda key: nodes[index]
