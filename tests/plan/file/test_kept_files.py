@@ -214,6 +214,13 @@ def test_the_plans_of_two_exports_can_be_compared(folder):
     assert mean_rate(options[1].plan) == pytest.approx(3 * mean_rate(options[0].plan))
 
 
+def test_a_comparison_of_sizes_warns_that_only_the_changed_plan_has_the_new_export(folder):
+    plan = read_plan("history.toml")
+    write_history("traffic.csv", 3)
+    with pytest.warns(UserWarning, match=OLD_CONTENT):
+        compare([plan, plan.replace(nodes=6)])
+
+
 def test_a_users_change_reads_an_edited_price_list(folder):
     plan = read_plan("prices.toml")
     write_prices("prices.csv", 20_000)

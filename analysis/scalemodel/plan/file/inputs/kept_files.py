@@ -65,17 +65,14 @@ def has_outdated_files(value: Any) -> bool:
     return any(file.is_outdated for file in kept_files(value))
 
 
-def warn_about_changed_files(value: Any) -> None:
-    """Warn once if an answer from some tables rests on the old content of files.
+def changed_files(value: Any) -> list[str]:
+    """Return the names of the files that have other content than some tables have read."""
+    return list(dict.fromkeys(str(file) for file in kept_files(value) if file.has_changed))
 
-    Plans that hold both the old and the new content of a file compare its versions, and get no warning.
-    """
-    files = list(kept_files(value))
-    changed_files = [file for file in files if file.has_changed]
-    if not changed_files:
-        return
-    current_places = {file.place for file in files if not file.has_changed}
-    if names := list(dict.fromkeys(str(file) for file in changed_files if file.place not in current_places)):
+
+def warn_about_changed_files(value: Any) -> None:
+    """Warn once if an answer from some tables rests on the old content of files."""
+    if names := changed_files(value):
         warn(
             f"{listed(names)} {'has' if len(names) == 1 else 'have'} changed since the plan was read, but this answer "
             "uses the old content: read the plan again"

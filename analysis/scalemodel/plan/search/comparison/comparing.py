@@ -11,7 +11,7 @@ from ...._planner.moves import RESIZES
 from ....errors import InputTypeError
 from ...file.inputs.differences import inputs_of
 from ...file.inputs.editing import BaseDescription
-from ...file.inputs.kept_files import warn_about_changed_files
+from ...file.inputs.kept_files import changed_files, warn_about_changed_files
 from .alternatives import ComparedOption, check_count, options_of_plans, with_alternatives, with_varied_values
 from .comparison import MAX_COLUMNS, Comparison
 from .option_sizes import resizes_for
@@ -81,7 +81,7 @@ def comparison_of(
     elif vary or len(candidates) == 1:  # plans that are only compared with each other may be versions of one file
         candidates = [plan._with_current_files() for plan in candidates]
     options = options_of_plans(candidates)
-    warn_about_changed_files([dict(option.plan._tables) for option in options])
+    _warn_about_old_content(options)
     skipped_notes = list[str]()
     first_plan = options[0].plan
     plan_names = {_name_of(option.plan) for option in options}
@@ -107,6 +107,14 @@ def comparison_of(
         _is_what_if=is_what_if,
         _doubts_before_sizing=doubts,
     )
+
+
+def _warn_about_old_content(options: Sequence[ComparedOption]) -> None:
+    """Warn about changed files, except for a plan that is compared with its own new reading, which is intended."""
+    all_tables = [dict(option.plan._tables) for option in options]
+    if old_tables := [tables for tables in all_tables if changed_files(tables)]:
+        current_tables = [tables for tables in all_tables if not changed_files(tables)]
+        warn_about_changed_files([tables for tables in old_tables if tables not in current_tables])
 
 
 def _differ_only_in_workload(options: Sequence[ComparedOption]) -> bool:
