@@ -47,8 +47,8 @@ def erlang_b(c: Any, a: Any) -> Any:
     0.01
     """
     a = in_order_of(c, a, "a")
-    servers, load = np.broadcast_arrays(
-        _non_negative_array(c, "c", " of servers"), _non_negative_array(a, "a", " of erlangs")
+    servers, load = _check.broadcast(
+        c=_non_negative_array(c, "c", " of servers"), a=_non_negative_array(a, "a", " of erlangs")
     )
     if (servers <= MAX_RECURSION_SERVERS).all() and (servers % 1 == 0).all():
         p_blocked = _erlang_b_by_recursion(servers, load)

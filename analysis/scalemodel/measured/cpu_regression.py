@@ -151,6 +151,7 @@ def fit_cpu(cores: ArrayLike, reads: ArrayLike, writes: ArrayLike, *, seed: int 
     >>> fit_cpu(0.1 + 80e-6 * reads + 200e-6 * writes, reads, writes)
     <CPU time of 85.8 µs per read and 215 µs per write, including a base load of 0.10 cores>
     """
+    seed = _check.whole(seed, "seed", 0)
     inputs: dict[str, Any] = {"cores": cores, "reads": reads, "writes": writes}
     columns = {name: _check.floats(values, name) for name, values in inputs.items()}
     indexes = [values.index for values in inputs.values() if _check.is_series(values)]

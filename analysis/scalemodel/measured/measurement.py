@@ -12,7 +12,7 @@ from numpy.typing import ArrayLike
 from .. import latency
 from .._base import check as _check
 from .._base.arrays import Bools, Floats, Ints
-from .._base.labels import check_samples, in_one_order
+from .._base.labels import check_samples, has_labels, in_one_order, in_order_of_names
 from .._base.lazy import Axes, pd
 from ..display import Shown, axes, format_count, format_share, format_time
 from ..errors import InputError
@@ -120,6 +120,10 @@ class Measurement(Shown):
             concurrency=concurrency,
             count=count,
         )
+        if _check.is_column(label) and not has_labels(label):
+            for name, column in columns.items():
+                if has_labels(column) and column.index.dtype.kind == "O":  # names, and no times
+                    columns[name] = in_order_of_names(label, column, name)
         self._gather([Rows(**columns)])
 
     @classmethod

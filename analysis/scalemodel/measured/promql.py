@@ -114,7 +114,7 @@ def native_quantile(q: float, lower: ArrayLike, upper: ArrayLike, counts: ArrayL
     if not starts.shape == ends.shape == bucket_counts.shape:
         raise InputError(
             "lower, upper and counts must have the same length "
-            f"(got {len(starts)}, {len(ends)} and {len(bucket_counts)})"
+            f"(got {starts.size}, {ends.size} and {bucket_counts.size})"
         )
     is_used = bucket_counts > 0
     if not is_used.any():
