@@ -31,9 +31,9 @@ def behind_caches(popularity: Popularity, earlier: EarlierCaches, own_hits: CheR
     counts, probabilities = popularity.groups()
     other_counts, other_probabilities = others.groups()
     weights = np.ones(len(counts))
-    weights[len(counts) - len(other_counts) :] = sum(
-        share * _missed(other_counts * 1.0, other_probabilities, hit_ratios) for share, hit_ratios in earlier
-    ) / math.fsum(share for share, _ in earlier)
+    weights_by_route = [_missed(other_counts.astype(float), other_probabilities, ratios) for _, ratios in earlier]
+    shares = [share for share, _ in earlier]
+    weights[len(counts) - len(other_counts) :] = np.average(weights_by_route, axis=0, weights=shares)
     if own_hits is None:
         return CheResult("lru", 0.0, 0.0, 0.0, 0.0, counts, probabilities, 1 - weights)
     misses = weights * (1 - own_hits.hits)
