@@ -101,6 +101,11 @@ def test_tables_keep_their_random_ranges(placement):
     assert utilisations(plan_of(**placement))["1 node down"] == pytest.approx(7 / 12, rel=1e-3)
 
 
+def test_a_table_that_ignores_zones_keeps_the_figures_of_release_0_13():
+    figures = utilisations(plan_of(zones=3, scheme="table", spread="none"))
+    assert figures.tolist() == pytest.approx([0.5104, 0.5990, 0.6302], rel=1e-3)
+
+
 @pytest.mark.parametrize("leads", [False, True])
 @pytest.mark.parametrize(
     ("zones", "replicas"),

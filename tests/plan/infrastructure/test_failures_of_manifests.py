@@ -315,6 +315,7 @@ def test_brokers_without_racks_get_their_replicas_in_turn(file, zones):
         (3, ["zone", "node"], "no failed node among the coordinator's 3 members"),
         (3, "node", None),
         (3, "zone", None),
+        (3, "2 zones", None),
         (5, "2 nodes", None),
     ],
 )

@@ -121,3 +121,15 @@ def test_the_recommended_option_is_sized_for_the_confidence_of_the_title(stated,
     assert hedge.design.nodes == nodes_for(1.645)
     assert hedge.recommended.change["cluster.nodes"] == hedge.design.nodes
     assert min(option.nodes for option in hedge.options) == hedge.design.nodes
+
+
+@pytest.mark.weekly
+def test_a_plan_that_requires_the_confidence_keeps_the_options_of_its_verdict():
+    plan = Plan.of(
+        workload={"rate": {"p5": 20_000, "p50": 40_000, "p95": 80_000}},
+        cluster={"nodes": 6, "zones": 3, "machine": "m6i.large"},
+        targets={"utilisation": "70%", "confidence": 0.95},
+    )
+    changes = [option.change for option in plan.evaluate().options]
+    assert len(changes) > 1
+    assert [option.change for option in plan.optimize().options][: len(changes)] == changes
