@@ -50,3 +50,27 @@ def test_data_that_only_lowers_the_limit_of_the_load_does_not_reach_a_limit_firs
     outlook = plan_outlook(mongodb({"history": load, "data_history": STORED}, disk="1 TB"))
     assert not outlook.cause.of_data
     assert "TB of data as its history counts it, because more data lowers the limit" in alert_order(outlook, "")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("workload", "store", "today", "unit"),
+    [
+        ({"data_history": STORED}, {"data": "600 GB"}, 1.8, "TB of data as its history counts it"),
+        ({"growth": 0.4}, {"data": "600 GB"}, 600, "GB of data in db"),
+        ({"data_history": STORED}, {"observed": OBSERVED}, 200, "GB on the fullest node in db"),
+    ],
+    ids=["history", "stated", "observed"],
+)
+def test_the_threshold_of_a_system_is_above_what_it_measures_today(workload, store, today, unit):
+    hardware = {"nodes": 9, "machine": "r6i.2xlarge", "disk": "320 GB"}
+    plan = Plan.of(
+        workload=workload,
+        requests={"page": {"rate": 100, "service": "web"}},
+        services={"web": {"nodes": 3, "capacity": 4500, "latency": "1 ms", "calls": ["db.read"]}},
+        stores={"db": {"system": "mongodb", "object_bytes": "1 kB", **hardware, **store}},
+        targets={"utilisation": 0.7, "lead_time": "1 month"},
+    )
+    alert = data_alert(plan_outlook(plan))
+    size, _, text = alert.text.partition(" ")
+    assert (float(size), text) == (pytest.approx(alert.multiple * today, rel=0.01), unit)

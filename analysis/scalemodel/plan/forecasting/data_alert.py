@@ -6,7 +6,7 @@ from typing import NamedTuple
 import numpy as np
 
 from .demand import DATA, RETAINED
-from .models import GrowingCluster, decimal_bytes, is_measured_by_node
+from .models import decimal_bytes
 from .outlook import Outlook
 
 
@@ -34,7 +34,7 @@ def data_alert(outlook: Outlook | None) -> DataAlert | None:
 def _threshold_text(outlook: Outlook, component: str, multiple: float) -> str:
     model = outlook.model
     stored = outlook.timeline.stored
-    if stored and isinstance(model, GrowingCluster) and not is_measured_by_node(model.model):
+    if stored and not model.has_own_measure(component):
         return f"{decimal_bytes(multiple * stored)} of data as its history counts it"
     size = model.data_text(component, multiple) or f"{multiple:.2f} times today's data"
     return f"{size} in {component}" if component else size

@@ -122,6 +122,9 @@ class GrowingModel(CapacityModel, Protocol):
     def data_text(self, component: str, factor: float) -> str:
         """Write a multiple of a component's data as its plan measures it. Empty if the size is unknown."""
 
+    def has_own_measure(self, component: str) -> bool:
+        """Return whether a component's data comes from a retention or an observed disk, even beside a history."""
+
 
 def on_demand_surcharges(model: GrowingModel, lasting: GrowingModel) -> dict[str, float]:
     """Return how much more each component costs per year, because what exceeds a lasting design is on demand.
@@ -250,6 +253,10 @@ class GrowingCluster(ClusterModel):
     def data_text(self, component: str, factor: float) -> str:
         """Write a multiple of the data as the plan measures it."""
         return stated_data_text(self.model, factor)
+
+    def has_own_measure(self, component: str) -> bool:
+        """Return whether the data comes from a retention or an observed disk."""
+        return is_measured_by_node(self.model)
 
 
 def stated_data_text(model: Model, factor: float) -> str:

@@ -19,7 +19,7 @@ from ..system_model.sizes import changed_sizes, with_sizes
 from ..system_model.store_component import StoreRules
 from ..system_model.wording import SystemWording
 from ..values.text import joined
-from .models import Prices, can_reserve, prices_of, scaled_workload, stated_data_text
+from .models import Prices, can_reserve, is_measured_by_node, prices_of, scaled_workload, stated_data_text
 
 
 @dataclass(frozen=True, eq=False)
@@ -164,3 +164,10 @@ class GrowingSystem(SystemModel):
             return f"{format_bytes(self.at(1.0, 1.0, self.system.events, factor).retained)} of retained data"
         store = self.stores.get(component)
         return "" if store is None else stated_data_text(store.model, self._store_multiple(component, factor))
+
+    def has_own_measure(self, component: str) -> bool:
+        """Return whether a component is a queue, or a store with a retention or an observed disk."""
+        if (store := self.stores.get(component)) is not None:
+            return is_measured_by_node(store.model)
+        part = self.system.parts.get(component)
+        return part is not None and isinstance(part.rules, QueueRules)
