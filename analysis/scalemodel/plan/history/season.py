@@ -1,5 +1,6 @@
 """The yearly season of a history, in a form that a stated rate, peak and growth can follow."""
 
+from functools import lru_cache
 from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
@@ -27,6 +28,7 @@ class Season(NamedTuple):
         return Season(means, tuple(factor / self.peaks[month] for factor in self.peaks), month)
 
 
+@lru_cache(maxsize=8)
 def season_of(trend: "Trend") -> Season | None:
     """Return what the median forecast of the next year has besides its growth and its spikes. None without a season."""
     if not trend.has_season:
