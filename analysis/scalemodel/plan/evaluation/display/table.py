@@ -22,10 +22,10 @@ FILL_COLOURS = {MISSED_MARK: "#f9dccb", MET_MARK: "#cfe6f5", "": "#ececec"}
 
 MIN_LABEL_WIDTH = 20
 NARROW_CELL_WIDTH = 11
+"""Widths to which row labels and cells may be wrapped to keep a table in one piece."""
 
 MAX_UNBROKEN_WIDTH = 24
 """A longer text in an HTML cell may take several lines, so that the other columns stay in view."""
-"""Widths to which row labels and cells may be wrapped to keep a table in one piece."""
 
 PADDING = "padding:.25em .7em;"
 """Cell padding. A widget, unlike a notebook, has no style sheet for tables."""
