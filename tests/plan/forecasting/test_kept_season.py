@@ -9,6 +9,7 @@ import pytest
 from even_plans import PER_NODE, simple
 
 from scalemodel import Plan, read_plan
+from scalemodel.plan.search.sweeps.varied_history import with_forecast_of
 
 DAYS_PER_YEAR = 365.25
 
@@ -156,6 +157,26 @@ def test_a_yearly_sale_counts_once_on_top_of_the_season():
     assert ", and spikes every year in August" in stated._timeline.kept_pattern_text
 
 
+def test_the_usual_peak_beside_a_sale_of_the_first_month_gives_the_median_forecast():
+    load = history("2026-07-31")
+    plan = cluster(load.mask((load.index.month == 8) & load.index.day.isin([10, 11]), 2 * load))
+    stated = plan.replace(peak=cluster(load).value("peak"))
+    assert monthly_peaks(stated) == pytest.approx(monthly_peaks(plan), rel=0.05)
+
+
+def test_the_forecast_of_a_dated_event_has_the_mean_of_its_season():
+    plan = cluster(history(growth=0), events={"launch": {"times": 2, "in": "2027-07-01"}})
+    stated = plan.replace(rate=plan.value("rate"))
+    highest, median = (version.forecast().to_frame()["peak_p50"].max() for version in (stated, plan))
+    assert highest == pytest.approx(median, rel=0.02)
+
+
+def test_a_search_bills_the_mean_of_its_last_month_and_not_the_busiest():
+    plan = Plan.of(system="dynamodb", workload={"history": history(growth=0) / 10, "object_bytes": "1 kB"})
+    evaluation = plan.replace(growth=0).evaluate()
+    assert evaluation.outlook.at_horizon(evaluation.planned).cost == pytest.approx(evaluation.cost, rel=0.05)
+
+
 # ---- without a season
 
 
@@ -181,6 +202,12 @@ def test_a_saved_override_warns_that_it_lacks_the_season(plan, tmp_path):
 
 
 # ---- sensitivity
+
+
+def test_a_varied_growth_scales_each_path_of_the_history(plan):
+    growth = 2 * (1 + plan.value("growth")) - 1
+    varied = with_forecast_of(plan, plan.replace(growth=growth))
+    assert varied.forecast(12).paths[:, 11] == pytest.approx(2 * plan.forecast(12).paths[:, 11], rel=0.01)
 
 
 @pytest.mark.slow
