@@ -20,6 +20,7 @@ from outside_data import dataset
 from split_traces import START, drifting_requests, split, write_parts
 from wording import says
 
+from scalemodel._base import progress
 from scalemodel.cache import (
     POLICIES,
     AdaptSize,
@@ -336,6 +337,19 @@ def test_threads_give_the_same_curve(folder):
     with ThreadPoolExecutor(2) as pool:
         curves = [sampled(folder, by="bytes", sizes=None, salts=2, executor=executor) for executor in (pool, None)]
     assert curves[0].to_frame().equals(curves[1].to_frame())
+
+
+def test_the_progress_within_one_file_counts_its_requests(tmp_path, monkeypatch):
+    lines = []
+    add_run = file_sampler._add_run
+
+    def note_progress(*arguments):
+        lines.append([stage.text(0) for stage in progress._stages if stage.shown and stage.label])
+        add_run(*arguments)
+
+    monkeypatch.setattr(file_sampler, "_add_run", note_progress)
+    sampled(write_records(tmp_path / "t.oracleGeneral", np.arange(7_000)), salts=1)
+    assert lines[-1] == ["Sampling 0/1 files", "Reading 6,000 requests"]
 
 
 def test_ctrl_c_stops_a_thread_within_its_file(tmp_path, monkeypatch):

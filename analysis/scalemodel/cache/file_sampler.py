@@ -206,7 +206,7 @@ def _file_samples(
 ) -> Generator[tuple[Path, _FileSample], None, None]:
     """Yield the sample of each file, in the order in which they finish."""
     if executor is None:
-        yield from ((path, _sample_of_file(reader, design, path, None)) for path in paths)
+        yield from ((path, _sample_of_file(reader, design, path, is_local=True)) for path in paths)
         return
     has_threads = isinstance(executor, concurrent.futures.ThreadPoolExecutor)
     stop_signal = Event() if has_threads else None  # Ctrl-C reaches no other thread
@@ -226,10 +226,12 @@ def _file_samples(
             stop_signal.set()
 
 
-def _sample_of_file(reader: FileReader, design: SampleDesign, path: Path, stop_signal: Event | None) -> _FileSample:
+def _sample_of_file(
+    reader: FileReader, design: SampleDesign, path: Path, stop_signal: Event | None = None, *, is_local: bool = False
+) -> _FileSample:
     sample = _FileSample()
     try:
-        with collected_warnings() as sample.warnings, Stage("Reading", unit="requests", shown=False) as stage:
+        with collected_warnings() as sample.warnings, Stage("Reading", unit="requests", shown=is_local) as stage:
             for sample.file, run in reader.read(path, design.hashes, lambda _: None, for_sampling=True):
                 if stop_signal is not None and stop_signal.is_set():
                     raise concurrent.futures.CancelledError
