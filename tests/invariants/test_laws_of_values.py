@@ -19,6 +19,7 @@ COSTLY_TRIALS = {"plan": 1, "placement": 4, "latency": 4}
 
 DIFFERENCES = {
     ("Empirical", "counts", "*Series"): "the index of counts holds their keys",
+    ("replay", "calls", "Timedelta"): "the table repeats the columns as they were given",
     ("Measurement", "label", "categorical Series"): "the labels keep the order of the categories",
     ("sweep", "sizes", "labelled Series"): "the sizes are an axis, and no column beside the policies",
     ("RoundTrips.from_matrix", "places", "array"): "the names print as texts of numpy",
