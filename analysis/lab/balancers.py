@@ -13,7 +13,7 @@ import numpy as np
 
 from scalemodel._base.arrays import Floats
 from scalemodel.latency import Exponential
-from scalemodel.plan import Plan
+from scalemodel.plan import Plan, SystemPlan
 from scalemodel.units import ms
 
 from .journal import Journal
@@ -43,6 +43,7 @@ def predicted_latency(routing: str, share: float) -> float:
     """Return a percentile of the plan's latency, in seconds."""
     api = {"nodes": NODES, "workers": 1, "latency": f"{SERVICE_SECONDS} s", "routing": routing}
     plan = Plan.of(requests={"GET /": {"rate": RATE, "service": "api"}}, services={"api": api})
+    assert isinstance(plan, SystemPlan)
     return float(plan.latency("GET /").quantile(share))
 
 

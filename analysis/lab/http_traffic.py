@@ -39,7 +39,7 @@ class Request:
 def whole_requests(rng: np.random.Generator, sites: int = 1) -> list[Request]:
     """Return GETs of whole objects. Their popularity is Zipf(0.9), and a quarter repeat a recent request."""
     numbers = rng.permutation(OBJECTS)[Zipf(OBJECTS, 0.9).sample(REQUESTS, seed=0)]
-    for index in np.flatnonzero(rng.random(REQUESTS) < 0.25):
+    for index in np.flatnonzero(rng.random(REQUESTS) < 0.25).tolist():
         numbers[index] = numbers[max(index - rng.geometric(1 / 60), 0)]
     sizes = np.clip(rng.lognormal(9.4, 1.5, OBJECTS), MIN_BYTES, MAX_BYTES).astype(int)
     return [Request(f"/pages/{number // sites}", int(sizes[number]), SITES[number % sites]) for number in numbers]

@@ -3,7 +3,7 @@
 import math
 from dataclasses import dataclass, field
 from functools import cached_property
-from typing import Any
+from typing import Any, ClassVar
 
 from ..._base.lazy import Axes, pd
 from ..._planner.checks import COST, Check, Target
@@ -88,7 +88,7 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     situations_across = True
     _plan_wide_situation = MEAN
-    _documented_names = ("requests", "components")
+    _documented_names: ClassVar[tuple[str, ...]] = ("requests", "components")
 
     @property
     def name(self) -> str:  # type: ignore[override]
