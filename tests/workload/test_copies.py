@@ -23,6 +23,7 @@ def log_of(requests=3_000, keys=1_000, per_second=50, seed=1):
 
 LOG = log_of()
 SERVERS = [LOG[server::3] for server in range(3)]
+POLLS = pd.DataFrame({"time": START + np.arange(300) // 5, "key": 5_000 + np.arange(300) % 25, "size": 2})
 COPIES = {
     "joined": [*SERVERS, LOG],
     "concatenated": [*SERVERS, pd.concat(SERVERS)],
@@ -36,6 +37,7 @@ COPIES = {
     ],
     "twice, with only hot keys": [log_of(keys=30)] * 2,
     "three times": [LOG] * 3,
+    "joined, with keys on timers": [POLLS[POLLS["key"] % 5 == 0], POLLS[POLLS["key"] % 5 > 0], POLLS],
 }
 
 
@@ -47,7 +49,22 @@ def test_a_copy_with_whole_seconds_is_refused(tmp_path, name):
             read(tmp_path)
 
 
-def test_a_copy_is_found_among_some_of_the_keys(tmp_path, monkeypatch):
+@pytest.mark.parametrize("parts", [1, 3])
+def test_a_copy_is_found_in_a_long_log_of_few_keys(tmp_path, parts):
+    log = log_of(60_000, keys=200, per_second=20)
+    write_parts(tmp_path, [*(log[part::parts] for part in range(parts)), log], "npz")
+    with pytest.raises(InputError, match="the same requests"):
+        Trace.read(tmp_path)
+
+
+def test_two_servers_do_not_share_a_timer_to_a_fraction_of_a_second(tmp_path):
+    polls = POLLS.assign(time=POLLS["time"] + 0.25)
+    write_parts(tmp_path, [polls, pd.concat([polls, LOG]).sort_values("time")], "npz")
+    with pytest.raises(InputError, match="the same requests"):
+        Trace.read(tmp_path)
+
+
+def test_a_copy_is_found_among_some_of_the_rows(tmp_path, monkeypatch):
     monkeypatch.setattr(copies, "MIN_COMPARED_ROWS", 500)
     write_parts(tmp_path, COPIES["concatenated"], "access-log")
     with pytest.raises(InputError, match="the same requests"):
@@ -80,6 +97,7 @@ LOOKALIKES = {
         ),
         pd.concat([checks, LOG]).sort_values("time"),
     ],
+    "staggered health checks beside traffic": [POLLS, pd.concat([POLLS, LOG]).sort_values("time")],
     "redirects": [SITE, SITE[::5].assign(size=162)],
     "edges of a live stream": [edge_of_a_stream(1), edge_of_a_stream(2)],
 }
@@ -92,6 +110,13 @@ def test_servers_that_share_requests_by_chance_are_read_whole(tmp_path, name):
     keys_alone = Trace.read(tmp_path, keys_only=True)
     assert counts == {keys_alone.requests} == {sum(map(len, LOOKALIKES[name]))}
     assert keys_alone.sizes is None
+
+
+def test_hot_keys_are_not_rare_because_only_some_rows_are_compared(tmp_path, monkeypatch):
+    monkeypatch.setattr(copies, "MIN_COMPARED_ROWS", 5_000)
+    servers = [log_of(30_000, 40, per_second=300), log_of(300, 40, per_second=3, seed=2)]
+    write_parts(tmp_path, [log.assign(time=log["time"] + 0.5) for log in servers], "npz")
+    assert Trace.read(tmp_path).requests == 30_300
 
 
 def dealt(tmp_path, name, values):

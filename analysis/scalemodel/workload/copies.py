@@ -1,8 +1,8 @@
 """Find a file of a trace that repeats the requests of another, such as a joined log beside its parts.
 
 A file is a copy if the other has all of its rows for most of their common period, without a break. Equal rows have the
-same time, key and size, and each counts as often as it occurs. Two servers share their hot keys by chance, so the rows
-must also have rare keys, unless the other file has no further rows.
+same time, key and size, and each counts as often as it occurs. Two servers share their hot keys by chance, and their
+health checks by design. So the rows must also have rare keys on no timer, unless the other file has no further rows.
 """
 
 from collections.abc import Sequence
@@ -23,7 +23,7 @@ A key is rare if the other file has it at under half of the times, so this many 
 
 MIN_COMPARED_ROWS = 2**13
 COMPARED_ROWS_PER_FILE = 2**8
-"""Beyond both numbers, only the rows of some keys are compared. A copy of all rows is also a copy of those."""
+"""Beyond both numbers, only some pairs of a time and a key are compared. A copy of all rows is also a copy of those."""
 
 MAX_SUSPECTS = 8
 """Number of files with which each file is compared."""
@@ -45,18 +45,25 @@ class Period(NamedTuple):
 
 def refuse_copies(requests: Columns, sources: Ints, periods: Sequence[Period]) -> None:
     """Refuse a copy among merged requests, whose keys are integers. `sources` has the position of each one's file."""
-    share = max(MIN_COMPARED_ROWS, COMPARED_ROWS_PER_FILE * len(periods)) / len(sources)
-    if share < 1:
-        rows = np.flatnonzero(requests.keys.astype(np.uint64) * _SCRAMBLER < np.uint64(share * 2.0**63) * np.uint64(2))
-        requests = requests.take(rows)
-        sources = sources[rows]
-    if len(sources) < 2 * MIN_KEYS_OF_COPY:
+    rows = _compared_rows(requests, max(MIN_COMPARED_ROWS, COMPARED_ROWS_PER_FILE * len(periods)))
+    if len(rows) < 2 * MIN_KEYS_OF_COPY:
         return
-    files = _ComparedFiles(requests, sources, periods)
+    files = _ComparedFiles(requests, sources, periods, rows)
     for copy in range(len(periods)):
         for original in files.suspects(copy):
             if files.is_copy(copy, original):
                 raise CopiedRequests(_refusal(periods[original].path, periods[copy].path))
+
+
+def _compared_rows(requests: Columns, count: int) -> Ints:
+    """Return about so many rows, with all that equal one of them. Whole keys would be too few in a small site's log."""
+    if (share := count / len(requests.keys)) >= 1:
+        return np.arange(len(requests.keys))
+    hashes = requests.keys.astype(np.uint64)
+    hashes *= _SCRAMBLER
+    hashes ^= requests.times.view(np.uint64)
+    hashes *= _SCRAMBLER
+    return np.flatnonzero(hashes < np.uint64(share * 2.0**63) * np.uint64(2))
 
 
 def _refusal(original: Path, copy: Path) -> str:
@@ -67,9 +74,13 @@ def _refusal(original: Path, copy: Path) -> str:
 
 
 class _ComparedFiles:
-    """Rows in the order of their times. An *item* is the first, the second or a later one of equal rows in a file."""
+    """Some rows, in the order of their times. An *item* is the first or a later one of equal rows in a file."""
 
-    def __init__(self, requests: Columns, sources: Ints, periods: Sequence[Period]) -> None:
+    def __init__(self, all_requests: Columns, all_sources: Ints, periods: Sequence[Period], rows: Ints) -> None:
+        self._all_requests = all_requests
+        self._all_sources = all_sources
+        requests = all_requests.take(rows)
+        sources = all_sources[rows]
         self._times: Floats = requests.times
         self._keys = requests.keys
         self._sources = sources
@@ -109,13 +120,32 @@ class _ComparedFiles:
         further_times = self._times[other_rows[~np.isin(self._items[other_rows], self._items[rows])]]
         if np.isin(further_times, ticks[[0, -1]] if len(ticks) > 2 else []).all():  # a copy can begin within a tick
             return True
-        other_rows = other_rows[np.isin(self._times[other_rows], ticks) & np.isin(self._keys[other_rows], keys)]
-        is_first_in_tick = _ranks(_group_numbers(self._times[other_rows], self._keys[other_rows])) == 0
-        tick_counts = np.unique(self._keys[other_rows[is_first_in_tick]], return_counts=True)[1]
-        return int(np.count_nonzero(2 * tick_counts < len(ticks))) >= MIN_KEYS_OF_COPY
+        is_joined = (self._file_counts[self._items[other_rows]] > 1).all()
+        may_share_timers = not is_joined and not (ticks % 1).any()  # two servers agree only to the second
+        return self._has_rare_keys(other, keys, ticks, skips_timers=may_share_timers)
+
+    def _has_rare_keys(self, file: int, keys: Ints, ticks: Floats, *, skips_timers: bool) -> bool:
+        """Return whether a file has enough of some keys at under half of some times. All of its rows count."""
+        rows = np.flatnonzero(self._all_sources == file)
+        rows = rows[np.isin(self._all_requests.keys[rows], keys)]
+        rows = rows[np.argsort(self._all_requests.keys[rows], kind="stable")]
+        key_starts = np.searchsorted(self._all_requests.keys[rows], keys[1:])
+        count = 0
+        for times in map(np.unique, np.split(self._all_requests.times[rows], key_starts)):
+            is_rare = 2 * len(np.intersect1d(times, ticks, assume_unique=True)) < len(ticks)
+            count += is_rare and not (skips_timers and _is_on_a_timer(times))
+            if count == MIN_KEYS_OF_COPY:
+                return True
+        return False
 
     def _within(self, rows: Ints, start: float, end: float) -> Ints:
         return rows[(start <= self._times[rows]) & (self._times[rows] <= end)]
+
+
+def _is_on_a_timer(times: Floats) -> bool:
+    """Return whether a key recurs so regularly that no pause is twice as long as another."""
+    pauses = np.diff(times)
+    return len(pauses) > 1 and bool(pauses.max() < 2 * pauses.min())
 
 
 def _group_numbers(*columns: np.ndarray) -> Ints:
