@@ -85,3 +85,9 @@ def test_a_bad_line_is_named(tmp_path, row, line, message):
     with pytest.raises(InputError, match=rf"requests\.log: line {row + 1} {message}") as error:
         read(tmp_path, [*LINES[:row], line, *LINES[row:]])
     assert len(str(error.value)) < 400
+
+
+@pytest.mark.parametrize("value", [{"key": "a", "ts": 1}, [{"key": "a"}, {"key": "b"}]], ids=["object", "array"])
+def test_indented_json_is_not_read_as_a_list_of_keys(tmp_path, value):
+    with pytest.raises(InputError, match=r"line 1 is not a whole JSON object .* one JSON object per line"):
+        Trace.read(saved(tmp_path, [json.dumps(value, indent=2)]))

@@ -9,6 +9,7 @@ import pytest
 from click.testing import CliRunner
 from http_logs import ROLES, START, access_line, flags, log_lines, saved, whole_gets
 
+from scalemodel import Plan
 from scalemodel.cache import miss_ratio_curve, read_lru_curve
 from scalemodel.cli import main
 from scalemodel.errors import InputError
@@ -104,6 +105,24 @@ def test_a_semicolon_in_a_user_agent_separates_no_columns(tmp_path):
     assert (trace.objects, trace.writes.any()) == (5, False)
     assert Trace.read(saved(tmp_path, lines), key=1).names.tolist() == ["https"]
     assert Trace.read(saved(tmp_path, ["7,a text of more words than columns"] * 3), key=1).names.tolist() == [7]
+
+
+def test_spaces_and_quotes_within_a_column_leave_a_table_a_table(tmp_path):
+    with pytest.raises(InputError, match="has no column '4'"):
+        Trace.read(saved(tmp_path, [f"{row},red shoes size {row % 7},{row % 3}" for row in range(30)]), key=4)
+    assert Trace.read(saved(tmp_path, [f'tv {row}" wide,k{row % 5}' for row in range(30)]), key=2).objects == 5
+
+
+def test_an_integer_counts_the_columns_even_if_their_names_are_numbers(tmp_path):
+    pd.DataFrame({"0": ["a", "b"], "1": ["c", "d"]}).to_parquet(path := tmp_path / "log.parquet")
+    assert [Trace.read(path, key=key).names[0] for key in (1, 2, "1")] == ["a", "c", "c"]
+    plan = Plan.of(workload={"rate": 9, "trace": {"file": str(path), "column": 1}}, cluster={"capacity": 99})
+    assert plan.workload.popularity.recording.trace.names[0] == "c"
+
+
+def test_an_empty_log_is_not_blamed_on_its_named_fields(tmp_path):
+    with pytest.raises(InputError, match="contains no requests"):
+        Trace.read(saved(tmp_path, []), **ROLES["caddy"])
 
 
 @pytest.mark.parametrize(("clock", "message"), [("soon", "'soon' does not match"), ("", "request 9 has a missing")])
@@ -227,7 +246,17 @@ def test_the_operations_of_memcacheds_watch(tmp_path):
         Trace.read(saved(tmp_path, ["OK", *lines]), key=4, operation=3)
 
 
-@pytest.mark.parametrize("values", [["GET", "HEAD", "-"], ["/search", "/cart/add"], ["ms"], ["MD", "TX", "NY", "CA"]])
+@pytest.mark.parametrize(
+    "values",
+    [
+        ["GET", "HEAD", "-"],
+        ["/search", "/cart/add"],
+        ["ms"],
+        ["MD", "TX", "NY", "CA"],
+        ["search", "view"],
+        ["read", "unread"],
+    ],
+)
 def test_a_log_of_reads_draws_no_warning(tmp_path, values):
     lines = [f"{row} k{row % 7} {values[row % len(values)]}" for row in range(40)]
     assert Trace.read(saved(tmp_path, lines), key=2).objects == 7

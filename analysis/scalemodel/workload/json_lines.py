@@ -28,6 +28,8 @@ BLOCK_BYTES = 2**24
 MAX_LINE_BYTES = 2**20
 MAX_DEPTH = 100
 
+_ONE_PER_LINE = "write one JSON object per line, as jq -c does"
+
 _STRING = re.compile(rb'"(?:[^"\\]|\\.)*"?', re.DOTALL)
 
 FieldPath = tuple[str, ...]
@@ -169,7 +171,7 @@ def _positions(codes: NDArray[np.uint8], character: str, added_bits: int = 0) ->
 
 
 def _too_long(number: int) -> InputError:
-    return InputError(f"line {number:,} is longer than {MAX_LINE_BYTES >> 20} MiB; write one JSON object per line")
+    return InputError(f"line {number:,} is longer than {MAX_LINE_BYTES >> 20} MiB; {_ONE_PER_LINE}")
 
 
 def _depth(line: bytes) -> int:
@@ -183,9 +185,9 @@ def _parsed(number: int, line: bytes) -> dict[str, Any]:
     except ValueError:
         record = None
     if not isinstance(record, dict):
+        advice = _ONE_PER_LINE if line in (b"{", b"[") else "repair or remove it"
         raise InputError(
-            f"line {number:,} is not a whole JSON object (got {quoted(line.decode(errors='replace'))}); repair or "
-            "remove it"
+            f"line {number:,} is not a whole JSON object (got {quoted(line.decode(errors='replace'))}); {advice}"
         )
     return record
 

@@ -73,16 +73,21 @@ class Records:
         return f"columns found: {listed(map(shown_name, self.names)) or 'none'}"
 
     def unread_write(self, names: Iterable[Any]) -> tuple[Any, str] | None:
-        """Return the first of some fields that has both reads and writes, and one of these writes."""
+        """Return the first of some fields that has both reads and writes, and one of these writes.
+
+        An unknown word is a write only if it begins like a read, as ``item_store`` does beside ``item_get``.
+        """
         for name in names:
             counts = Counter(self.values(name))
             if len(counts) > MAX_OPERATIONS:
                 continue
             sides = {label: "" if "/" in label else side_of(label) for label in counts}  # /cart/add is a path
             known_count = sum(counts[label] for label, side in sides.items() if side)
-            writes = [label for label, side in sides.items() if side != "read"]
-            if writes and len(writes) < len(sides) and 2 * known_count >= counts.total():
-                return name, max(writes, key=lambda label: bool(sides[label]))
+            read_prefixes = {_prefix(label) for label, side in sides.items() if side == "read"}
+            writes = [label for label, side in sides.items() if side == "write"]
+            writes += [label for label, side in sides.items() if not side and _prefix(label) in read_prefixes - {""}]
+            if writes and read_prefixes and 2 * known_count >= counts.total():
+                return name, writes[0]
         return None
 
     def unread_clock(self, names: Iterable[Any]) -> str:
@@ -93,6 +98,10 @@ class Records:
             if are_times and runs_like_a_clock(np.unique(values, return_inverse=True)[1].astype(float)):
                 return str(name)
         return ""
+
+
+def _prefix(label: str) -> str:
+    return re.sub(r"[^_.:]*$", "", label)
 
 
 def _is_moment(text: str) -> bool:

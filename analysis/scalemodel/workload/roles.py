@@ -17,6 +17,10 @@ RequestedFields = dict[str, Fields]
 """The roles to read, each with the fields that the user has named. A role without fields is left to a guess."""
 
 
+class Position(str):
+    """A number that was given as an integer. It counts the fields, even if one has this number as its name."""
+
+
 def named_fields(options: Mapping[str, Any]) -> RequestedFields:
     """Return the fields of each role that some options name.
 
@@ -33,12 +37,14 @@ def named_fields(options: Mapping[str, Any]) -> RequestedFields:
         names = value if isinstance(value, list | tuple) else [value]
         if not names or any(isinstance(name, bool) or not isinstance(name, str | Integral) for name in names):
             raise InputTypeError(must_be(role, "the name or the number of a field, or a list of them", value))
-        fields_by_role[role] = checked_fields(role, tuple(field for name in names for field in _split(str(name))))
+        fields_by_role[role] = checked_fields(role, tuple(field for name in names for field in _split(name)))
     return fields_by_role
 
 
-def _split(name: str) -> list[str]:
+def _split(name: str | Integral) -> list[str]:
     """Split a list of numbers. Only a table can tell whether the comma in another text belongs to a name."""
+    if not isinstance(name, str):
+        return [Position(name)]
     return re.findall(r"\d+", name) if re.fullmatch(r"\d+(?:, ?\d+)+", name) else [name]
 
 

@@ -27,6 +27,9 @@ MAX_LAST_LINES = 2**13
 MIN_LASTING_SHARE = 0.01
 """Of the last quarter of a list of keys, at least this share has a key from the first half. It is an assumption."""
 
+_JSON_START = re.compile(r'\s*(?:\[\n\s*)?\{\s*"')
+"""An object, or an array of them. If it spans several lines, the reader refuses it and names the cure."""
+
 _FIELD_SEPARATOR = re.compile(r"[\s,;|]+")
 _TIME_FIELD = re.compile(
     r'(?:\w+=)?["\[]?(?:1\d{9}(?:\d{3}){0,3}(?:\.\d+)?'
@@ -52,8 +55,8 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
         lines = [line.rstrip("\r") for line in text.read(2**16).decode("utf-8", "ignore").split("\n")]
     complete_lines = [line for line in (lines[:-1] if len(lines) > 1 else lines) if line.strip()]
     if not complete_lines:
-        return "txt"
-    if re.match(r'\s*\{\s*"', complete_lines[0]):
+        return "fields" if key else "txt"
+    if _JSON_START.match("\n".join(complete_lines[:3])):
         return "json"
     if logs.ACCESS_LINE_START.match(complete_lines[0]):
         return "access-log"
@@ -68,8 +71,8 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
         return "uniq"
     if are_numbers(key):
         layout = Table(source, named=False).layout
-        is_within_table = max(map(int, key)) <= len(layout.names) or layout.separator == "\t"
-        return "csv" if _has_columns(layout) and is_within_table else "fields"
+        is_table = max(map(int, key)) <= len(layout.names) or _is_shown_as_table(layout, complete_lines)
+        return "csv" if _has_columns(layout) and is_table else "fields"
     complete_lines = [line for line in complete_lines if not W3C_DIRECTIVE.match(line)] or complete_lines
     fields = [line.split() for line in complete_lines]
     widths = {len(line_fields) for line_fields in fields}
@@ -145,7 +148,7 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
     records = records_of_lines(lines[:SAMPLED_RECORDS])
     layout = Table(source, named=False).layout
     format_option = ""
-    if _has_columns(layout) and (layout.separator == "\t" or 2 * len(layout.names) >= len(records.names)):
+    if _has_columns(layout) and _is_shown_as_table(layout, lines):
         records = Records.numbered(layout.sample)
     elif _has_columns(layout):  # such as a list within one field
         format_option = " and --format fields"
@@ -156,9 +159,14 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
     )
 
 
+def _is_shown_as_table(layout: TableLayout, lines: list[str]) -> bool:
+    """Return whether a refusal numbers the columns of some lines, rather than their fields between spaces."""
+    return layout.separator == "\t" or 2 * len(layout.names) >= len(records_of_lines(lines[:SAMPLED_RECORDS]).names)
+
+
 def _has_columns(layout: TableLayout) -> bool:
     """Return whether lines have a separator. One within quotes, as in a user agent, belongs to a field."""
-    split_quotes = sum(row[0].count('"') % 2 for row in layout.sample)
+    split_quotes = sum(row[0].count('"') % 2 for row in layout.sample if '"' in "".join(row[1:]))
     return layout.separator == "\t" or (bool(layout.separator) and 2 * split_quotes <= len(layout.sample))
 
 
