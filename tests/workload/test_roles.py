@@ -116,7 +116,9 @@ def test_spaces_and_quotes_within_a_column_leave_a_table_a_table(tmp_path):
 def test_an_integer_counts_the_columns_even_if_their_names_are_numbers(tmp_path):
     pd.DataFrame({"0": ["a", "b"], "1": ["c", "d"]}).to_parquet(path := tmp_path / "log.parquet")
     assert [Trace.read(path, key=key).names[0] for key in (1, 2, "1")] == ["a", "c", "c"]
-    plan = Plan.of(workload={"rate": 9, "trace": {"file": str(path), "column": 1}}, cluster={"capacity": 99})
+    plan = Plan.of(
+        workload={"rate": 9, "trace": {"file": str(path), "column": 1}}, cluster={"nodes": 3, "capacity": 99}
+    )
     assert plan.workload.popularity.recording.trace.names[0] == "c"
 
 
