@@ -6,6 +6,7 @@ import pytest
 
 from scalemodel import Plan
 from scalemodel.errors import InputError
+from scalemodel.plan.search.sweeps.sensitivity import tornado_of
 
 SIZE = {"nodes": 9, "machine": "i4i.2xlarge"}
 DAYS = pd.date_range("2025-11-10", "2027-01-03")
@@ -53,6 +54,14 @@ def test_sensitivity_says_why_the_forecast_orders_more():
     assert tornado.nodes == 12
     assert "The forecast orders 15 nodes" in words(tornado)
     assert "The forecast orders" not in words(growing_plan(data="9 TB").sensitivity())
+
+
+@pytest.mark.weekly
+def test_the_sensitivity_of_a_report_uses_the_search_of_its_verdict(monkeypatch):
+    plan = growing_plan(data_history=DATA)
+    decision = plan.evaluate()._decision
+    monkeypatch.delitem(tornado_of.__globals__, "decide")
+    assert "The forecast orders 15 nodes" in words(tornado_of(plan, decision=decision))
 
 
 @pytest.mark.slow

@@ -10,7 +10,7 @@ from ..evaluation.display.wording import context_text, keys_sentence, without_co
 from ..evaluation.verdict import Verdict
 from ..file.descriptions.cluster_description import ClusterDescription
 from ..file.inputs.editing import BaseDescription
-from ..search.sweeps.sensitivity import sensitivity
+from ..search.sweeps.sensitivity import tornado_of
 from ..values.note import texts_of
 from ..values.text import joined, money
 from .plan_keys import with_keys
@@ -61,7 +61,7 @@ def _changes(verdict: Verdict[Any]) -> list[tuple[str, str]]:
 
 
 def _cluster_appendix(plan: ClusterDescription, verdict: Evaluation) -> Appendix:
-    tornado = sensitivity(plan)
+    tornado = tornado_of(plan, decision=verdict._decision)
     return Appendix(
         figures=[(in_words(verdict.numbers, plan.design), "All figures")],
         sensitivity=(tornado.in_words, tornado.title),
