@@ -177,7 +177,7 @@ def test_every_script_imports_and_every_generated_plan_is_valid(tmp_path):
     code = f"""
 from pathlib import Path
 import compare_checkout, forecast, growth, inputs, large_inputs, limits, long_session, readme_commands, scaling
-import planner_races, system_races, whole_jobs
+import planner_races, realistic_commands, realistic_races, system_races, whole_jobs
 from scalemodel.plan import read_plan
 path = Path({str(tmp_path)!r}, "plan.toml")
 for write, _, unit, _ in large_inputs.INPUTS.values():
