@@ -62,11 +62,14 @@ def replayed_hits(
         # One pass gives the hits of every size, unless copies expire, differ in size or go stale.
         if math.isinf(ttl) and not by_bytes and (stores_on_write or drops_on_write):
             lru_hits = _lru_hits(recording, read_fraction, drops_on_write)
-            reads, hits, stale_share = lru_hits.reads, lru_hits.at(capacity), 0.0
+            reads = lru_hits.reads
+            hits = lru_hits.at(capacity)
+            stale_share = 0.0
         else:
             is_write = _write_mask(trace, recording.read_fraction, read_fraction)
             hit, stale_share = _replay_lru(trace, is_write, capacity, by_bytes, ttl * rate, writes)
-            reads, hits = _by_group(recording, ~is_write), _by_group(recording, hit)
+            reads = _by_group(recording, ~is_write)
+            hits = _by_group(recording, hit)
         expiring_model = expiring_lru(popularity, model_size, rate, read_fraction=read_fraction, ttl=ttl, writes=writes)
         model = replace(expiring_model, stale_share=stale_share)
     else:
@@ -75,7 +78,8 @@ def replayed_hits(
         requests = trace._with_columns(operations=None)  # a plan has its own warnings
         hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool)
         is_read = ~_write_mask(trace, recording.read_fraction, read_fraction)
-        reads, hits = _by_group(recording, is_read), _by_group(recording, hit & is_read)
+        reads = _by_group(recording, is_read)
+        hits = _by_group(recording, hit & is_read)
         model = che(popularity, model_size)
 
     hit_ratio = float(hits.sum() / max(reads.sum(), 1))
