@@ -23,6 +23,7 @@ def log_of(requests=3_000, keys=1_000, per_second=50, seed=1):
 
 LOG = log_of()
 SERVERS = [LOG[server::3] for server in range(3)]
+HOT_LOG = log_of(keys=30, per_second=100)
 POLLS = pd.DataFrame({"time": START + np.arange(300) // 5, "key": 5_000 + np.arange(300) % 25, "size": 2})
 COPIES = {
     "joined": [*SERVERS, LOG],
@@ -36,6 +37,7 @@ COPIES = {
         log_of(9_000, per_second=150, seed=2),
     ],
     "twice, with only hot keys": [log_of(keys=30)] * 2,
+    "joined, with only hot keys": [*(HOT_LOG[server::3] for server in range(3)), HOT_LOG],
     "three times": [LOG] * 3,
     "joined, with keys on timers": [POLLS[POLLS["key"] % 5 == 0], POLLS[POLLS["key"] % 5 > 0], POLLS],
 }

@@ -2,7 +2,8 @@
 
 A file is a copy if the other has all of its rows for most of their common period, without a break. Equal rows have the
 same time, key and size, and each counts as often as it occurs. Two servers share their hot keys by chance, and their
-health checks by design. So the rows must also have rare keys on no timer, unless the other file has no further rows.
+health checks by design. So the rows must also have rare keys on no timer, unless the other file has no further rows, or
+is the sum of the others.
 """
 
 from collections.abc import Sequence
@@ -59,9 +60,7 @@ def _compared_rows(requests: Columns, count: int) -> Ints:
     """Return about so many rows, with all that equal one of them. Whole keys would be too few in a small site's log."""
     if (share := count / len(requests.keys)) >= 1:
         return np.arange(len(requests.keys))
-    hashes = requests.keys.astype(np.uint64)
-    hashes *= _SCRAMBLER
-    hashes ^= requests.times.view(np.uint64)
+    hashes = np.add(requests.times.view(np.uint64), requests.keys, dtype=np.uint64, casting="unsafe")
     hashes *= _SCRAMBLER
     return np.flatnonzero(hashes < np.uint64(share * 2.0**63) * np.uint64(2))
 
@@ -86,7 +85,7 @@ class _ComparedFiles:
         self._sources = sources
         self._periods = periods
         values = [self._times, self._keys, *([] if requests.sizes is None else [requests.sizes])]
-        equal_rows = _group_numbers(*values)
+        self._equal_rows = equal_rows = _group_numbers(*values)
         self._items = _group_numbers(equal_rows, _ranks(_group_numbers(equal_rows, sources)))
         self._file_counts = np.bincount(self._items)
         self._rows_by_item = np.argsort(self._items, kind="stable")
@@ -120,20 +119,24 @@ class _ComparedFiles:
         further_times = self._times[other_rows[~np.isin(self._items[other_rows], self._items[rows])]]
         if np.isin(further_times, ticks[[0, -1]] if len(ticks) > 2 else []).all():  # a copy can begin within a tick
             return True
-        is_joined = (self._file_counts[self._items[other_rows]] > 1).all()
-        may_share_timers = not is_joined and not (ticks % 1).any()  # two servers agree only to the second
-        return self._has_rare_keys(other, keys, ticks, skips_timers=may_share_timers)
+        return self._is_sum_of_others(other_rows) or self._has_rare_keys(other, keys, ticks)
 
-    def _has_rare_keys(self, file: int, keys: Ints, ticks: Floats, *, skips_timers: bool) -> bool:
+    def _is_sum_of_others(self, rows: Ints) -> bool:
+        """Return whether the other files together have each of a file's rows exactly as often as it does."""
+        groups, counts = np.unique(self._equal_rows[rows], return_counts=True)
+        return np.array_equal(np.bincount(self._equal_rows)[groups], 2 * counts)
+
+    def _has_rare_keys(self, file: int, keys: Ints, ticks: Floats) -> bool:
         """Return whether a file has enough of some keys at under half of some times. All of its rows count."""
         rows = np.flatnonzero(self._all_sources == file)
         rows = rows[np.isin(self._all_requests.keys[rows], keys)]
         rows = rows[np.argsort(self._all_requests.keys[rows], kind="stable")]
         key_starts = np.searchsorted(self._all_requests.keys[rows], keys[1:])
+        may_share_timers = not (ticks % 1).any()  # two servers agree only to the second
         count = 0
         for times in map(np.unique, np.split(self._all_requests.times[rows], key_starts)):
             is_rare = 2 * len(np.intersect1d(times, ticks, assume_unique=True)) < len(ticks)
-            count += is_rare and not (skips_timers and _is_on_a_timer(times))
+            count += is_rare and not (may_share_timers and _is_on_a_timer(times))
             if count == MIN_KEYS_OF_COPY:
                 return True
         return False
