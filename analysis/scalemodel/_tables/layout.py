@@ -4,6 +4,7 @@ import csv
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from .._base.check import NeedsOption, quoted
@@ -81,11 +82,16 @@ def plain(name: str) -> str:
     >>> plain(" Time Stamp"), plain("timeStamp"), plain("Price (USD)")
     ('timestamp', 'timestamp', 'price')
     """
-    text = str(name).strip()
+    return _plain_text(str(name).strip())
+
+
+@lru_cache(maxsize=2**10)  # each file of a trace compares its columns with the same usual names
+def _plain_text(name: str) -> str:
+    text = name
     bracket = re.compile(r"[(\[]").search(text, text.rfind("\n") + 1)  # the first one of the last line
     if bracket and text.endswith((")", "]")):
         text = text[: bracket.start()]
-    return re.sub(r"[\W_]+", "", text.lower()) or str(name).strip().lower()
+    return re.sub(r"[\W_]+", "", text.lower()) or name.lower()
 
 
 def is_empty(field: str) -> bool:

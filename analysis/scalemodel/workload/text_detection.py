@@ -137,10 +137,13 @@ def warn_if_no_key_lasts(source: Source, keys: list[str]) -> None:
     if len(keys) < MIN_LINES_TO_DOUBT:
         return
     last_lines = keys[-min(len(keys) // 4, MAX_LAST_LINES) :]
-    lasting_lines = set(last_lines).intersection(keys[: len(keys) // 2])
-    if sum(line in lasting_lines for line in last_lines) < MIN_LASTING_SHARE * len(last_lines):
-        advice = _key_field_advice(source, keys)
-        warn(f"whole lines of the trace are read as keys, although hardly any of them recurs later{advice}")
+    half = len(keys) // 2
+    for end in (min(half, MAX_LAST_LINES), half):  # the first lines usually suffice
+        lasting_lines = set(last_lines).intersection(keys[:end])
+        if sum(line in lasting_lines for line in last_lines) >= MIN_LASTING_SHARE * len(last_lines):
+            return
+    advice = _key_field_advice(source, keys)
+    warn(f"whole lines of the trace are read as keys, although hardly any of them recurs later{advice}")
 
 
 def _key_field_advice(source: Source, lines: list[str]) -> str:
