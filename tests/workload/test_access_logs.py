@@ -71,6 +71,16 @@ def test_a_page_can_shrink_and_an_object_need_not_be_sent_whole(tmp_path):
     assert read(tmp_path, responses).sizes.tolist() == [500_000, 60_000, 50_000, 900, 250]
 
 
+def test_one_range_shows_a_download_that_is_nearly_always_aborted(tmp_path):
+    responses = [("/a", 10**6), ("/a", 2, 206), *[("/a", 65_536)] * 30]
+    assert read(tmp_path, responses).sizes.tolist() == [10**6] * 32
+
+
+def test_the_response_to_a_post_is_not_the_object(tmp_path):
+    responses = [("/a", 2000), ("/a", 900_000, 200, "POST"), ("/a", 250, 304)]
+    assert read(tmp_path, responses).sizes.tolist() == [2000, 900_000, 2000]
+
+
 def test_a_table_keeps_its_sizes(tmp_path):
     path = saved(tmp_path, ["key,size,status", "a,2,206", "a,1000000,200"], "log.csv")
     assert Trace.read(path).sizes.tolist() == [2, 10**6]
