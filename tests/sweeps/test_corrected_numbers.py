@@ -12,6 +12,7 @@ from scipy import stats
 
 from scalemodel import Plan
 from scalemodel._sweeps import manifest, store
+from scalemodel.capacity import USL, LagScaler
 from scalemodel.errors import InputError
 from scalemodel.sweep import sweep
 
@@ -96,6 +97,45 @@ def test_a_plan_may_state_a_number_whose_last_digits_have_changed(tmp_path, upgr
     first = bound(plan(EARLIER), tmp_path)
     upgrade()
     assert set(bound(plan(LATER), tmp_path)).isdisjoint(first)
+
+
+def unconverted(make, fields):
+    """Return a model as 0.13.0 built it, which kept the type of each number."""
+    model = make(**fields)
+    vars(model).update(fields)
+    return model
+
+
+@pytest.mark.parametrize("run", [bound, on_axis])
+@pytest.mark.parametrize(
+    ("make", "fields", "is_resumed"),
+    [
+        (USL, {"alpha": np.float32(0.1), "beta": np.float32(1e-7), "gamma": 100}, True),
+        (USL, {"alpha": 0.1, "beta": 0.0, "gamma": np.int32(100)}, True),
+        (USL, {"alpha": 0.1, "beta": 0.0, "gamma": np.int16(100)}, False),
+        (USL, {"alpha": np.float16(0.1), "beta": 0.0, "gamma": 100}, False),
+        (LagScaler, {"max_replicas": np.float64(30)}, True),
+        (LagScaler, {"max_replicas": 30.0}, True),
+        (LagScaler, {"max_replicas": np.uint8(30)}, False),
+    ],
+)
+def test_a_model_with_narrow_numbers_resumes_unless_they_could_overflow(
+    tmp_path, upgrade, run, make, fields, is_resumed
+):
+    first = run(unconverted(make, fields), tmp_path)
+    old_files = contents(tmp_path)
+    upgrade()
+    second = run(make(**fields), tmp_path)
+    assert (second == first) == is_resumed
+    assert run(make(**fields), tmp_path) == second
+    assert contents(tmp_path) == old_files
+
+
+def test_another_narrow_number_is_another_sweep(tmp_path, upgrade):
+    bound(unconverted(partial(USL, 0.1, gamma=100), {"beta": np.float32(0.1)}), tmp_path)
+    upgrade()
+    with pytest.raises(InputError, match="holds a different sweep"):
+        bound(USL(0.1, np.float32(0.2), 100), tmp_path)
 
 
 def test_an_unchanged_float_resumes_half_way(tmp_path, upgrade):

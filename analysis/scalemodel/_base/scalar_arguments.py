@@ -71,7 +71,7 @@ def with_plain_scalars(
 
 
 def _number(value: Any, name: str) -> Any:
-    """Widen a number of numpy. One of 64 bits keeps its type, because stored sweeps identify a model by its repr."""
+    """Widen a number of numpy. One of 64 bits keeps its type, so that a model prints as saved notebooks have it."""
     if isinstance(value, np.generic | np.ndarray) and value.dtype.kind in "iuf" and not value.ndim:
         is_wide = isinstance(value, np.generic) and value.itemsize >= 8
         return value if is_wide or np.ma.is_masked(value) else value.item()

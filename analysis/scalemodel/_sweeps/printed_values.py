@@ -11,6 +11,8 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import partial
 from typing import Any
 
+import numpy as np
+
 from .former_names import first_released_name
 from .value_digest import LIBRARY_PREFIX
 
@@ -22,6 +24,8 @@ KEYS_AFTER_0_3 = {"latency.contention": ("Latencies", "contention")}
 """Keys that no plan of an older folder can have stated, each with the field that the library otherwise fills in."""
 
 _DECIMAL = re.compile(r"(\d+\.\d+(?:e[-+]\d+)?)")
+_NUMPY_NUMBER = re.compile(r"\bnp\.(u?int(?:8|16|32|64)|float(?:16|32|64))\((-?(?:\d[\d.]*(?:e[-+]\d+)?|inf))\)")
+_SHORT_NUMBER = re.compile(r"\bnp\.(?:u?int8|u?int16|float16)\(")
 
 
 def differs_by_rounding(new: str, old: str) -> bool:
@@ -34,6 +38,22 @@ def differs_by_rounding(new: str, old: str) -> bool:
 
 def _is_close(new: Any, old: Any) -> bool:
     return math.isclose(float(new), float(old), rel_tol=RELATIVE_TOLERANCE)
+
+
+def with_plain_numbers(text: str) -> str:
+    """Write the numbers of numpy in a repr as plain ones. Up to 0.13.0, a model kept them in any type.
+
+    Examples
+    --------
+    >>> with_plain_numbers("Repair(time=np.float32(0.1), crews=np.int16(2))")
+    'Repair(time=0.10000000149011612, crews=2)'
+    """
+    return _NUMPY_NUMBER.sub(lambda match: repr(np.dtype(match[1]).type(match[2]).item()), text)
+
+
+def may_have_overflowed(new: str, old: str) -> bool:
+    """Return whether an old repr has a number of at most 16 bits that is now widened."""
+    return len(_SHORT_NUMBER.findall(old)) > len(_SHORT_NUMBER.findall(new))
 
 
 def may_be_computed(value: Any, text: str) -> bool:
