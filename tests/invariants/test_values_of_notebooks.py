@@ -107,6 +107,13 @@ def test_samples_may_have_labels():
         assert latency.Empirical(S({"min": 0.001, "max": 0.003})).mean() == pytest.approx(0.002)
 
 
+def test_numbered_partitions_are_no_percentiles():
+    assert list(workload.Empirical(S({"p0": 1, "p1": 5, "p2": 3})).keys) == ["p1", "p2", "p0"]
+    assert workload.EmpiricalSize(S({f"p{number}": 100 for number in range(100)})).mean() == pytest.approx(100)
+    with pytest.warns(UserWarning, match="read as samples"):
+        latency.Empirical(S({"p50": 0.001, "p99": 0.003, "p99.9": 0.01}))
+
+
 # ---------------------------------------------------------------- flags
 
 

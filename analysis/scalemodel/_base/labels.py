@@ -10,7 +10,9 @@ from .lazy import pd
 COUNT_NAMES = ("count", "proportion")
 """The names that ``value_counts()`` gives its result."""
 
-_STATISTIC = re.compile(r"count|size|sum|std|var|sem|mean|median|min|max|[\d.]+%|p[\d.]+")
+_STATISTIC = re.compile(r"count|size|sum|std|var|sem|mean|median|min|max|[\d.]+%|p(5|10|25|50|75|9[\d.]+|100)")
+"""The names of statistics. Of the names such as ``p2``, which partitions have too, only usual percentiles count."""
+
 _NOT_VALUES = ("count", "size", "sum", "std", "var", "sem")
 
 
