@@ -92,3 +92,14 @@ def test_a_report_does_not_replace_a_file_of_an_alternative(tmp_path, alternativ
     with pytest.raises(InputError, match="would replace"):
         read_plan(tmp_path / "plan.toml").report(tmp_path / "load.csv")
     assert (tmp_path / "load.csv").read_text(encoding="utf-8") == "time,rps"
+
+
+@pytest.mark.parametrize("alternative", ['system = "redis"', 'machine = "r*/*"'])
+def test_an_earlier_report_is_no_file_of_an_alternative(tmp_path, monkeypatch, alternative):
+    monkeypatch.setattr("scalemodel.plan.report.page.page", lambda *_: "new")
+    report = tmp_path / "redis/report.html"
+    report.parent.mkdir()
+    report.write_text("old", encoding="utf-8")
+    text = "workload.rate = 900\ncluster = { nodes = 3, capacity = 5000 }\n[alternatives.other]\n" + alternative
+    (tmp_path / "plan.toml").write_text(text, encoding="utf-8")
+    assert read_plan(tmp_path / "plan.toml").report(report).read_text(encoding="utf-8") == "new"

@@ -14,21 +14,24 @@ from .reading import read_tables
 def named_files(tables: Mapping[str, Any], own_file: Path | None) -> set[Path]:
     """Return a plan's own file, and the existing files that it or the plan of one of its stores names.
 
-    The keys of an alternative have many spellings, and are read only in a comparison. So each of its texts counts.
+    The keys of an alternative have many spellings, and are read only in a comparison. So each of its texts counts,
+    but not for a page: an earlier report may be in a folder named ``redis``, or match the machines ``r*``.
     """
     files: set[Path] = set()
     pending = [(tables, own_file)]
     while pending:
         tables, file = pending.pop()
-        names: list[str | Path] = [name.place for name in kept_files(dict(tables))]
+        named = [match for name in kept_files(dict(tables)) for match in existing_files(name.place)]
         folders = [Path(), file.parent] if file else [Path()]
-        names += [
-            folder / text
+        named += [
+            match
             for key in ("alternatives", "explore")
             for text in _texts(tables.get(key))
             for folder in folders
+            for match in existing_files(folder / text)
+            if match.suffix.lower() not in (".html", ".htm")
         ]
-        for new_file in {match.resolve() for name in names for match in existing_files(name)} - files:
+        for new_file in {match.resolve() for match in named} - files:
             files.add(new_file)
             if new_file.suffix == ".toml":
                 with suppress(OSError, *BAD_INPUT):
