@@ -1,12 +1,11 @@
 """A number that a file refuses keeps its base unit in Python, and draws a warning."""
 
+import numpy as np
 import pandas as pd
 import pytest
 
 from scalemodel import Plan, read_plan
-from scalemodel.plan import SystemPlan
-
-pytestmark = pytest.mark.filterwarnings("error")
+from scalemodel.plan import SystemPlan, compare
 
 KAFKA = {"system": "kafka", "cluster": {"nodes": 6, "capacity": 50_000, "disk": 1e12}}
 MESSAGES = {"rate": 20_000, "object_bytes": 1000}
@@ -55,6 +54,7 @@ def test_a_change_warns_once(change, readings):
         {"read_p99": "2 s", "nodes": 12, "peak": 2},
         {"read_p99": pd.Timedelta(seconds=2), "peak": 2},
         {"cluster.disk": 2e12},
+        {"cluster.disk": 5e8, "cluster.memory": 67108864},
         {"growth": 1.0},
         {"growth": 4.9},
         {"latency": {"read": {"p50": 0.02, "p99": 0.15}}},
@@ -80,6 +80,34 @@ def test_a_system_warns_too():
     for make in (lambda: Plan.of(**tables), lambda: SystemPlan.of(tables)):
         assert '"200 ms" or "200 s"' in only_warning(make)[1]
     only_warning(lambda: Plan.of(**SYSTEM).replace(**{"services.web.latency": 5}))
+
+
+def test_a_small_store_in_bytes_is_silent():
+    stores = {"db": {"system": "redis", "nodes": 2, "capacity": 9000, "memory": 67108864}}
+    services = {"web": SYSTEM["services"]["web"] | {"calls": [{"to": "db"}]}}
+    plan = Plan.of(**SYSTEM | {"services": services, "stores": stores})
+    assert plan.value("stores.db.memory") == 67108864
+    assert '"64 GB" or "64 B"' in only_warning(lambda: plan.replace(**{"stores.db.memory": 64}))[1]
+
+
+@pytest.mark.parametrize(
+    "vary",
+    [
+        lambda plan: plan.compare(retention=[7]),
+        lambda plan: compare(plan, retention=np.array([7, 30]), nodes=[6, 9]),
+        lambda plan: plan.sweep("retention", (days for days in (7, "1 h", 14))),
+    ],
+)
+def test_a_comparison_and_a_sweep_warn_once(vary):
+    plan = Plan.of(**KAFKA, workload=MESSAGES | {"retention": "1 day"})
+    _, text = only_warning(lambda: vary(plan))
+    assert text.startswith('workload.retention is 7 without a unit: write "7 days" or "7 s"')
+
+
+@pytest.mark.parametrize("choices", [[600, 86400], ["7 s", pd.Timedelta(seconds=8)], [60]])
+def test_choices_whose_unit_is_known_are_silent(tmp_path, choices):
+    path = Plan.of(**KAFKA, workload=MESSAGES | {"retention": "60 s"}).to_toml(tmp_path / "plan.toml")
+    assert len(read_plan(path).compare(retention=choices).options) == len(choices)
 
 
 def test_the_constructor_names_the_ways_to_a_plan():

@@ -3,7 +3,7 @@
 The number keeps its meaning, which is that of the base unit.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from numbers import Real
 from typing import Any
 
@@ -15,10 +15,13 @@ from ....errors import InputError
 from ...values.names import as_typed
 from ..tables.amounts import Unavailability
 from ..tables.values import Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
-from .normalise import QUANTILES, amounts_at
+from .normalise import QUANTILES, amounts_at, as_in_a_file
 from .reading import model_of
 
 BASE_UNITS = {"seconds": "seconds", "bytes": "bytes", "share": "a fraction", "money": "per year", "times": "a factor"}
+
+MIN_BASE_AMOUNT = 1e6
+"""Nobody writes a million of a larger unit, such as 67108864 for gigabytes. Only a file refuses such a number."""
 
 
 def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None) -> None:
@@ -37,6 +40,20 @@ def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapp
                     doubts.setdefault(path, doubt)
     for doubt in doubts.values():
         warn(as_typed(doubt, {"targets": {}}))
+
+
+def question_choices(key: str, choices: Iterable[Any], tables: Mapping[str, Any]) -> None:
+    """Warn once if all plain numbers among the choices for a key are doubtful. One usual number shows their unit."""
+    own_values = dict(_values_by_path(tables))
+    doubts: dict[tuple[str, ...], list[str]] = {}
+    for choice in choices:
+        for path, value in _values_by_path({key.rpartition(".")[2]: choice}, tuple(key.split(".")[:-1])):
+            for number, amount in amounts_at(model_of(tables), path, as_in_a_file(value)):
+                if number and number not in _numbers_in(own_values.get(path)):
+                    doubts.setdefault(path, []).append(_doubt(number, amount, ".".join(path)))
+    for path, texts in doubts.items():
+        if all(texts) and path[0] != "alternatives":
+            warn(as_typed(texts[0], {"targets": {}}))
 
 
 def _values_by_path(table: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:
@@ -59,7 +76,7 @@ def _doubt(number: float, amount: Amount, key: str) -> str:
     """Return what a file says about a number, and how Python reads it. Return nothing if the number is usual there."""
     is_usual_growth = isinstance(amount, YearlyGrowth) and number < IMPLAUSIBLE_GROWTH
     is_usual_latency = amount.kind == "seconds" and amount.plain[0] <= number < 1
-    if is_usual_growth or is_usual_latency or isinstance(amount, Unavailability):
+    if is_usual_growth or is_usual_latency or number >= MIN_BASE_AMOUNT or isinstance(amount, Unavailability):
         return ""
     try:
         amount.typed(number, key)

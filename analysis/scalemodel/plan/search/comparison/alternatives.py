@@ -19,6 +19,7 @@ from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
 from ...file.inputs.kept_files import with_plain_names
 from ...file.inputs.normalise import as_in_a_file
+from ...file.inputs.plain_numbers import question_choices
 from ...file.inputs.stated_hits import memory_changes
 from ...file.inputs.stated_speeds import machine_changes, scaled_keys
 from ...values.taught import forwarded
@@ -214,6 +215,9 @@ def with_varied_values(
                 errors[name] += ". With --sized, it gets the nodes that it needs"
     if not valid_options:
         raise InputError(next(iter(errors.values())))
+    for key, values in () if is_typed else choices.items():
+        with suppress(InputError):  # only a later plan has this key
+            question_choices(options[0].plan.full_key(key), values, options[0].plan._tables)
     return list(valid_options.values()), [f'"{name}" is left out: {error}.' for name, error in errors.items()]
 
 

@@ -20,6 +20,7 @@ from ...evaluation.evaluate import caveats_of, evaluate
 from ...evaluation.verdict import Verdict
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
+from ...file.inputs.plain_numbers import question_choices
 from ...values.note import texts_of
 from ..comparison.comparison_frame import LIFETIME_TYPES
 
@@ -202,4 +203,5 @@ def sweep_of(plan: BaseDescription, key: str, values: Iterable[Any]) -> SweepRes
         raise InputError(f"a sweep of {_check.quoted(key)} must have at least one value")
     values = tuple(plan._by_full_keys({name: value})[key] for value in values)
     evaluations = tuple(evaluate(plan.with_values({key: value})) for value in steps(values, "Evaluating"))
+    question_choices(key, values, plan._tables)
     return SweepResult(key, values, evaluations, _input_notes=tuple(texts_of(caveats_of(plan).on_input)))
