@@ -1,5 +1,6 @@
 """The chart and the table of the page on performance, from races.csv."""
 
+import re
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -8,6 +9,8 @@ from page import PAGE, Table
 from results import REFERENCE, Result, against_fastest_peers, format_ratio
 
 from scalemodel.display import format_time
+
+FLOORS_PAGE = Path(__file__).with_name("README.md")
 
 CHART_RACES = {
     "Hashing": [
@@ -35,8 +38,8 @@ WIN_COLOUR = "#0173b2"
 LOSS_COLOUR = "#d55e00"
 
 
-def publish(results: Sequence[Result], page: Path = PAGE) -> None:
-    """Draw the chart, and list every race that we lose."""
+def publish(results: Sequence[Result], page: Path = PAGE, floors_page: Path = FLOORS_PAGE) -> None:
+    """Draw the chart, list every race that we lose, and count the floors that are met."""
     table = Table("lost race", "fastest peer", "our time", "peer's time", "ratio", left=2, quiet=True)
     for result in sorted(against_fastest_peers(results).values(), key=lambda result: result.ratio):
         if result.ratio < 1:
@@ -46,6 +49,9 @@ def publish(results: Sequence[Result], page: Path = PAGE) -> None:
     picture = page.parent / "pictures" / "races.png"
     picture.parent.mkdir(exist_ok=True)
     chart(results).savefig(picture, dpi=110, metadata={"Software": None})
+    count = f"{sum(result.met for result in results)} of {len(results)}"
+    text = re.sub(r"\d+ of \d+(?= rows meet their floors)", count, floors_page.read_text(encoding="utf-8"))
+    floors_page.write_text(text, encoding="utf-8")
 
 
 def summary(results: Sequence[Result]) -> str:

@@ -99,6 +99,8 @@ for sys.argv[1:] in (["forecast"], ["feed", "check"], ["chek"]):
 def test_a_slower_second_peer_does_not_hide_a_lost_race(tmp_path):
     page = tmp_path / "page.md"
     page.write_text("<!-- races -->\n| old |\n<!-- end -->\n", "utf-8")
+    floors_page = tmp_path / "floors.md"
+    floors_page.write_text("0 of 0 rows meet their floors.", "utf-8")
     code = f"""
 import pathlib
 from race_page import CHART_RACES, chart, publish
@@ -108,7 +110,7 @@ assert set(names) <= set(result.race for result in read_results())
 lost, won = names[:2]
 results = [Result(lost, "library", 2, 60, 9), Result(lost, "numpy", 2, 1, 0.3), Result(won, "numpy", 1, 3, 4)]
 results += [Result("verdict", REFERENCE, 9, 1, 0.1), Result("crash", "numpy", failed="exit status 1")]
-publish(results, pathlib.Path({str(page)!r}))
+publish(results, pathlib.Path({str(page)!r}), pathlib.Path({str(floors_page)!r}))
 print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get_marker() == "o"))
 """
     ended = run(code)
@@ -116,7 +118,8 @@ print(*(line.get_xdata()[1] for line in chart(results).axes[0].lines if line.get
     text = page.read_text("utf-8")
     (row,) = [line for line in text.splitlines() if line.startswith("|")][2:]
     assert row.endswith("| numpy | 2 ns | 1 ns | 0.50 |")
-    assert all(count in " ".join(text.split()) for count in ("wins 1 and loses 1.", "3 of its 5 rows"))
+    assert "wins 1 and loses 1." in " ".join(text.split())
+    assert floors_page.read_text("utf-8") == "3 of 5 rows meet their floors."
     assert (tmp_path / "pictures" / "races.png").exists()
 
 
@@ -125,7 +128,8 @@ def test_the_page_has_the_losses_and_the_misses_of_the_recorded_run():
     results = RESULTS.read_results()
     lost = {result.race for result in results if result.ratio < 1 and result.peer != RESULTS.REFERENCE}
     assert {result.race for result in results if f"| {result.race} |" in text} == lost
-    assert f"{sum(result.met for result in results)} of its {len(results)} rows" in text
+    floors = (ROOT / "analysis" / "benchmarks" / "README.md").read_text("utf-8")
+    assert f"{sum(result.met for result in results)} of {len(results)} rows meet their floors" in floors
 
 
 @pytest.mark.slow

@@ -71,14 +71,11 @@ def test_its_speed_figure_holds_against_the_fastest_peer(work, race):
     assert float(fastest["ratio"]) == pytest.approx(float(ratio), abs=0.05)
 
 
-def test_its_counts_of_races_and_floors_are_the_recorded_ones():
+def test_its_count_of_lost_races_is_the_recorded_one():
     rows = [*csv.DictReader((ROOT / "analysis" / "benchmarks" / "races.csv").read_text(encoding="utf-8").splitlines())]
     races = [row for row in rows if row["peer"] != "reference work"]
     lost = {row["race"] for row in races if float(row["ratio"]) < 1}
     assert f"faster in {len(lost)} of {len({row['race'] for row in races})} benchmarks" in TEXT
-    met = sum(float(row["ratio"]) >= float(row["floor"]) for row in rows)
-    page = (ROOT / "analysis" / "benchmarks" / "README.md").read_text(encoding="utf-8")
-    assert f"{met} of {len(rows)} rows meet their floors" in page
 
 
 @pytest.mark.parametrize(
