@@ -6,6 +6,7 @@ import pytest
 
 from scalemodel import read_plan
 from scalemodel.plan.file.inputs import equality
+from scalemodel.workload import traced
 
 PLAN = 'workload = {{ rate = 900, trace = "{}.csv" }}\ncluster = {{ nodes = 3, capacity = 5000 }}'
 LOG = "key,op,size\nab,get,10\nc,set,20\nab,get,10\nd,get,30\n"
@@ -41,6 +42,11 @@ def test_the_same_log_under_another_name_or_in_a_pickle_is_equal(plan_with):
 )
 def test_a_log_with_one_difference_is_unequal(plan_with, log):
     assert plan_with("first", LOG) != plan_with("second", log)
+
+
+def test_the_first_part_of_a_longer_log_is_unequal_to_the_same_requests_alone(plan_with, monkeypatch):
+    monkeypatch.setattr(traced, "MAX_REQUESTS", 4)
+    assert plan_with("first", LOG) != plan_with("second", LOG + "ab,get,10\n")
 
 
 def test_changed_plans_do_not_read_the_keys_again(plan_with, monkeypatch):

@@ -47,3 +47,16 @@ def test_a_verdict_leaves_later_months_to_the_forecast():
     searches_for_verdict = len(outlook.schedule._exact_limits)
     assert outlook.runs_out() > 2
     assert len(outlook.schedule._exact_limits) > searches_for_verdict
+
+
+@pytest.mark.parametrize(("lead_time", "holds"), [("56 days", True), ("57 days", False)])
+def test_with_a_stated_growth_an_order_is_overdue_from_the_day_after_its_deadline(lead_time, holds):
+    """The load doubles each year and may rise by 15%, so it runs out in March, which begins in 56 days."""
+    plan = Plan.of(
+        workload={"rate": 1000, "peak": 1, "growth": "100%", "as_of": "2027-01-04"},
+        cluster={"nodes": 1, "zones": 1, "capacity": 2300},
+        placement={"replicas": 1},
+        consistency={"reads": 1, "writes": 1},
+        targets={"utilisation": "50%", "lead_time": lead_time},
+    )
+    assert plan.evaluate().holds == holds
