@@ -15,6 +15,7 @@ import numpy as np
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, quoted
 from .._base.lazy import pa, pc
+from ..units import us
 from ..workload import logs
 from .files import File
 from .rows import Rows
@@ -30,6 +31,8 @@ def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
     """Read an access log; `unit` is the unit of a whole number at the end of its lines."""
     file.check_end()
     pattern, unit_seconds = _detect_latency_format(file, unit)
+    # A step counts responses, as nginx does. Apache, whose %D is in microseconds, logs when the request arrived.
+    is_apache = pattern == _TRAILING_LATENCY and unit_seconds == us
     skipped_lines = 0
     with file.open() as stream:
         for lines in stream.blocks():
@@ -46,13 +49,21 @@ def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
             yield Rows(
                 low=low,
                 high=high,
-                time=fields.time,
+                time=_response_seconds(fields.time, low) if is_apache else fields.time,
                 ok=success_mask(fields.status, file, server=True),
                 label=label,
                 step=1.0,
             )
     if skipped_lines:
         file.note(f"left out: {skipped_lines:,} lines that are not HTTP requests")
+
+
+def _response_seconds(start_seconds: Floats, latency: Floats) -> Floats:
+    """Return the second of each response. The requests of a second are assumed to start evenly, in the log's order."""
+    order = np.argsort(start_seconds, kind="stable")
+    first, end = (np.searchsorted(start_seconds[order], start_seconds, side) for side in ("left", "right"))
+    fraction = (np.argsort(order) - first + 0.5) / (end - first)
+    return start_seconds + np.floor(fraction + latency)
 
 
 def _detect_latency_format(file: File, unit: float | str | None) -> tuple[str, float]:
