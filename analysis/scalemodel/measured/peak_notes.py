@@ -1,11 +1,11 @@
-"""The notes on bursts that followed a gap, whether they count as the peak or not."""
+"""The notes on bursts that are left out of the peak, and on a peak that followed a gap."""
 
 from collections.abc import Callable, Iterator
 
 import numpy as np
 
 from .measurement import Measurement
-from .peaks import Peak, Period
+from .peaks import MIN_BURST_SHARE, Peak, Period
 
 MAX_LISTED_BACKLOGS = 3
 
@@ -24,6 +24,11 @@ def burst_notes(peak: Peak, mean_rate: float, start_of: Callable[[Period], float
     if others := peak.backlogs[MAX_LISTED_BACKLOGS:]:
         highest_peak = max(backlog.rate for backlog in others) / mean_rate
         yield f"further bursts are left out as backlogs: {len(others)}, with a peak of up to {highest_peak:.3g}"
+    if burst := peak.rare_burst:
+        yield (
+            f"a burst of {described(burst)} is left out, as under {MIN_BURST_SHARE:.0%} of the requests arrive at "
+            f"that rate; to plan for it, set peak = {burst.rate / mean_rate:.3g}"
+        )
     if peak.follows_gap:
         yield f"the peak of {described(peak.period)} followed a gap; lower it if the sender was only catching up"
 

@@ -1,7 +1,6 @@
 """The busiest period of a log, and the bursts that only catch up after a gap."""
 
 import math
-from collections.abc import Iterator
 from typing import NamedTuple
 
 import numpy as np
@@ -13,6 +12,12 @@ from .saturation import MAX_BACKLOG_SECONDS, MAX_LOAD_VARIATION, highest_equal_c
 
 MIN_PERIOD_SECONDS = 2.0
 """The shortest period that can be the peak, unless the windows are shorter. New users often all start in one second."""
+
+MIN_LASTING_SECONDS = 60.0
+"""A period of this length can be the peak of any log, as the busiest minute is that of a history."""
+
+MIN_BURST_SHARE = 0.01
+"""The share of all requests that shorter bursts must have together. Fewer cannot move the p99, even if all are slow."""
 
 STARTS_PER_PERIOD = 8
 """Periods overlap, so that one of them lies within a spike. This many start during each period."""
@@ -52,6 +57,8 @@ class Peak(NamedTuple):
     backlogs: tuple[Period, ...] = ()
     follows_gap: bool = False
     """Whether a gap could also explain the busiest period."""
+    rare_burst: Period | None = None
+    """A busier period that is left out, because too few requests arrive at its rate."""
 
 
 class _Burst(NamedTuple):
@@ -65,7 +72,8 @@ class _Burst(NamedTuple):
 def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> Peak:
     """Return the peak of the requests that started in each time slice.
 
-    It is the window, or the shorter period, whose rate has the highest lower bound.
+    It is the window, or the shorter period, whose rate has the highest lower bound. Backlogs and rare bursts are left
+    out.
 
     Examples
     --------
@@ -77,7 +85,7 @@ def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> P
     counts = counts.copy()
     backlogs: list[Period] = []
     while True:
-        period = max(_busiest_periods(counts, slice_seconds, slices_per_window), key=lambda period: period.low)
+        period = _busiest_period(counts, slice_seconds, slices_per_window)
         is_peak = period.low > counts.mean() / slice_seconds
         burst = _burst_after_gap(counts, slice_seconds, period) if is_peak else None
         if burst is None:
@@ -87,8 +95,12 @@ def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> P
             break
         backlogs.append(period)
         counts[burst.gap_start : burst.end] = counts[burst.gap_start : burst.end].mean()
-    busier_backlogs = tuple(backlog for backlog in backlogs if backlog.rate > period.rate)
-    return Peak(period, busier_backlogs, follows_gap=burst is not None)
+    common_period = _busiest_period(counts, slice_seconds, slices_per_window, MIN_BURST_SHARE)
+    if period.low > MAX_LOAD_VARIATION * common_period.rate:
+        peak = Peak(common_period, rare_burst=period)
+    else:
+        peak = Peak(period, follows_gap=burst is not None)
+    return peak._replace(backlogs=tuple(backlog for backlog in backlogs if backlog.rate > peak.period.rate))
 
 
 def without_stall_edges(counts: Floats, is_stalled: Bools) -> Floats:
@@ -113,20 +125,31 @@ def period_of(start: float, seconds: float, count: float, candidates: int, group
     )
 
 
-def _busiest_periods(counts: Floats, slice_seconds: float, slices_per_window: int) -> Iterator[Period]:
-    """Yield the busiest window, and the busiest period of each shorter length."""
+def _busiest_period(counts: Floats, slice_seconds: float, slices_per_window: int, min_share: float = 0.0) -> Period:
+    """Return the window or shorter period whose rate has the highest lower bound.
+
+    A period of under a minute must have `min_share` of the requests, together with the busier ones of its length.
+    """
     totals = np.append(0.0, np.cumsum(counts))
     windows = np.diff(totals[::slices_per_window])
     window_seconds = slices_per_window * slice_seconds
-    yield period_of(int(windows.argmax()) * window_seconds, window_seconds, float(windows.max()), len(windows))
+    periods = [period_of(int(windows.argmax()) * window_seconds, window_seconds, float(windows.max()), len(windows))]
     shortest = max(round(MIN_PERIOD_SECONDS / slice_seconds), 1)
     lengths = [shortest * 2**power for power in range(math.ceil(math.log2(slices_per_window / shortest)))]
     for length in lengths:
+        seconds = length * slice_seconds
         stride = max(length // STARTS_PER_PERIOD, 1)
         sums = totals[length::stride] - totals[:-length:stride]
-        start = int(sums.argmax()) * stride * slice_seconds
+        start = int(sums.argmax()) * stride
+        if min_share and round(seconds) < MIN_LASTING_SECONDS:
+            disjoint_sums = np.diff(totals[start % length :: length])
+            busiest_first = np.argsort(-disjoint_sums, kind="stable")
+            has_share = np.cumsum(disjoint_sums[busiest_first]) >= min_share * totals[-1]
+            start = start % length + length * int(busiest_first[has_share.argmax()])
+        count = float(totals[start + length] - totals[start])
         group_size = _group_size(np.diff(totals[:: max(length, round(MAX_GROUP_SECONDS / slice_seconds))]))
-        yield period_of(start, length * slice_seconds, float(sums.max()), len(sums) * len(lengths), group_size)
+        periods.append(period_of(start * slice_seconds, seconds, count, len(sums) * len(lengths), group_size))
+    return max(periods, key=lambda period: period.low)
 
 
 def _group_size(counts: Floats) -> float:
