@@ -1,5 +1,6 @@
 """`fit` finds the peak, the limit and the idle latency that a load test really had."""
 
+import heapq
 import re
 
 import numpy as np
@@ -8,7 +9,7 @@ import pytest
 from paths import DATA
 from staged_load_tests import CAPACITY, PROFILES, access_log, arrivals, queued, staged_test
 
-from scalemodel.measured import MeasuredLoad, Measurement
+from scalemodel.measured import MeasuredLoad, Measurement, read
 from scalemodel.measured.rows import Rows
 from scalemodel.plan import fit_plan
 
@@ -123,6 +124,11 @@ def test_quick_responses_in_the_middle_of_a_steady_log_are_no_lower_load():
     assert not is_saturated(Measurement(rng.lognormal(np.where(abs(times - 60) < 8, -7, -3), 0.3), times))
 
 
+def test_a_passing_slow_period_at_the_same_load_is_no_queue():
+    times = np.arange(24_000) / 200
+    assert not is_saturated(Measurement(np.where(abs(times - 60) < 8, 0.1, 0.02), times))
+
+
 def test_health_checks_at_night_do_not_make_the_day_an_overload():
     rng = np.random.default_rng(0)
     times = arrivals(rng, (100, 5), (100, 200))
@@ -151,6 +157,51 @@ def test_a_short_ramp_up_into_a_lasting_overload_shows_the_limit():
     times = np.arange(30_000) / 100
     users = np.minimum(1 + 10 * times, 100)
     assert is_saturated(Measurement(users / 100, times, concurrency=users))
+
+
+def closed_loop(users, workers, *, has_users):
+    """Return 10 s of each number of users, who never think, before workers that each serve 50 requests/s."""
+    work = iter(np.random.default_rng(0).gamma(6, 0.02 / 6, 50_000).tolist())
+    due = [10.0 * step for step, new_users in enumerate(np.diff(users, prepend=0)) for _ in range(new_users)]
+    free_times = [0.0] * workers
+    rows = []
+    while (time := due[0]) < 10 * len(users):
+        end = max(time, free_times[0]) + next(work)
+        heapq.heapreplace(free_times, end)
+        heapq.heapreplace(due, end)
+        rows.append((end - time, time, users[int(time // 10)] if has_users else np.nan))
+    latencies, times, concurrency = np.array(rows).T
+    return Measurement(latencies, times, concurrency=concurrency)
+
+
+@pytest.mark.parametrize(
+    ("users", "workers", "has_users"),
+    [([2, 4, 6], 4, True), ([2, 4, 6], 4, False), ([1, 2, 3, 4, 5, 6], 4, False), ([2, 4, 8, 16], 10, True)],
+)
+def test_more_users_that_add_little_throughput_show_the_limit(users, workers, has_users):
+    capacity = fit_plan(closed_loop(users, workers, has_users=has_users)).capacity
+    assert capacity.note.startswith("saturated")
+    assert capacity.estimate.value == pytest.approx(50 * workers, rel=0.1)
+
+
+def test_more_users_that_add_as_much_throughput_show_no_limit():
+    assert not is_saturated(closed_loop([2, 4, 6], 8, has_users=True))
+
+
+def test_a_slower_second_half_of_a_steady_log_is_no_limit():
+    times = np.arange(12_000) / 200
+    assert not is_saturated(Measurement(np.where(times < 30, 0.02, 0.03), times))
+
+
+def test_more_users_that_share_a_fixed_rate_show_no_limit():
+    rng = np.random.default_rng(0)
+    times = arrivals(rng, (60, 200))
+    assert not is_saturated(Measurement(rng.lognormal(-3, 0.3, len(times)), times, concurrency=50 * (1 + times // 20)))
+
+
+def test_more_throughput_for_each_user_shows_no_limit_at_a_higher_latency():
+    times = arrivals(np.random.default_rng(0), (30, 100), (30, 200))
+    assert not is_saturated(Measurement(np.where(times < 30, 0.02, 0.032), times, concurrency=100 * (1 + times // 30)))
 
 
 # ---- peaks
@@ -187,6 +238,37 @@ def test_a_spike_without_a_gap_has_no_note_and_the_plan_gives_its_length():
 def test_an_access_log_has_a_peak_above_the_capacity():
     times = arrivals(np.random.default_rng(0), (60, 50), (30, 150), (60, 50))
     assert peak_rate(access_log(times, queued(times, np.full(len(times), 0.01)))) == pytest.approx(150, rel=0.08)
+
+
+def test_apache_logs_the_start_of_a_request(tmp_path):
+    times = arrivals(np.random.default_rng(0), (60, 50), (30, 150), (60, 50))
+    line = '192.0.2.1 - - [02/Mar/2026:10:{:02}:{:02} +0000] "GET / HTTP/1.1" 200 5 {:.0f}\n'
+    latencies = queued(times, np.full(len(times), 0.01))
+    lines = [line.format(*divmod(int(time), 60), 1e6 * seconds) for time, seconds in zip(times, latencies, strict=True)]
+    (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")
+    log = read(tmp_path / "access.log", unit="us")
+    assert peak_rate(log) == pytest.approx(150, rel=0.15)
+    assert fit_plan(log).capacity.estimate.value == pytest.approx(100, rel=0.05)
+
+
+def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():
+    load = load_of(np.sort(np.append(np.arange(0, 7200, 0.1), np.arange(1000, 1002, 0.01))))
+    assert load.peak.value == pytest.approx(1.3, rel=0.05)  # of its minute
+    (note,) = load.notes
+    assert re.search("at second 1,000 is left out, as under 1% .* set peak = 1[01]", note)
+
+
+def test_short_bursts_that_recur_are_the_peak():
+    bursts = np.add.outer(np.arange(30, 7200, 300), np.arange(0, 2, 0.01)).ravel()
+    load = load_of(np.sort(np.append(np.arange(0, 7200, 0.1), bursts)))
+    assert load.rate.value * load.peak.value == pytest.approx(110, rel=0.05)
+    assert load.notes == ()
+
+
+def test_the_busiest_minute_of_a_month_is_its_peak():
+    counts = np.where(np.arange(43_200) == 5000, 3000.0, 600.0)
+    log = Measurement.of([Rows(0.0, np.inf, 60.0 * np.arange(len(counts)), count=counts, step=60.0)])
+    assert peak_rate(log) == pytest.approx(50, rel=0.01)
 
 
 def test_latencies_that_change_give_a_steady_access_log_no_peak():

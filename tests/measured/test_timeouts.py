@@ -5,6 +5,7 @@ import pytest
 from paths import GOLDEN
 
 from scalemodel.measured import Measurement, read
+from scalemodel.measured.timeouts import with_timeouts
 from scalemodel.plan import fit_plan
 from scalemodel.plan.questions.fitted_percentiles import plan_percentiles
 
@@ -69,6 +70,15 @@ def test_other_failures_do_not_hide_the_timeouts(error_latency):
     is_error = NUMBERS % 10 < 3
     latencies = np.select([IS_FORTIETH, is_error], [1.0, error_latency], QUICK)
     assert fitted(latencies, IS_FORTIETH | is_error).samples["read"].failures == 100
+
+
+def test_the_slowest_ordinary_errors_do_not_join_the_timeouts():
+    """Beside 1,000 timeouts, about 500 ordinary errors are slower than the p99 of the successes."""
+    rng = np.random.default_rng(0)
+    is_timeout = np.arange(100_000) % 100 == 0
+    latencies = np.where(is_timeout, 1.0, rng.lognormal(np.log(0.03), 0.8, 100_000))
+    log = Measurement(latencies, ok=~is_timeout & (rng.random(100_000) < 0.5))
+    assert with_timeouts(log).failures == pytest.approx(1000, rel=0.1)
 
 
 def test_a_few_successes_can_be_slower_than_the_timeout():
