@@ -7,7 +7,7 @@ import numpy as np
 
 from .. import streams
 from .._base.array_cache import array_cache
-from .._base.arrays import Bools
+from .._base.arrays import Bools, Floats
 from .key_skew import KeySkew
 
 if TYPE_CHECKING:
@@ -108,10 +108,15 @@ def _replay(cache: TracedCache) -> Replay:
                 hit[own_positions] = _hits(trace.take(own_positions), cache)
     is_read = arrives & ~recording.trace.writes if recording.read_fraction else arrives  # type: ignore[operator]
     hit &= is_read
-    shares = np.bincount(trace.ids[arrives], minlength=1) / max(int(arrives.sum()), 1)
-    hottest = float(shares.max())
-    skew = KeySkew(hottest, max(float(shares @ shares) - hottest**2, 0.0))
+    skew = _skew_of(np.bincount(trace.ids[arrives], minlength=1).astype(float))
     return Replay(int(hit.sum()) / max(int(is_read.sum()), 1), skew, arrives & ~hit, hit)
+
+
+def _skew_of(counts: Floats) -> KeySkew:
+    """Return the skew of some keys, given their requests. Pairs of requests estimate a squared share without bias."""
+    requests, hottest = max(float(counts.sum()), 2.0), float(counts.max())
+    other_pairs = float(counts @ (counts - 1)) - hottest * (hottest - 1)
+    return KeySkew(hottest / requests, other_pairs / (requests * (requests - 1)))
 
 
 def _arriving(feeds: tuple[Feed, ...], requests: int, random: np.random.Generator) -> Bools:

@@ -83,6 +83,12 @@ def share_at_store(plan):
 # ---- caches with a trace
 
 
+def test_a_short_trace_of_equally_popular_keys_has_no_hot_node(tmp_path):
+    (path := tmp_path / "short.txt").write_text("\n".join(map(str, range(2000))), encoding="utf-8")
+    plan = system({"cache": traced(str(path), 100, nodes=12, capacity=1_000)})
+    assert state_of(plan).utilisation("cache") == pytest.approx(10_000 / 12_000, rel=0.01)
+
+
 @pytest.mark.parametrize("between", [None, "api"])
 def test_a_cache_behind_a_cache_replays_its_misses(trace, between):
     caches = {"near": traced(trace, 50, calls=[between or "far"]), "far": traced(trace, 500)}
