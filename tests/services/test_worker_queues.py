@@ -265,3 +265,14 @@ def test_a_call_that_is_served_after_1_s_or_fails_after_3_s(combine, served, fai
 def test_a_timeout_between_two_grid_points():
     outcome = Outcome(EXPONENTIAL.transform).with_timeout(1.02, STEP)
     assert sums(outcome.failed)[0] == pytest.approx(math.exp(-0.51), rel=1e-4)
+
+
+@pytest.mark.parametrize(("groups", "calls"), [(6, 200), (6, 1000), (3, 5000), (30, 600)])
+def test_large_batches_to_random_nodes_by_sampling(groups, calls):
+    most_calls = np.random.default_rng(0).multinomial(calls, [1 / groups] * groups, 20_000).max(axis=1)
+    times = np.array([0.0, calls / groups / 2, *np.quantile(most_calls, [0.1, 0.5, 0.99]), 2 * calls])
+    samples = np.random.default_rng(1).multinomial(calls, [1 / groups] * groups, 5_000)
+    expected = [np.mean(stats.poisson.sf(np.arange(calls + 1) - 1, time)[samples].prod(axis=1)) for time in times]
+    counts = fork_join.likely_counts(groups, calls)
+    answered = stats.poisson.sf(np.array(counts)[:, None] - 1, times)  # one worker with exponential service times
+    assert fork_join.slowest_node(groups, calls, answered, counts) == pytest.approx(expected, abs=0.01)

@@ -1,7 +1,7 @@
 """Fork-join: the time until the last of several parallel calls is answered."""
 
 import math
-from functools import lru_cache
+from collections.abc import Sequence
 
 import numpy as np
 from numpy.typing import NDArray
@@ -20,6 +20,9 @@ MAX_START_TIMES = 12
 
 MIN_PROBABILITY = 1e-7
 """Less likely numbers of calls per node are dropped."""
+
+MAX_COUNTS = 32
+"""The response of a node is computed for at most this many numbers of calls."""
 
 
 def last_of_group(
@@ -72,9 +75,7 @@ def _last_response(
         The cumulative distributions of one call's response time, and of its downstream calls.
     """
     if downstream_cdf[0] == 1:
-        in_service = float(started)
-        for _ in range(waiting):
-            in_service += 1 - in_service / workers
+        in_service = workers - (workers - started) * (1 - 1 / workers) ** waiting
         return departure**waiting * from_cumulative(response_cdf**in_service)
     departure_shares = np.zeros(waiting)  # probability that each departure is one of these calls
     in_service = float(started)
@@ -155,61 +156,73 @@ def _three_point_approximation(probabilities: Floats) -> list[tuple[int, float]]
     return points
 
 
-def slowest_node(groups: int, calls: int, cdfs: Floats) -> Floats:
+def slowest_node(groups: int, calls: int, cdfs: Floats, counts: Sequence[int] = ()) -> Floats:
     """Return the cumulative distribution of the slowest of several parallel calls that are routed by key.
 
     Parameters
     ----------
     groups, calls : int
-    cdfs : float64[max_calls, times]
-        The probability that a node has answered 1, 2, ... calls.
+    cdfs : float64[counts, times]
+        The probability that a node has answered each number of calls.
+    counts : sequence of int
+        These numbers, evenly spaced. By default 1, 2, ...
 
     Notes
     -----
     ``calls! / groups^calls [z^calls] (sum F_b z^b / b!)^groups``, the coefficient by the saddle point method.
     """
-    weights = np.exp(-log_factorials(len(cdfs) + 1))[1:]
-    mean_calls = calls / groups
-    is_possible = cdfs[0] > 1e-9
-    terms = [weight * np.where(is_possible, cdf, 1.0) for weight, cdf in zip(weights, cdfs, strict=True)]
-    saddle = np.full(cdfs.shape[1], mean_calls)
+    all_counts = np.array([0, *(counts or range(1, len(cdfs) + 1))])
+    log_weights = -log_factorials(all_counts[-1] + 1)[all_counts]
+    log_cdfs = np.zeros((len(all_counts), cdfs.shape[1] + 1))  # in the last column, every call has been answered
+    log_cdfs[1:, :-1] = np.log(np.maximum(cdfs, 1e-300))
+    log_coefficients = _log_coefficients(groups, calls, all_counts, log_cdfs + log_weights[:, None])
+    return np.exp(np.clip(log_coefficients[:-1] - log_coefficients[-1], -100.0, 0.0))  # zero would mean an overload
 
-    def moments(saddle: Floats) -> tuple[Floats, Floats, Floats]:
-        """Return the sum for one node, and the mean and the variance of the number of its calls."""
-        total, first_moment, second_moment = (np.zeros_like(saddle) for _ in range(3))
-        for count, term in zip(range(len(terms), 0, -1), reversed(terms), strict=True):
-            total = (total + term) * saddle
-            first_moment = (first_moment + count * term) * saddle
-            second_moment = (second_moment + count**2 * term) * saddle
-        total += 1
+
+def _log_coefficients(groups: int, calls: int, counts: NDArray[np.int64], log_terms: Floats) -> Floats:
+    """Return the logarithm of ``[z^calls] (sum terms z^counts)^groups`` for each column, plus a constant.
+
+    All terms stay logarithms, because the powers and factorials of a large batch exceed the range of a float.
+    """
+    mean_calls = calls / groups
+    excess_calls = counts - mean_calls
+    powers = excess_calls ** np.arange(3)[:, None]
+
+    def moments(log_saddle: Floats) -> tuple[Floats, Floats, Floats]:
+        """Return the logarithm of one node's sum, the mean of its calls beyond `mean_calls`, and their variance."""
+        exponents = log_terms + np.outer(excess_calls, log_saddle)
+        largest = exponents.max(axis=0)
+        total, first_moment, second_moment = powers @ np.exp(np.maximum(exponents - largest, -700.0))
         mean = first_moment / total
-        return total, mean, second_moment / total - mean**2
+        # With less variance, the normal density of the total number of calls would be a probability above 1.
+        variance = np.maximum(second_moment / total - mean**2, 1 / (2 * math.pi * groups))
+        return largest + np.log(total), mean, variance
 
-    for _ in range(6):  # Newton's method on the logarithm, until the mean number per node equals `mean_calls`
-        _, mean, variance = moments(saddle)
-        saddle = saddle * np.exp(np.clip((mean_calls - mean) / np.maximum(variance, 1e-12), -1.0, 1.0))
-    total, _, variance = moments(saddle)
-    log_coefficients = groups * np.log(total) - calls * np.log(saddle) - np.log(variance) / 2
-    return np.where(
-        is_possible, np.exp(np.minimum(log_coefficients - _log_normaliser(groups, calls, len(cdfs)), 0.0)), 0.0
-    )
+    log_saddle = np.full(log_terms.shape[1], math.log(mean_calls))
+    log_total, mean, variance = moments(log_saddle)
+    max_step = np.full_like(log_saddle, min(3 / math.sqrt(mean_calls), 1.0))
+    for _ in range(6):  # Newton's method for the least sum, at which the mean number per node equals `mean_calls`
+        step = np.clip(-mean / variance, -max_step, max_step)
+        trial = moments(log_saddle + step)
+        is_lower = trial[0] <= log_total
+        log_total, mean, variance = np.where(is_lower, trial, (log_total, mean, variance))
+        log_saddle += step * is_lower
+        max_step = np.where(is_lower, max_step, np.abs(step) / 2)
+    log_coefficients: Floats = groups * log_total - np.log(variance) / 2
+    return log_coefficients
 
 
-@lru_cache(maxsize=256)
-def _log_normaliser(groups: int, calls: int, max_calls: int) -> float:
-    """Return the logarithm of the sum in `slowest_node` when every call has been answered."""
-    mean_calls = calls / groups
-    call_counts = np.arange(max_calls + 1)
-    weights = np.exp(-log_factorials(max_calls + 1))
-    low, high = math.log(mean_calls) - 1, math.log(mean_calls) + 3
-    for _ in range(80):
-        middle = (low + high) / 2
-        terms = weights * np.exp(middle * call_counts)
-        low, high = (middle, high) if terms @ call_counts < mean_calls * terms.sum() else (low, middle)
-    terms = weights * np.exp(low * call_counts)
-    total = terms.sum()
-    mean = terms @ call_counts / total
-    return float(groups * math.log(total) - calls * low - math.log(terms @ call_counts**2 / total - mean**2) / 2)
+def likely_counts(groups: int, calls: int) -> range:
+    """Return the numbers of calls above zero that one node may receive; evenly spaced ones if there are many.
+
+    Examples
+    --------
+    >>> likely_counts(4, 6), likely_counts(6, 1000)
+    (range(1, 7), range(110, 229, 4))
+    """
+    counts = np.flatnonzero(calls_per_node(groups, calls) > MIN_PROBABILITY)
+    step = math.ceil(len(counts) / MAX_COUNTS)
+    return range(int(counts[0]) or step, int(counts[-1]) + 1, step)
 
 
 @array_cache(maxsize=512)

@@ -17,7 +17,7 @@ from .correlated_waits import (
     parallel_outcome,
     repeat_rates,
 )
-from .fork_join import calls_per_node, dealt, last_of_balanced, last_of_group, slowest_node, split_wait
+from .fork_join import dealt, last_of_balanced, last_of_group, likely_counts, slowest_node, split_wait
 from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
 from .losses import busiest_share, call_copies, nodes_left, regions_left
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
@@ -565,7 +565,7 @@ class ResponseTimes:
         if call.every_node or groups == 1 or self._in_turn(part) > 1:
             calls_at_node, node_counts = map(list, zip(*dealt(self._copies(part, call), groups), strict=True))
         elif part.routing != "least" or part.name in self._partitioned:
-            calls_at_node = list(range(1, len(calls_per_node(groups, call.times))))
+            calls_at_node = list(likely_counts(groups, call.times))
         else:
             unqueued_response = own_latency * downstream
             ((load, _),) = self.loads(part)
@@ -579,7 +579,10 @@ class ResponseTimes:
             cumulative(independent_wait * last_of_group(queue, work, own_latency, downstream, n)) for n in calls_at_node
         ]
         cdfs = np.clip(node_cdfs, 0.0, 1.0)
-        cdf = np.prod(cdfs.T**node_counts, axis=1) if node_counts else slowest_node(groups, call.times, cdfs)
+        if node_counts:
+            cdf = np.prod(cdfs.T**node_counts, axis=1)
+        else:
+            cdf = slowest_node(groups, call.times, cdfs, calls_at_node)
         return common_wait * from_cumulative(cdf)
 
     def _copies(self, part: Part, call: Call) -> int:
