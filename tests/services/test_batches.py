@@ -156,15 +156,31 @@ def test_few_or_widely_spread_calls_are_as_slow_as_the_slowest_of_them(store, ti
     assert p99_of(plan) == pytest.approx(single_call.quantile(0.99 ** (1 / times)), rel=0.1)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("store", [{}, {"system": "redis", "replicas": 1}], ids=["plain", "with rules"])
+def test_a_large_batch_takes_as_long_as_its_busiest_node(store):
+    store = store | {"nodes": 6, "capacity": 1_000, "latency": "1 ms"}
+    rng = np.random.default_rng(0)
+    seconds = rng.gamma(rng.multinomial(1000, [1 / 6] * 6, 10_000), 0.001).max(axis=1)
+    plan = plan_of(store, [{"to": "db", "times": 1000}], rate=0.001)
+    assert p99_of(plan) == pytest.approx(np.quantile(seconds, 0.99), rel=0.05)
+
+
+def test_a_burstable_machine_serves_a_batch_at_its_full_speed():
+    calls = [{"to": "db", "times": 200}]
+    steady, burstable = (plan_of(POSTGRES | {"machine": name}, calls, rate=1) for name in ("m5.large", "t3.large"))
+    assert p99_of(burstable) == pytest.approx(p99_of(steady), rel=0.02)
+
+
 # ---- calls to every node
 
 
-def search(table, rate=750):
+def search(table, rate=750, callee="index"):
     tables = {"services": {"web": WEB}, "stores": {}, "caches": {}}
     tables[table]["index"] = {"nodes": 12, "capacity": 1_000, "latency": "3 ms"} | (
         {"hits": 0} if table == "caches" else {}
     )
-    calls = [{"to": "index", "every_node": True}]
+    calls = [{"to": callee, "every_node": True}]
     return Plan.of(requests={"page": {"rate": rate, "service": "web", "calls": calls}}, **tables).system
 
 
@@ -173,6 +189,11 @@ def test_the_remaining_nodes_of_a_store_search_the_lost_shards(table, expected):
     system = search(table)
     assert SystemState(system).utilisation("index") == pytest.approx(0.75)
     assert SystemState(system, lost=("zone",)).utilisation("index") == pytest.approx(expected)
+
+
+def test_a_write_to_every_node_leaves_out_the_lost_ones():
+    system = search("stores", callee="index.write")
+    assert SystemState(system, lost=("zone",)).utilisation("index") == pytest.approx(0.75)
 
 
 def test_a_search_engine_with_replicas_keeps_its_own_rules():

@@ -25,11 +25,12 @@ def nodes_left(part: Part, lost: tuple[Level, ...]) -> int:
 def call_copies(call: Call, callee: Part, nodes: int) -> int:
     """Return the parallel copies of a call, given the callee's remaining nodes.
 
-    A call to every node of a store needs all its shards, so the remaining nodes also search those of the failed ones.
+    A read from every node of a store needs all its shards, so the remaining nodes also search those of the failed ones.
     """
     if not call.every_node:
         return call.times
-    return call.times * (callee.nodes if nodes and callee.kind == "store" and callee.rules is None else nodes)
+    is_search = callee.kind == "store" and callee.rules is None and not call.write
+    return call.times * (callee.nodes if nodes and is_search else nodes)
 
 
 def regions_left(part: Part, lost: tuple[Level, ...]) -> int:

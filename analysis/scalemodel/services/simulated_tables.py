@@ -18,7 +18,7 @@ from ..latency.draws import quantile_tables
 from ._kernels import requests as kernels
 from .call_mix import own_store_latency
 from .components import Call, Part, Steps, System
-from .losses import busiest_share, nodes_left, regions_left
+from .losses import busiest_share, call_copies, nodes_left, regions_left
 from .pools import PoolName, pool_loads
 from .situations import SystemSituation
 from .store_calls import as_workers
@@ -196,7 +196,7 @@ class SimulationTables:
         if not call.every_node or (callee.rules is not None and self.pools[call.to].queues > 1):
             return [-1]
         nodes = nodes_left(callee, self.situation.lost)
-        lost_shards = callee.nodes - nodes if callee.kind == "store" and callee.rules is None and nodes else 0
+        lost_shards = call_copies(call, callee, nodes) // call.times - nodes
         return [*range(self.pools[call.to].queues), *[-1] * lost_shards]
 
     @cached_property

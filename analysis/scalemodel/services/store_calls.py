@@ -1,6 +1,7 @@
 """The calls to a store with its own rules. Its model knows only their rate, so parallel calls need a queue as well."""
 
 import math
+from typing import Protocol, runtime_checkable
 
 from ..latency import Latency
 from .call_mix import own_store_latency
@@ -9,6 +10,14 @@ from .traffic import Arrivals
 
 IDLE_RATE = 1e-6
 """Calls per second that cause no wait."""
+
+
+@runtime_checkable
+class BurstableRules(Protocol):
+    """The rules of a store whose nodes may work faster for a short time than they can sustain."""
+
+    def burst_utilisation(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
+        """Return the utilisation without the limit on the sustained speed."""
 
 
 def store_response(store: Part, calls: Arrivals, lost: tuple[Level, ...]) -> StoreResponse:
@@ -49,7 +58,10 @@ def as_workers(
         return None
     if max(calls.batches, default=1) == 1 or not store.latency.mean():
         return None
-    utilisation = store_use(store, calls, lost)[0]
+    if isinstance(store.rules, BurstableRules):
+        utilisation = store.rules.burst_utilisation(calls.rate - calls.writes, calls.writes, lost)
+    else:
+        utilisation = store_use(store, calls, lost)[0]
     idle_calls = Arrivals(rate=IDLE_RATE, writes=IDLE_RATE * write)
     latency = store_latency(store, idle_calls, lost, own_latency, write=write)
     if latency is None or not 0 < utilisation < math.inf:

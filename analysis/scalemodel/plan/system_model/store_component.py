@@ -28,6 +28,7 @@ from ..cluster_model.design.search_space import choose
 from ..cluster_model.moves.sizes import min_valid_size
 from ..cluster_model.state.connection_load import product_of
 from ..cluster_model.state.index_shards import with_shards_of
+from ..cluster_model.state.resources import CPU_CREDITS
 from ..cluster_model.state.split_partitions import split_further
 from ..cluster_model.state.state import NEGLIGIBLE_SHARE, Model
 from ..cluster_model.state.state import State as ClusterState
@@ -88,6 +89,14 @@ class StoreRules:
     def busiest(self, reads: float, writes: float, lost: tuple[Level, ...]) -> tuple[float, str]:
         """Return the utilisation and the resource of `under`, where possible without computing the latencies."""
         return _busiest(self, reads, writes, lost)
+
+    def burst_utilisation(self, reads: float, writes: float, lost: tuple[Level, ...]) -> float:
+        """Return the utilisation without that of the CPU credits, which do not slow down a single batch of calls."""
+        utilisation, resource = self.busiest(reads, writes, lost)
+        if resource != CPU_CREDITS:
+            return utilisation
+        loads = self.state(reads, writes, lost)._loads
+        return max(loads.utilisation_of(use) for name, use in loads.by_resource.items() if name != CPU_CREDITS)
 
     def state(self, reads: float, writes: float, lost: tuple[Level, ...]) -> ClusterState:
         """Return the state of the store as a cluster. A managed store gets as many partitions as it needs."""
