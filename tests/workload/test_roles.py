@@ -65,7 +65,8 @@ def test_the_origin_says_how_a_file_was_read(tmp_path):
     path = written(tmp_path, "caddy", 1)
     origin = Trace.read(path, key="request.host,request.uri").take(slice(5)).origin
     assert (
-        origin.to_dict() == json.loads(mrc(path, "--key=request.host", "--key=request.uri", "--json").stdout)["origin"]
+        origin.to_dict()
+        == json.loads(mrc(path, "--key=ts", "--key=request.host,request.uri", "--json").stdout)["origin"]
     )
     assert origin.to_dict()["roles"] == {
         "key": {"fields": ["request.host", "request.uri"], "guessed": False},
