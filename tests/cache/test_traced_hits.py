@@ -60,7 +60,7 @@ def test_hits_are_those_of_a_plain_replay(strategy):
         for size in {1, 2, 7, trace.objects // 2 + 1, max(trace.objects - 1, 1), trace.objects, 10**6}:
             hit_keys = plain_replay(trace.ids, writes, size, strategy)
             result = replayed_hits(log, size, read_fraction=read_fraction, writes=strategy)
-            assert result.hit_ratio == len(hit_keys) / np.count_nonzero(~writes)
+            assert result.hit_ratio == pytest.approx(len(hit_keys) / np.count_nonzero(~writes), rel=1e-12, abs=0)
             if strategy in FRESH_STRATEGIES:
                 hits = _lru_hits(recording, read_fraction, STRATEGIES[strategy].drops_entry).at(size)
                 assert hits.tolist() == np.bincount(recording.groups[2][hit_keys], minlength=len(hits)).tolist()
@@ -88,12 +88,15 @@ def test_one_pass_serves_all_sizes_and_months_with_two_bytes_per_read(monkeypatc
 
 def test_ttls_bytes_other_policies_and_stale_copies_are_replayed():
     reads = traced(list("abaca"), None, sizes=[1000, 9000, 1000, 1000, 1000])
-    assert replayed_hits(reads, 2).hit_ratio == 2 / 5
-    assert replayed_hits(reads, 2, ttl=3).hit_ratio == 1 / 5
-    assert replayed_hits(reads, 2, "fifo").hit_ratio == 1 / 5
+    assert replayed_hits(reads, 2).hit_ratio == pytest.approx(2 / 5, rel=1e-12, abs=0)
+    assert replayed_hits(reads, 2, ttl=3).hit_ratio == pytest.approx(1 / 5, rel=1e-12, abs=0)
+    assert replayed_hits(reads, 2, "fifo").hit_ratio == pytest.approx(1 / 5, rel=1e-12, abs=0)
     mean_size = ConstantSize(reads.recording.object_bytes)
-    assert replayed_hits(reads, 10_000, object_size=mean_size, overhead=0).hit_ratio == 1 / 5
+    assert replayed_hits(reads, 10_000, object_size=mean_size, overhead=0).hit_ratio == pytest.approx(
+        1 / 5, rel=1e-12, abs=0
+    )
 
     updated = traced(list("aaaba"), [False, True, False, False, False])
     results = [replayed_hits(updated, size, read_fraction=0.8, writes="write-around") for size in (1, 2)]
-    assert [(result.hit_ratio, result.stale_share) for result in results] == [(1 / 4, 1), (2 / 4, 1)]
+    shares = [(result.hit_ratio, result.stale_share) for result in results]
+    np.testing.assert_allclose(shares, [(1 / 4, 1), (2 / 4, 1)], rtol=1e-12)

@@ -17,8 +17,8 @@ def plan_with(tmp_path, monkeypatch):
     monkeypatch.setattr(equality, "VALUES_PER_BLOCK", 2)
 
     def read(name, log):
-        (tmp_path / f"{name}.csv").write_text(log)
-        (tmp_path / f"{name}.toml").write_text(PLAN.format(name))
+        (tmp_path / f"{name}.csv").write_text(log, encoding="utf-8")
+        (tmp_path / f"{name}.toml").write_text(PLAN.format(name), encoding="utf-8")
         return read_plan(tmp_path / f"{name}.toml")
 
     return read
