@@ -55,6 +55,7 @@ def test_a_change_warns_once(change, readings):
         {"read_p99": pd.Timedelta(seconds=2), "peak": 2},
         {"cluster.disk": 2e12},
         {"cluster.disk": 5e8, "cluster.memory": 67108864},
+        {"cluster.price": 1e-9},
         {"growth": 1.0},
         {"growth": 4.9},
         {"latency": {"read": {"p50": 0.02, "p99": 0.15}}},
@@ -80,6 +81,18 @@ def test_a_system_warns_too():
     for make in (lambda: Plan.of(**tables), lambda: SystemPlan.of(tables)):
         assert '"200 ms" or "200 s"' in only_warning(make)[1]
     only_warning(lambda: Plan.of(**SYSTEM).replace(**{"services.web.latency": 5}))
+
+
+def test_the_waits_of_a_system_are_in_seconds():
+    def plan(timeout):
+        web = SYSTEM["services"]["web"] | {
+            "timeout": timeout,
+            "scale": {"max_replicas": 9, "window": 300, "start_delay": 90},
+        }
+        return Plan.of(requests={"GET /": {"users": 900, "think_time": 5, "service": "web"}}, services={"web": web})
+
+    assert plan(2).value("services.web.scale.window") == 300
+    assert '"250 ms" or "250 s"' in only_warning(lambda: plan(250))[1]
 
 
 def test_a_small_store_in_bytes_is_silent():

@@ -20,8 +20,13 @@ from .reading import model_of
 
 BASE_UNITS = {"seconds": "seconds", "bytes": "bytes", "share": "a fraction", "money": "per year", "times": "a factor"}
 
-MIN_BASE_AMOUNT = 1e6
-"""Nobody writes a million of a larger unit, such as 67108864 for gigabytes. Only a file refuses such a number."""
+SHORT_NUMBERS = (1e-6, 1e6)
+"""People choose a unit that keeps a number short: nobody writes 67108864 for gigabytes."""
+
+KEYS_IN_SECONDS = ("polling_interval", "start_delay", "window", "think_time", "timeout")
+"""Keys whose usual values are whole seconds. A timeout of `MAX_TIMEOUT` or more is probably in milliseconds."""
+
+MAX_TIMEOUT = 100
 
 
 def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None) -> None:
@@ -76,7 +81,10 @@ def _doubt(number: float, amount: Amount, key: str) -> str:
     """Return what a file says about a number, and how Python reads it. Return nothing if the number is usual there."""
     is_usual_growth = isinstance(amount, YearlyGrowth) and number < IMPLAUSIBLE_GROWTH
     is_usual_latency = amount.kind == "seconds" and amount.plain[0] <= number < 1
-    if is_usual_growth or is_usual_latency or number >= MIN_BASE_AMOUNT or isinstance(amount, Unavailability):
+    name = key.rpartition(".")[2]
+    is_usual_wait = name in KEYS_IN_SECONDS and (name != "timeout" or number < MAX_TIMEOUT)
+    is_short = SHORT_NUMBERS[0] <= number < SHORT_NUMBERS[1]
+    if is_usual_growth or is_usual_latency or is_usual_wait or not is_short or isinstance(amount, Unavailability):
         return ""
     try:
         amount.typed(number, key)
