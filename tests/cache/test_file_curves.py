@@ -322,6 +322,16 @@ def test_a_clock_that_stands_still_keeps_the_order_and_the_memory_of_a_block(tmp
     assert curve.miss_ratios == pytest.approx(3 * curve.compulsory)  # each second request repeats the one before
 
 
+@pytest.mark.parametrize("tick_rows", [(2_500, 7_000), (6_000, 9_000), (20_000, 3_000)])
+def test_ticks_that_are_longer_than_a_run_are_merged_as_in_the_loaded_trace(tmp_path, monkeypatch, tick_rows):
+    monkeypatch.setattr(formats, "BLOCK_RECORDS", 1_000)
+    for server, rows in enumerate(tick_rows):
+        keys = REQUESTS["key"][server::2]
+        write_records(tmp_path / f"{server}.oracleGeneral", keys, times=START + 1 + np.arange(len(keys)) // rows)
+    curve = sampled(tmp_path, salts=3)
+    assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(tmp_path), count=3))
+
+
 @pytest.mark.parametrize("suffix", ["", ".gz", ".zst"])
 def test_a_file_that_is_truncated_near_its_end_is_named(tmp_path, suffix):
     paths = write_parts(tmp_path, split(REQUESTS, "by time", 2), "oracleGeneral")

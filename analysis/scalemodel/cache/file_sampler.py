@@ -6,8 +6,7 @@ A loaded trace is sampled by the numbers of its objects, which a worker cannot k
 import concurrent.futures  # loads its pools when they are first used
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import closing
-from dataclasses import dataclass, field, replace
-from itertools import groupby
+from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event
 from typing import Any, NamedTuple, TypeVar
@@ -24,7 +23,7 @@ from ..hashing import hash_keys
 from ..workload.columns import Columns
 from ..workload.counted import Counted
 from ..workload.file_order import ORDERS
-from ..workload.file_runs import FileReader, SortedRun, TraceFile
+from ..workload.file_runs import FileReader, RunSamples, SortedRun, TraceFile
 from ..workload.file_set import FileSet, hashes_of
 from ..workload.fills import EXAMINED_REQUESTS, has_cache_commands, has_fills
 from ..workload.merged_files import MergedFiles
@@ -105,7 +104,7 @@ class _FileSample:
     """What a worker returns. The `opening` has all of the first requests, if they have operations."""
 
     file: TraceFile | None = None  # None if it is empty
-    runs: list[SortedRun] = field(default_factory=list)
+    samples: RunSamples = field(default_factory=RunSamples)
     opening: SortedRun | None = None
     totals: TraceTotals = field(default_factory=TraceTotals)
     warnings: list[str] = field(default_factory=list)
@@ -123,7 +122,7 @@ class SampledFiles:
 
     def add(self, path: Path, sample: _FileSample) -> None:
         """Take the sample of a file."""
-        self.merged.add(path, sample.file, sample.runs)
+        self.merged.add(path, sample.file, sample.samples.runs())
         self._openings.add(path, sample.file, [] if sample.opening is None else [sample.opening])
         self.totals.add(sample.totals)
         self.warnings[path] = sample.warnings
@@ -239,7 +238,7 @@ def _sample_of_file(
                 stage.advance(run.requests)
     except Counted as error:  # which has no pickle
         raise InputError(str(error)) from None
-    return replace(sample, runs=list(_with_whole_ticks(sample.runs)))
+    return sample
 
 
 def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
@@ -252,9 +251,10 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
         names = {"keys", "sizes", "operations", "times", "moments"} & set(opening.columns)
         sample.opening = opening._replace(columns={name: opening.columns[name] for name in names})
     rows = design.sampled_rows(requests.keys)
-    sample.runs.append(run.take(rows))
     if design.with_spans:
-        sample.runs[-1].columns["spans"] = _spans(requests, rows)
+        sample.samples.add(run, rows, spans=_spans(requests, rows))
+    else:
+        sample.samples.add(run, rows)
 
 
 def _spans(requests: Columns, rows: Ints) -> NDArray:
@@ -266,15 +266,3 @@ def _spans(requests: Columns, rows: Ints) -> NDArray:
         if requests.operations is not None:
             spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, starts, dtype=np.int64)
     return spans
-
-
-def _with_whole_ticks(runs: list[SortedRun]) -> Iterator[SortedRun]:
-    """Join the runs that lie within the same tick of the clock, because a merge would interleave them."""
-    for (start, end), group in groupby(runs, lambda run: (run.start, run.end)):
-        parts = list(group)
-        if start < end or len(parts) == 1 or "times" not in parts[0].columns:
-            yield from parts
-            continue
-        columns = {name: np.concatenate([part.columns[name] for part in parts]) for name in parts[0].columns}
-        columns["moments"] = np.linspace(1 / 3, 2 / 3, len(columns["keys"]), dtype=np.float32)
-        yield SortedRun(columns, sum(part.requests for part in parts), start, end)

@@ -5,7 +5,7 @@ their moments. Otherwise each second would stay grouped by server, which changes
 own file, so workers can compute them before they draw a sample.
 """
 
-from collections.abc import Callable, Generator, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from itertools import chain
@@ -69,8 +69,49 @@ class SortedRun(NamedTuple):
         """Return some rows of a whole run with their moments. None stands for all rows."""
         columns = self.columns if rows is None else {name: values[rows] for name, values in self.columns.items()}
         if "times" in columns:
-            columns = columns | {"moments": _moments(self.columns["times"], rows)}
+            columns = columns | {"moments": _moments(_tick_edges(self.columns["times"]), rows)}
         return self._replace(columns=columns)
+
+
+class RunSamples:
+    """Joins the sampled rows of a file into its runs. A run that begins with a long tick is read in several pieces."""
+
+    def __init__(self) -> None:
+        self._runs: list[SortedRun] = []
+        self._pieces: list[SortedRun] = []
+        self._rows: list[Ints] = []  # the positions of the sampled requests within their run
+        self._requests = 0
+
+    def add(self, piece: SortedRun, rows: Ints, **other_columns: NDArray) -> None:
+        """Keep some rows of the next piece, with further columns for those rows."""
+        sample = piece._replace(columns={name: values[rows] for name, values in piece.columns.items()} | other_columns)
+        if "times" not in piece.columns:
+            self._runs.append(sample)
+            return
+        if self._pieces and piece.start < self._pieces[0].start:
+            self._end_run([self._requests])
+        offset = self._requests
+        self._pieces.append(sample)
+        self._rows.append(offset + rows)
+        self._requests += piece.requests
+        if piece.end > (start := self._pieces[0].start):
+            edges = offset + _tick_edges(piece.columns["times"])
+            self._end_run(edges[1:] if piece.start == start else edges)
+
+    def runs(self) -> list[SortedRun]:
+        """Return the runs with their moments, once the file has been read."""
+        if self._pieces:
+            self._end_run([self._requests])
+        return self._runs
+
+    def _end_run(self, tick_ends: Sequence[int] | Ints) -> None:
+        first, last = self._pieces[0], self._pieces[-1]
+        columns = {name: np.concatenate([piece.columns[name] for piece in self._pieces]) for name in first.columns}
+        columns["moments"] = _moments(np.append(0, tick_ends), np.concatenate(self._rows))
+        self._runs.append(last._replace(columns=columns, requests=self._requests, start=first.start))
+        self._pieces = []
+        self._rows = []
+        self._requests = 0
 
 
 @dataclass
@@ -107,7 +148,7 @@ class FileReader(NamedTuple):
         """Yield each run of a file, with the file as far as it was read.
 
         `number` replaces keys by integers. `begin` gets the head first, and can refuse the file. Runs `for_sampling`
-        have no moments, because `SortedRun.take` adds those of the sampled rows. They end even within a tick.
+        have no moments, and come in pieces if they begin with a long tick. `RunSamples` completes them.
         """
         with closing(self._checked_blocks(path)) as blocks:
             with naming(path):
@@ -164,19 +205,25 @@ def _head_of(path: Path, block: Columns) -> FileHead:
 
 
 def _groups(blocks: Iterable[Columns], *, splits_ticks: bool) -> Iterator[list[Columns]]:
-    """Yield the blocks of each run.
+    """Yield the blocks of each run. Only the last run can lie within one tick, because nothing would order two such.
 
-    Without `splits_ticks`, only the last run can lie within one tick, because nothing would order two such.
+    With `splits_ticks`, a run that is longer for that reason is yielded in pieces.
     """
     group: list[Columns] = []
     rows = 0
+    first_time = 0.0
     for block in blocks:
+        if not rows and block.times is not None:
+            first_time = block.times[0]
         group.append(block)
         rows += len(block.keys)
-        if rows >= RUN_ROWS and (splits_ticks or block.times is None or (block.times != group[0].times[0]).any()):
+        if rows >= RUN_ROWS and (block.times is None or (block.times != first_time).any()):
             yield group
             group = []
             rows = 0
+        elif rows >= RUN_ROWS and splits_ticks:
+            yield group
+            group = []
     if group:
         yield group
 
@@ -197,7 +244,12 @@ def _run_of(blocks: list[Columns]) -> SortedRun:
     )
 
 
-def _moments(times: Floats, rows: Ints | None) -> NDArray[np.float32]:
+def _tick_edges(times: Floats) -> Ints:
+    """Return the position at which each tick begins, and then the number of requests."""
+    return np.flatnonzero(np.concatenate([[True], times[1:] > times[:-1], [True]]))
+
+
+def _moments(edges: Ints, rows: Ints | None) -> NDArray[np.float32]:
     """Spread the requests of each tick evenly, and return the moments of some rows, or of all.
 
     A run begins late in its first tick, and ends early in its last. So if a log is rotated within a second, the new
@@ -205,13 +257,12 @@ def _moments(times: Floats, rows: Ints | None) -> NDArray[np.float32]:
 
     Examples
     --------
-    >>> _moments(np.array([7, 8, 8, 9]), None).astype(float).round(2)
+    >>> _moments(_tick_edges(np.array([7, 8, 8, 9])), None).astype(float).round(2)
     array([0.83, 0.25, 0.75, 0.17])
     """
-    edges = np.flatnonzero(np.concatenate([[True], times[1:] > times[:-1], [True]]))
     counts = np.diff(edges)
     if rows is None:
-        rows = np.arange(len(times))
+        rows = np.arange(edges[-1])
         moments = (rows - np.repeat(edges[:-1] - 0.5, counts)) / np.repeat(counts, counts)
     else:
         ticks = np.searchsorted(edges, rows, "right") - 1
