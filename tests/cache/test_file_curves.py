@@ -169,6 +169,15 @@ def test_a_caches_log_keeps_its_deletes_and_ttls_and_counts_only_reads(tmp_path,
     )
 
 
+def test_the_default_sizes_hold_the_values_of_a_log_that_deletes_its_keys(tmp_path):
+    rows = [("set", 1000), ("get", 1000), ("delete", 20)]
+    log = pd.concat(pd.DataFrame({"key": np.arange(2_000), "op": op, "size": size}) for op, size in rows)
+    (path,) = write_parts(tmp_path, [log.reset_index(drop=True)], "parquet")
+    curve = sampled(path, by="bytes", sizes=None, rate=0.5)
+    assert curve.sizes[-1] == miss_ratio_curve(Trace.read(path), by="bytes").sizes[-1] == 2_000_000
+    assert curve.miss_ratios[-1] <= 0.55  # a sample with more than its share of the keys still misses
+
+
 def test_a_caches_log_counts_the_reads_after_its_warm_up(tmp_path):
     (path,) = write_parts(tmp_path, [cache_log()], "parquet")
     exact = miss_ratio_curve(Trace.read(path), sizes=SIZES, warmup=0.5)

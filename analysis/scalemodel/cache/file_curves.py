@@ -155,7 +155,8 @@ class FileCurves:
         footprint = self.objects
         min_size = 1
         if self.settings.by == "bytes" and self.object_sizes is not None:
-            footprint = self.footprint_bytes or 0.0
+            largest_bytes = float(self.object_sizes.cumulative_bytes[-1])  # a key's last row can be a short delete
+            footprint = largest_bytes if self.samples.counts_reads else self.footprint_bytes or 0.0
             min_size = int(self.object_sizes.sizes[-1])
         grid = np.unique(np.rint(np.geomspace(min(min_size, footprint), footprint, GRID_POINTS)).astype(np.int64))
         return resolvable_sizes(grid, footprint / self.objects, rate)
