@@ -148,6 +148,14 @@ def test_a_warm_up_counts_requests_of_the_whole_trace(tmp_path, how, misplaced, 
     assert curve.compulsory == pytest.approx(first_requests / (2 * RATE * 12_000), abs=tolerance)
 
 
+def test_a_warm_up_counts_the_files_without_a_sampled_key(tmp_path):
+    idle_key = np.flatnonzero(hash_keys(np.arange(100)) / 2**64 > 0.5)[0]
+    log = REQUESTS.assign(key=np.where(np.arange(len(REQUESTS)) < 5_000, idle_key, REQUESTS["key"]))
+    write_parts(tmp_path, [log[:5_000], log[5_000:]], "npz")
+    curve = sampled(tmp_path, warmup=8_000, salts=2)
+    assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(tmp_path), count=2, warmup=8_000))
+
+
 def cache_log():
     random = np.random.default_rng(0)
     operations = random.choice(["get", "set", "delete", "pttl"], len(REQUESTS), p=[0.6, 0.25, 0.05, 0.1])

@@ -254,11 +254,11 @@ def _gathered_samples(
     parts: list[list[Columns]] = [[] for _ in range(sample_count)]
     warmups = np.zeros(sample_count, np.int64)
     for block in files:
-        indices = design.indices(block.keys).astype(np.int64)
-        warmups += np.bincount(indices[: warmup.rows_of(block)], minlength=sample_count)
+        indices = np.minimum(design.indices(block.keys), sample_count).astype(np.int64)  # the last is for no sample
+        warmups += np.bincount(indices[: warmup.rows_of(block)], minlength=sample_count + 1)[:-1]
         block = block._replace(operations=block.operations % FOREIGN if is_cache_log else None, spans=None)
         block = block._replace(times=None, sizes=None, responses=None) if keys_only else block
-        for sample_parts, rows in zip(parts, rows_by_sample(indices, sample_count), strict=True):
+        for sample_parts, rows in zip(parts, rows_by_sample(indices, sample_count + 1)[:-1], strict=True):
             if len(rows):
                 sample_parts.append(block.take(rows))
     traces = [as_replayed(rows_of(_emptied(sample_parts))) for sample_parts in parts if sample_parts]

@@ -252,6 +252,7 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
         sample.opening = opening._replace(columns={name: opening.columns[name] for name in names})
     rows = design.sampled_rows(requests.keys)
     if design.with_spans:
+        rows = rows if len(rows) else np.array([run.requests - 1])  # which is in no sample, but carries the span
         sample.samples.add(run, rows, spans=_spans(requests, rows))
     else:
         sample.samples.add(run, rows)
@@ -260,9 +261,8 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
 def _spans(requests: Columns, rows: Ints) -> NDArray:
     """Return the `SPAN` of each sampled row. The last one also stands for the rest of its run."""
     spans = np.zeros(len(rows), SPAN)
-    if len(rows):
-        starts = np.append(0, rows[:-1] + 1)
-        spans["requests"] = np.diff(starts, append=len(requests.keys))
-        if requests.operations is not None:
-            spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, starts, dtype=np.int64)
+    starts = np.append(0, rows[:-1] + 1)
+    spans["requests"] = np.diff(starts, append=len(requests.keys))
+    if requests.operations is not None:
+        spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, starts, dtype=np.int64)
     return spans
