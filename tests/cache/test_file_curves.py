@@ -205,6 +205,17 @@ def test_fills_are_recognised_before_sampling_and_across_files(tmp_path, monkeyp
     assert sampled(tmp_path).count == miss_ratio_curve(Trace.read(tmp_path), sizes=SIZES).count == count
 
 
+def test_only_the_files_that_can_begin_the_trace_keep_their_first_requests(monkeypatch):
+    monkeypatch.setattr(file_sampler, "EXAMINED_REQUESTS", 15)
+    starts = {f"{name}": 10 * (name // 3) for name in reversed(range(90))}  # three servers, with the newest files first
+    openings = file_sampler._Openings(list(starts))
+    for name in np.random.default_rng(0).permutation(list(starts)):
+        times = starts[name] + np.arange(10.0)
+        openings.add(name, file_runs.SortedRun({"keys": times, "times": times}, 10, times[0], times[-1]))
+    assert {"0", "1", "2", "88", "89"} <= set(openings.runs)
+    assert len(openings.runs) < 20
+
+
 def test_an_access_logs_sizes_are_corrected_over_all_files(tmp_path):
     line = '10.0.0.1 - - [02/Mar/2026:10:00:0{} +0000] "GET /episode/{} HTTP/1.1" {} {}\n'
     for second, (status, size) in enumerate([(206, 1_000), (206, 1_000), (200, 1_000_000)]):

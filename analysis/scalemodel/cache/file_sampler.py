@@ -110,6 +110,34 @@ class _FileSample:
     warnings: list[str] = field(default_factory=list)
 
 
+class _Openings:
+    """The first requests of the files that can hold the first of the trace, whether by time or in the given order."""
+
+    def __init__(self, paths: Sequence[Path]) -> None:
+        self.runs: dict[Path, SortedRun] = {}
+        self._positions = {path: position for position, path in enumerate(paths)}
+        self._kept_files = 0
+
+    def add(self, path: Path, opening: SortedRun) -> None:
+        """Take the opening of a file. Later ones are dropped whenever their number has doubled."""
+        self.runs[path] = opening
+        if len(self.runs) <= 2 * self._kept_files:
+            return
+        needed = set(self._first(self._positions.__getitem__))
+        if all("times" in run.columns for run in self.runs.values()):
+            ends = {other: run.columns["times"][-1] for other, run in self.runs.items()}
+            horizon = ends[self._first(ends.__getitem__)[-1]]
+            needed |= {other for other, run in self.runs.items() if run.start <= horizon}
+        self.runs = {other: self.runs[other] for other in needed}
+        self._kept_files = len(needed)
+
+    def _first(self, order: Callable[[Path], Any]) -> list[Path]:
+        """Return the first files in some order that have enough requests together, or else all files."""
+        paths = sorted(self.runs, key=order)
+        totals = np.cumsum([len(self.runs[path].columns["keys"]) for path in paths])
+        return paths[: np.searchsorted(totals, EXAMINED_REQUESTS) + 1]
+
+
 class SampledFiles:
     """Yields the sampled requests of all files in arrival order, with hashes in place of their keys."""
 
@@ -118,12 +146,16 @@ class SampledFiles:
         self.merged = MergedFiles(files, reader, order)
         self.totals = TraceTotals()
         self.warnings: dict[Path, list[str]] = {}
-        self._openings = MergedFiles(files, reader, order)  # a read and its fill can be in different files
+        self._openings = _Openings(files.paths)
+        self._merged_openings = MergedFiles(files, reader, order)  # a read and its fill can be in different files
+        self._files: dict[Path, TraceFile | None] = {}
 
     def add(self, path: Path, sample: _FileSample) -> None:
         """Take the sample of a file."""
         self.merged.add(path, sample.file, sample.samples.runs())
-        self._openings.add(path, sample.file, [] if sample.opening is None else [sample.opening])
+        self._files[path] = sample.file
+        if sample.opening is not None:
+            self._openings.add(path, sample.opening)
         self.totals.add(sample.totals)
         self.warnings[path] = sample.warnings
 
@@ -142,9 +174,11 @@ class SampledFiles:
             return False
         if has_cache_commands(operations):
             return True
+        for path, file in self._files.items():
+            self._merged_openings.add(path, file, [self._openings.runs[path]] if path in self._openings.runs else [])
         blocks: list[Columns] = []
         with collected_warnings():  # the merge of the samples has the same ones
-            for block in self._openings:
+            for block in self._merged_openings:
                 if sum(len(earlier.keys) for earlier in blocks) < EXAMINED_REQUESTS:
                     blocks.append(block)
         opening = Columns.joined(blocks)
