@@ -192,6 +192,7 @@ def test_a_caches_log_counts_the_reads_after_its_warm_up(tmp_path):
     curve = sampled(path, rate=1, warmup=0.5)
     assert (curve.requests, curve.compulsory) == (exact.requests, pytest.approx(exact.compulsory))
     assert curve.miss_ratios == pytest.approx(exact.miss_ratios)
+    assert curve._limits.first_reads == exact._limits.first_reads > 0
     assert sampled(path, read_options={"count": "requests"}).requests == len(REQUESTS)
 
 
@@ -278,6 +279,17 @@ def test_keys_only_keeps_the_order_of_one_file(tmp_path):
     (path,) = write_parts(tmp_path, [REQUESTS.sample(frac=1, random_state=0)], "npz")
     curve = sampled(path, salts=2, read_options={"keys_only": True})
     assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(path, keys_only=True), count=2))
+
+
+def test_keys_only_still_merges_files_by_their_times(tmp_path):
+    write_parts(tmp_path, split(REQUESTS, "at random", 2), "parquet")
+    curve = sampled(tmp_path, salts=2, read_options={"keys_only": True})
+    assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(tmp_path), count=2))
+
+
+def test_the_default_sizes_end_at_the_last_sizes_of_objects_that_shrink(tmp_path):
+    path = write_records(tmp_path / "t.oracleGeneral", np.tile(np.arange(2_000), 2), np.repeat([1000, 300], 2_000))
+    assert sampled(path, by="bytes", sizes=None, rate=0.5).sizes[-1] == Trace.read(path).footprint_bytes == 600_000
 
 
 def test_a_joined_copy_beside_its_parts_is_refused(tmp_path):
