@@ -84,6 +84,12 @@ def test_the_leaders_of_a_lost_zone_are_succeeded_evenly(nodes, placement):
     assert figure == pytest.approx(RATE / (nodes * 2 / 3) / CAPACITY, rel=1e-3)
 
 
+@pytest.mark.parametrize(("nodes", "replicas"), [(24, 4), (15, 5), (24, 7)])
+def test_a_lost_zone_with_several_copies_is_succeeded_about_evenly(nodes, replicas):
+    figure = utilisations(plan_of(nodes, zones=3, reads=1, replicas=replicas, reads_from="primary"))["1 zone down"]
+    assert figure == pytest.approx(RATE / (nodes * 2 / 3) / CAPACITY, rel=0.04)
+
+
 def test_a_client_that_ignores_zones_finds_a_successor_outside_a_lost_one():
     plan = plan_of(zones=3, reads=1, replicas=1, successors=True, spread="none", workload={"rate": 1000})
     assert plan.replace(tolerate="zone").evaluate().holds

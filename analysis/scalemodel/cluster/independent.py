@@ -55,9 +55,11 @@ def independent_ranges(
 
     copies = replicas[0]
     orders = copies * (copies - 1)
+    # The orders of over three copies leave few ranges per node. That shows if a lost zone has several copies of each.
+    suits_every_order = has_equal_zones and (len(zones[0]) == 1 or copies <= max(len(zones[0]), 3))
     if not leads:  # where one node takes over a whole range, the ranges must be finer for the same rounding error
         members = placed(ENOUGH_RANGES_PER_NODE if fewest_copies <= 2 else RANGES_PER_NODE)
-    elif has_equal_zones and 0 < orders <= LED_RANGES_PER_NODE <= MAX_RANGES / len(zone):
+    elif suits_every_order and 0 < orders <= LED_RANGES_PER_NODE <= MAX_RANGES / len(zone):
         members = _in_every_order(placed(math.ceil(LED_RANGES_PER_NODE / orders)), copies)
     else:
         members = placed(LED_RANGES_PER_NODE)
