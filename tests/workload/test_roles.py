@@ -249,6 +249,13 @@ def test_the_operations_of_memcacheds_watch(tmp_path):
         Trace.read(saved(tmp_path, ["OK", *lines]), key=4, operation=3)
 
 
+@pytest.mark.parametrize("write", ["cache.del", "cache.evict"])
+def test_a_write_after_the_prefix_of_a_read_draws_a_warning(tmp_path, write):
+    lines = [f"{row} k{row % 7} {'cache.get' if row % 3 else write}" for row in range(40)]
+    with pytest.warns(UserWarning, match=f"the field '3' has '{write}'"):
+        Trace.read(saved(tmp_path, lines), key=2)
+
+
 @pytest.mark.parametrize(
     "values",
     [
@@ -258,6 +265,8 @@ def test_the_operations_of_memcacheds_watch(tmp_path):
         ["MD", "TX", "NY", "CA"],
         ["search", "view"],
         ["read", "unread"],
+        ["user.search", "user.view"],
+        ["cache_get", "cache_miss"],
     ],
 )
 def test_a_log_of_reads_draws_no_warning(tmp_path, values):

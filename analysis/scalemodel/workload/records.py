@@ -12,7 +12,7 @@ import numpy as np
 from .._base.lazy import pa
 from .._tables.dates import form_of, is_date
 from .._tables.layout import is_empty
-from .operations import side_of
+from .operations import DELETES, effect_of, side_of
 from .origin import listed, shown, shown_name
 from .time_order import runs_like_a_clock
 
@@ -75,7 +75,7 @@ class Records:
     def unread_write(self, names: Iterable[Any]) -> tuple[Any, str] | None:
         """Return the first of some fields that has both reads and writes, and one of these writes.
 
-        An unknown word is a write only if it begins like a read, as ``item_store`` does beside ``item_get``.
+        Some words are writes only after the prefix of a read, as ``item_store`` is beside ``item_get``.
         """
         for name in names:
             counts = Counter(self.values(name))
@@ -85,7 +85,7 @@ class Records:
             known_count = sum(counts[label] for label, side in sides.items() if side)
             read_prefixes = {_prefix(label) for label, side in sides.items() if side == "read"}
             writes = [label for label, side in sides.items() if side == "write"]
-            writes += [label for label, side in sides.items() if not side and _prefix(label) in read_prefixes - {""}]
+            writes += [label for label, side in sides.items() if not side and _is_prefixed_write(label, read_prefixes)]
             if writes and read_prefixes and 2 * known_count >= counts.total():
                 return name, writes[0]
         return None
@@ -102,6 +102,13 @@ class Records:
 
 def _prefix(label: str) -> str:
     return re.sub(r"[^_.:]*$", "", label)
+
+
+def _is_prefixed_write(label: str, prefixes: set[str]) -> bool:
+    prefix = _prefix(label)
+    word = label.removeprefix(prefix).lower()
+    is_write = word == "store" or side_of(word) == "write" or effect_of(word) & DELETES
+    return bool(prefix and prefix in prefixes and is_write)
 
 
 def _is_moment(text: str) -> bool:
