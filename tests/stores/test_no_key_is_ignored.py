@@ -345,6 +345,7 @@ def test_an_option_that_a_plan_cannot_use_is_refused(option):
 
 @pytest.mark.slow(after=5)
 @pytest.mark.parametrize("key", CHANGES)
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_key_moves_the_verdict_or_the_manual_names_its_reader(key, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name, lines in FILES.items():

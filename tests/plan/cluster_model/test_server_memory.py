@@ -46,6 +46,7 @@ def test_the_overhead_of_long_keys_lowers_the_hits_and_raises_the_price():
 
 
 @pytest.mark.parametrize(("overhead", "hit_ratio"), [(120, 0.99), (190, 0.0)])
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_replay_counts_the_overhead(overhead, hit_ratio):
     """A loop over ten values of 100 B fits 2,500 B at 230 B each, but not at 300 B."""
     plan = Plan.of(

@@ -59,6 +59,7 @@ def test_an_example_comes_back_equal(path, tmp_path):
     assert read_plan(plan.to_toml(tmp_path / "saved.toml")) == plan
 
 
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_the_file_reads_as_one_written_by_hand(tmp_path):
     plan = small(title="Carts", targets={"read_p99": 0.02, "write_p99": 1, "utilisation": 2 / 3, "tolerate": "zone"})
     assert plan.to_toml(str(tmp_path / "carts.toml")).read_text(encoding="utf-8") == (
@@ -81,6 +82,7 @@ def test_the_file_reads_as_one_written_by_hand(tmp_path):
     ],
     ids=lambda values: next(iter(values)),
 )
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_number_that_a_file_would_misread_gets_its_unit(values, tmp_path):
     plan = small().replace(**values)
     assert read_plan(plan.to_toml(tmp_path / "saved.toml")) == plan

@@ -232,6 +232,7 @@ def test_an_event_may_have_a_date(tmp_path):
     assert any(found == pytest.approx(2 * 1.5 ** (each * days / years)) for each in left)
 
 
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_number_in_python_is_in_seconds_and_never_ambiguous():
     found = Plan.of(
         workload={"rate": 1, "peak": 220, "growth": 60.0},

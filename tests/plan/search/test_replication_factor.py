@@ -154,6 +154,7 @@ def test_a_store_in_a_system_is_compared_as_it_is_alone():
     assert frame["evaluated_cost"].notna().all()
 
 
+@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_name_shows_how_an_ambiguous_number_was_read():
     comparison = plan_of("cassandra").compare(read_p99=[1, "2 ms"], growth=[20])
     names = [option.name for option in comparison.options]
