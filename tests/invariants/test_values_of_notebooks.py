@@ -101,6 +101,11 @@ def test_the_result_of_describe_is_no_sample(model):
         model(S([0.001, 0.002, 0.004, 0.05]).describe())
 
 
+def test_rotated_labels_are_matched():
+    model = latency.Hyperexponential(S({"a": 1.0, "b": 2.0, "c": 4.0}), S({"b": 0.3, "c": 0.1, "a": 0.6}))
+    assert model.mean() == pytest.approx(0.6 * 1 + 0.3 * 2 + 0.1 * 4)
+
+
 def test_samples_may_have_labels():
     assert latency.Empirical(S({"count": 0.001, "search": 0.003})).mean() == pytest.approx(0.002)
     with pytest.warns(UserWarning, match="read as samples"):
