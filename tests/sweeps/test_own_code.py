@@ -264,6 +264,14 @@ def test_a_setting_that_the_user_changes_in_the_same_dictionary_as_state_is_an_e
     assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(15, True), (15, False)]
 
 
+def test_a_setting_that_the_user_adds_beside_state_is_an_edit(run_cell, stored):
+    cell = run_cell(SETTINGS_BESIDE_STATE.replace('"factor": 2, ', "").replace('["factor"]', '.get("factor", 2)'))
+    assert "factor" not in cell.settings
+    assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(6, True), (6, False)]
+    cell.settings["factor"] = 5
+    assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(15, True), (15, False)]
+
+
 def test_a_scheme_with_another_bound_option_is_computed_again(stored, monkeypatch):
     def client(nodes, index):
         return lambda key: nodes[index]
