@@ -10,6 +10,7 @@ from paths import DATA
 from staged_load_tests import CAPACITY, PROFILES, access_log, arrivals, queued, staged_test
 
 from scalemodel.measured import MeasuredLoad, Measurement, read
+from scalemodel.measured.peaks import find_peak
 from scalemodel.measured.rows import Rows
 from scalemodel.plan import fit_plan
 
@@ -328,3 +329,9 @@ def test_a_long_time_of_catching_up_is_a_peak_that_followed_a_gap():
     load = load_of(paused_sender((50, 10, 5)))
     assert load.peak.value == pytest.approx(3, rel=0.02)
     assert "followed a gap" in load.notes[0]
+
+
+def test_a_stage_is_the_peak_and_the_burst_after_a_pause_is_a_backlog():
+    counts = np.array([500.0] * 20 + [0, 0, 1500] + [500] * 20 + [900, 900] + [500] * 15)
+    peak = find_peak(counts, 1.0, 10)
+    assert [peak.period.rate, *(backlog.rate for backlog in peak.backlogs)] == pytest.approx([900, 1000])

@@ -111,3 +111,9 @@ def test_timeouts_beside_successes_of_0_ms_are_not_the_whole_latency():
 def test_a_replica_has_the_timeout_of_its_requests():
     log = Measurement(np.where(IS_FORTIETH, 1.0, QUICK), NUMBERS / 20, ok=~IS_FORTIETH)
     assert fit_plan(log, nodes=3, operations=2).laws["read"].quantile(0.99) == pytest.approx(1)
+
+
+def test_only_the_slow_failures_are_timeouts():
+    log = with_timeouts(Measurement([0.01] * 90 + [0.002] * 5 + [1.0] * 5, ok=[True] * 90 + [False] * 10))
+    assert log.failures == 5
+    assert log.percentile(0.99) == pytest.approx((1.0, np.inf))

@@ -9,6 +9,7 @@ from http_logs import access_line, saved
 from scalemodel._tables import Text
 from scalemodel.cache import miss_ratio_curve, read_lru_curve
 from scalemodel.workload import Trace, count_keys
+from scalemodel.workload.response_sizes import whole_sizes
 from scalemodel.workload.traced import Recording
 
 
@@ -147,3 +148,9 @@ def test_a_second_site_can_first_appear_in_a_later_block_or_file(tmp_path, monke
     assert Trace.read(tmp_path / "logs").names.tolist() == whole.names.tolist()
     with ThreadPoolExecutor(2) as workers:
         assert read_lru_curve(tmp_path / "logs", rate=0.1, executor=workers).compulsory == pytest.approx(300 / 900)
+
+
+def test_a_range_takes_the_whole_size_but_a_short_page_keeps_its_own():
+    range_then_whole_responses = np.array([3, 1, 1, 1], np.uint8)
+    sizes = whole_sizes(np.array([0, 0, 1, 1]), np.array([2, 9000, 500, 9000]), range_then_whole_responses)
+    assert sizes.tolist() == [9000, 9000, 500, 9000]

@@ -74,13 +74,6 @@ def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> P
 
     It is the window, or the shorter period, whose rate has the highest lower bound. Backlogs and rare bursts are left
     out.
-
-    Examples
-    --------
-    >>> counts = np.array([500.0] * 20 + [0, 0, 1500] + [500] * 20 + [900, 900] + [500] * 15)
-    >>> peak = find_peak(counts, 1.0, 10)
-    >>> peak.period.rate, [backlog.rate for backlog in peak.backlogs]
-    (900.0, [1000.0])
     """
     counts = counts.copy()
     backlogs: list[Period] = []

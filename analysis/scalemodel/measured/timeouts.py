@@ -19,12 +19,6 @@ def with_timeouts(requests: Measurement) -> Measurement:
 
     Few logs name the cause of a failure. But ordinary errors are as quick as the successes, or quicker, so timeouts
     show as an excess of slow failures. A report's failures have no latencies of their own.
-
-    Examples
-    --------
-    >>> log = Measurement([0.01] * 90 + [0.002] * 5 + [1.0] * 5, ok=[True] * 90 + [False] * 10)
-    >>> with_timeouts(log).failures, with_timeouts(log).percentile(0.99)
-    (5, (1.0, inf))
     """
     if requests.ok.all():
         return requests

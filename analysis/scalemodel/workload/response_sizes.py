@@ -38,13 +38,7 @@ def response_kinds(methods: Any, statuses: Any) -> NDArray[np.uint8]:
 
 
 def whole_sizes(ids: NDArray[np.integer], sizes: Ints, responses: NDArray[np.uint8]) -> Ints:
-    """Return the size of the object of each request. It needs all requests for these objects, in any order.
-
-    Examples
-    --------
-    >>> whole_sizes(np.array([0, 0, 1, 1]), np.array([2, 9000, 500, 9000]), np.array([3, 1, 1, 1], np.uint8))
-    array([9000, 9000,  500, 9000])
-    """
+    """Return the size of the object of each request. It needs all requests for these objects, in any order."""
     largest_sizes = np.zeros(ids.max(initial=0) + 1, np.int64)
     np.maximum.at(largest_sizes, ids, np.where(responses & HAS_CONTENT > 0, sizes, 0))
 
