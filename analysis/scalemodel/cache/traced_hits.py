@@ -138,7 +138,8 @@ def _write_mask(trace: Trace, recorded_fraction: float | None, read_fraction: fl
 def _by_group(recording: Recording, mask: Bools) -> Floats:
     """Count some requests of a recording in each of its groups of keys."""
     trace = recording.trace
-    return np.bincount(recording.groups[2], np.bincount(trace.ids[mask], minlength=trace.objects))
+    counts = np.bincount(trace.ids[mask], minlength=trace.objects)
+    return np.bincount(recording.groups[2], counts).astype(np.float64, copy=False)
 
 
 class _LruHits(NamedTuple):
