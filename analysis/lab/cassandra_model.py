@@ -213,7 +213,8 @@ def _served_share(level: str) -> float:
 def _join_seconds() -> float:
     """Return how long one more node takes to receive its share of the data."""
     workload = {"rate": 1, "data": JOIN_ROWS * JOIN_ROW_BYTES}
-    plan = _plan(RING_NODES, 3, "QUORUM", workload=workload).replace(rebalance_bandwidth=STREAM_BYTES_PER_SECOND)
+    bandwidth = f"{STREAM_BYTES_PER_SECOND} B/s"
+    plan = _plan(RING_NODES, 3, "QUORUM", workload=workload).replace(rebalance_bandwidth=bandwidth)
     growth = plan.moving_data().growth
     assert growth is not None
     return float(growth.longest)

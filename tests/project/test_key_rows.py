@@ -264,6 +264,7 @@ def test_a_scheme_takes_the_options_of_its_rows(scheme):
 
 
 @pytest.mark.parametrize("law", DISTRIBUTIONS)
+@pytest.mark.filterwarnings("ignore:.* without a unit")  # 3 is seconds or a shape, as the law has it
 def test_a_latency_takes_the_keys_of_its_law_and_needs_them_all(law):
     rows = [row for row in ROWS["Latency distributions"] if law in row.owners]
     keys = ["p50", "p999"] if law == "percentiles" else [row.key for row in rows]
