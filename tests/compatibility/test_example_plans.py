@@ -81,6 +81,7 @@ def test_an_unchanged_sweep_runs_to_its_end(origin, examples):
         *(pytest.param(release, (), id=f"{release.name}-all") for release in RELEASES),
     ],
 )
+@pytest.mark.filterwarnings("ignore:.* without a unit")  # the edits try arbitrary numbers for every key
 def test_no_edit_of_a_key_mixes_two_plans(origin, names, examples):
     edit_count = 0
     for path in (path for path in examples if not names or path.stem in names):
