@@ -171,6 +171,17 @@ def test_the_forecast_of_a_dated_event_has_the_mean_of_its_season():
     assert highest == pytest.approx(median, rel=0.02)
 
 
+@pytest.mark.parametrize(
+    ("date", "horizon"),
+    [("2028-07-01", None), ("2028-07-25", None), ("2027-07-01", "3 months")],
+    ids=["early in its month", "late in its month", "after the horizon"],
+)
+def test_a_search_serves_a_dated_event_as_the_forecast_does(date, horizon):
+    tables = {"explore": {"horizon": horizon}} if horizon else {}
+    plan = cluster(history(growth=0.3, noise=0.01), events={"launch": {"times": 2, "in": date}}, **tables)
+    assert plan.optimize().design.nodes == plan.forecast().to_frame()["nodes"].max()
+
+
 def test_a_search_bills_the_mean_of_its_last_month_and_not_the_busiest():
     plan = Plan.of(system="dynamodb", workload={"history": history(growth=0) / 10, "object_bytes": "1 kB"})
     evaluation = plan.replace(growth=0).evaluate()
