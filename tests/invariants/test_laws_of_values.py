@@ -12,7 +12,7 @@ PACKAGES = ["placement", "latency", "replication", "quorum", "cache", "availabil
 PACKAGES += ["resilience", "workload", "measured", "plan"]
 
 QUICK_SHARE = 12
-"""The default tier runs one of so many doctests. Their names decide, so that the choice outlasts other edits."""
+"""The default tier runs one in this number of doctests. Their names decide, so that the choice outlasts other edits."""
 
 COSTLY_TRIALS = {"plan": 1, "placement": 4, "latency": 4}
 """The default tier's trials per call, in the packages whose examples are slow."""

@@ -175,7 +175,7 @@ class ResponseTimes:
         )
 
     def _attempts(self, part: Part, outcome: Outcome, trip: float = 0.0) -> Outcome:
-        """Return the outcome for a caller, who is a round trip away, and retries after a timeout."""
+        """Return the outcome for a caller that is a round trip away, and retries after a timeout."""
         return self._after_trip(part, outcome, trip).with_timeout(part.timeout, self._step).with_retries(part.attempts)
 
     def _after_trip(self, part: Part, outcome: Outcome, trip: float) -> Outcome:
