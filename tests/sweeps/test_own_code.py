@@ -272,6 +272,30 @@ def test_a_setting_that_the_user_adds_beside_state_is_an_edit(run_cell, stored):
     assert [stored(of_three, cell.counted), stored(of_three, cell.counted)] == [(15, True), (15, False)]
 
 
+@pytest.mark.parametrize(
+    ("state", "step", "factor", "edit"),
+    [
+        ("{}", "s['calls'] = s.get('calls', 0) + 1", "s.get('factor', 2)", "s['factor'] = 5"),
+        ("{}", "s.setdefault('factor', 2)", "s['factor']", "s['factor'] = 5"),
+        ("{'a': {'factor': 2}}", "s['a']['ran'] = True", "s['a']['factor']", "s['a']['factor'] = 5"),
+        ("{'calls': 0}", "s['calls'] += 1", "s.get(n, 2)", "s[3] = 5"),
+        ("[2, 0]", "s[1] += 1", "s[0]", "s[0] = 5"),
+        ("[2, 1]", "s.sort()", "s[-1]", "s.append(5)"),
+        ("(2, [])", "s[1].append(n)", "s[0]", "model.__defaults__ = ((5, s[1]),)"),
+        ("{2, 1}", "s.discard(1)", "max(s)", "s.add(5)"),
+        ("np.array([2, 0])", "s[1] += 1", "int(s[0])", "s[0] = 5"),
+    ],
+)
+def test_a_change_of_what_a_sweep_left_is_an_edit(run_cell, stored, state, step, factor, edit):
+    cell = run_cell(
+        f"import numpy as np\ns = {state}\ndef model(n, s=s):\n    {step}\n    return n * {factor}\n"
+        f"def edit():\n    {edit}"
+    )
+    assert [stored(of_three, cell.model), stored(of_three, cell.model)] == [(6, True), (6, False)]
+    cell.edit()
+    assert [stored(of_three, cell.model), stored(of_three, cell.model)] == [(15, True), (15, False)]
+
+
 def test_a_scheme_with_another_bound_option_is_computed_again(stored, monkeypatch):
     def client(nodes, index):
         return lambda key: nodes[index]
