@@ -513,6 +513,7 @@ def test_functions_and_keywords_of_the_library_may_be_renamed(tmp_path, release)
         ({"grid": {"seed": [1]}}, "axis 'seed'"),
         ({"seeds": 0}, r"seeds must .*got 0"),
         ({"seeds": -1}, r"seeds must .*got -1"),
+        ({"seeds": 10**400}, r"seeds must .*got 1000"),
         ({"seeds": True}, r"seeds must .*got True"),
         ({"seeds": 2.5}, r"seeds must .*got 2.5"),
         ({"seeds": []}, r"seeds must .*got \[\]"),
