@@ -119,6 +119,13 @@ def test_numbered_partitions_are_no_percentiles():
         latency.Empirical(S({"p50": 0.001, "p99": 0.003, "p99.9": 0.01}))
 
 
+def test_any_percentile_is_one_beside_another_statistic():
+    with pytest.raises(InputError, match="is a summary"):
+        latency.Empirical(S({"count": 9000, "mean": 0.01, "p80": 0.02, "p99": 0.05}))
+    with pytest.warns(UserWarning, match="read as samples"):
+        latency.Empirical(S({"p1": 0.001, "median": 0.003, "p99": 0.01}))
+
+
 # ---------------------------------------------------------------- flags
 
 

@@ -10,9 +10,9 @@ from .lazy import pd
 COUNT_NAMES = ("count", "proportion")
 """The names that ``value_counts()`` gives its result."""
 
-_STATISTIC = re.compile(r"count|size|sum|std|var|sem|mean|median|min|max|[\d.]+%|p(5|10|25|50|75|9[\d.]+|100)")
-"""The names of statistics. Of the names such as ``p2``, which partitions have too, only usual percentiles count."""
-
+_STATISTIC = re.compile(r"count|size|sum|std|var|sem|mean|median|min|max|[\d.]+%|p[\d.]+")
+_NUMBERED_NAME = re.compile(r"p\d+")
+_USUAL_PERCENTILE = re.compile(r"p(5|10|25|50|75|9\d+|100)")
 _NOT_VALUES = ("count", "size", "sum", "std", "var", "sem")
 
 
@@ -64,9 +64,18 @@ def check_samples(values: Any, name: str) -> None:
     """Refuse the result of ``describe()``. Warn about other statistics, which could stand for a rough distribution."""
     if not is_series(values) or values.index.dtype.kind != "O" or len(values) < 2:
         return
-    if all(isinstance(label, str) and _STATISTIC.fullmatch(label) for label in values.index) and values.index.is_unique:
+    if _are_statistics(values.index) and values.index.is_unique:
         text = f"{name} is a summary with the labels {quoted(list(values.index))}"
         advice = "pass the measured column, or x.to_numpy() if these are samples"
         if values.index.isin(_NOT_VALUES).any():
             raise InputError(f"{text}: {advice}")
         warn(f"{text}, which are read as samples: {advice}")
+
+
+def _are_statistics(labels: Any) -> bool:
+    """Return whether labels name statistics. If all are like ``p2``, as for partitions, only usual percentiles do."""
+
+    def all_match(pattern: re.Pattern[str]) -> bool:
+        return all(isinstance(label, str) and pattern.fullmatch(label) for label in labels)
+
+    return all_match(_USUAL_PERCENTILE if all_match(_NUMBERED_NAME) else _STATISTIC)
