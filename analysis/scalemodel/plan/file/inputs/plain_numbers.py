@@ -14,7 +14,7 @@ from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
 from ...values.names import as_typed
 from ..tables.amounts import Unavailability
-from ..tables.values import Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
+from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
 from .normalise import QUANTILES, amounts_at, as_in_a_file
 from .reading import model_of
 
@@ -83,7 +83,8 @@ def _doubt(number: float, amount: Amount, key: str) -> str:
     is_usual_latency = amount.kind == "seconds" and amount.plain[0] <= number < 1
     name = key.rpartition(".")[2]
     is_usual_wait = name in KEYS_IN_SECONDS and (name != "timeout" or number < MAX_TIMEOUT)
-    is_short = SHORT_NUMBERS[0] <= number < SHORT_NUMBERS[1]
+    upper_limit = MIN_PLAIN_THROUGHPUT if isinstance(amount, Bandwidth) else SHORT_NUMBERS[1]
+    is_short = SHORT_NUMBERS[0] <= number < upper_limit
     if is_usual_growth or is_usual_latency or is_usual_wait or not is_short or isinstance(amount, Unavailability):
         return ""
     try:
