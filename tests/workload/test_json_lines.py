@@ -87,6 +87,20 @@ def test_a_bad_line_is_named(tmp_path, row, line, message):
     assert len(str(error.value)) < 400
 
 
+@pytest.mark.parametrize("key", [None, "key"])
+@pytest.mark.parametrize(
+    "values", [[{"key": "a"}], [{"key": "a"}] * 10_000, ["a", "b"], [7, 8]], ids=["one", "long", "texts", "numbers"]
+)
+def test_an_array_on_one_line_is_not_read_as_one_key(tmp_path, values, key):
+    with pytest.raises(InputError, match="a JSON array on one line"):
+        Trace.read(saved(tmp_path, [json.dumps(values, separators=(",", ":"))]), key=key)
+
+
+@pytest.mark.parametrize("keys", [['["user",1]', '["user",2]'], ["[2001:db8::1]"]])
+def test_a_key_can_begin_with_a_bracket(tmp_path, keys):
+    assert Trace.read(saved(tmp_path, keys)).names.tolist() == keys
+
+
 @pytest.mark.parametrize("value", [{"key": "a", "ts": 1}, [{"key": "a"}, {"key": "b"}]], ids=["object", "array"])
 def test_indented_json_is_not_read_as_a_list_of_keys(tmp_path, value):
     with pytest.raises(InputError, match=r"line 1 is not a whole JSON object .* one JSON object per line"):

@@ -30,6 +30,8 @@ MIN_LASTING_SHARE = 0.01
 _JSON_START = re.compile(r'\s*(?:\[\n\s*)?\{\s*"')
 """An object, or an array of them. If it spans several lines, the reader refuses it and names the cure."""
 
+_JSON_ARRAY_START = re.compile(r'\s*\[\s*(?:[{\["]|-?\d+\s*,)')
+
 _FIELD_SEPARATOR = re.compile(r"[\s,;|]+")
 _TIME_FIELD = re.compile(
     r'(?:\w+=)?["\[]?(?:1\d{9}(?:\d{3}){0,3}(?:\.\d+)?'
@@ -56,6 +58,8 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     complete_lines = [line for line in (lines[:-1] if len(lines) > 1 else lines) if line.strip()]
     if not complete_lines:
         return "fields" if key else "txt"
+    if len(complete_lines) == 1 and _JSON_ARRAY_START.match(complete_lines[0]):
+        raise InputError("it is a JSON array on one line; write one request per line, as jq -c '.[]' does")
     if _JSON_START.match("\n".join(complete_lines[:3])):
         return "json"
     if logs.ACCESS_LINE_START.match(complete_lines[0]):
