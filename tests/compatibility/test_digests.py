@@ -32,3 +32,16 @@ def test_a_plan_without_the_new_fields_equals_the_same_plan_with_them():
             getattr(part, "__dict__", {}).pop(name, None)
     vars(old).pop("_digest", None)
     assert old == new
+
+
+def test_the_round_trips_of_a_system_are_in_its_digest():
+    def digest(seconds):
+        plan = Plan.of(
+            regions=["east", "west"],
+            round_trips=[{"between": ["east", "west"], "seconds": seconds}],
+            requests={"GET /": {"rate": 300, "service": "web"}},
+            services={"web": {"nodes": 2, "capacity": 900, "latency": "5 ms"}},
+        )
+        return library_digest(replace(plan.system, peak=2.0))
+
+    assert digest(0.07) == digest(0.07) != digest(0.14)

@@ -38,6 +38,8 @@ def test_a_doubtful_number_keeps_its_meaning_and_names_both_readings():
         ({"growth": {"p5": 10, "p50": 20, "p95": 40}}, '"10%" or "1000%"'),
         ({"cluster.disk": 500}, '"500 GB" or "500 B"'),
         ({"cluster.rebalance_bandwidth": 99_999}, '"99999 MB" or "99999 B"'),
+        ({"cluster.disk": 999_999}, '"999999 GB" or "999999 B"'),
+        ({"cluster.price": 1e-6}, '"0.000001 / h"'),
         ({"cluster.price": 0.5}, '"0.5 / h" or "0.5 / year"'),
         ({"targets": {"write_p99": 20.0}}, '"20 ms" or "20 s"'),
     ],
@@ -58,6 +60,7 @@ def test_a_change_warns_once(change, readings):
         {"cluster.disk": 5e8, "cluster.memory": 67108864},
         {"cluster.rebalance_bandwidth": 524_288},
         {"cluster.disk_bandwidth": 100_000},
+        {"cluster.memory": 1e6},
         {"cluster.price": 1e-9},
         {"growth": 1.0},
         {"growth": 4.9},
@@ -90,12 +93,14 @@ def test_the_waits_of_a_system_are_in_seconds():
     def plan(timeout):
         web = SYSTEM["services"]["web"] | {
             "timeout": timeout,
-            "scale": {"max_replicas": 9, "window": 300, "start_delay": 90},
+            "scale": {"max_replicas": 9, "window": 300, "start_delay": 90, "polling_interval": 30},
         }
         return Plan.of(requests={"GET /": {"users": 900, "think_time": 5, "service": "web"}}, services={"web": web})
 
     assert plan(2).value("services.web.scale.window") == 300
     assert '"250 ms" or "250 s"' in only_warning(lambda: plan(250))[1]
+    assert plan(99).value("services.web.timeout") == 99
+    only_warning(lambda: plan(100))
 
 
 def test_a_small_store_in_bytes_is_silent():
