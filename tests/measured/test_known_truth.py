@@ -241,9 +241,10 @@ def test_an_access_log_has_a_peak_above_the_capacity():
     assert peak_rate(access_log(times, queued(times, np.full(len(times), 0.01)))) == pytest.approx(150, rel=0.08)
 
 
-def test_apache_logs_the_start_of_a_request(tmp_path):
+@pytest.mark.parametrize("name", ["", "duration="])
+def test_apache_logs_the_start_of_a_request(tmp_path, name):
     times = arrivals(np.random.default_rng(0), (60, 50), (30, 150), (60, 50))
-    line = '192.0.2.1 - - [02/Mar/2026:10:{:02}:{:02} +0000] "GET / HTTP/1.1" 200 5 {:.0f}\n'
+    line = '192.0.2.1 - - [02/Mar/2026:10:{:02}:{:02} +0000] "GET / HTTP/1.1" 200 5 ' + name + "{:.0f}\n"
     latencies = queued(times, np.full(len(times), 0.01))
     lines = [line.format(*divmod(int(time), 60), 1e6 * seconds) for time, seconds in zip(times, latencies, strict=True)]
     (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")

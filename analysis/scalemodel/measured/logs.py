@@ -32,7 +32,7 @@ def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
     file.check_end()
     pattern, unit_seconds = _detect_latency_format(file, unit)
     # A step counts responses, as nginx does. Apache, whose %D is in microseconds, logs when the request arrived.
-    is_apache = pattern == _TRAILING_LATENCY and unit_seconds == us
+    is_apache = unit_seconds == us
     skipped_lines = 0
     with file.open() as stream:
         for lines in stream.blocks():
