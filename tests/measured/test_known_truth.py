@@ -260,6 +260,32 @@ def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():
     assert re.search("at second 1,000 is left out, as under 1% .* set peak = 1[01]", note)
 
 
+def test_a_small_rare_burst_is_not_the_peak_either():
+    load = load_of(np.sort(np.append(np.arange(0, 14_400, 0.2), np.arange(1000, 1002, 0.09))))
+    assert load.peak is None
+    (note,) = load.notes
+    assert "at second 1,000 is left out" in note
+
+
+def test_the_random_bursts_of_a_steady_log_are_not_named():
+    for counts in np.random.default_rng(0).poisson(0.5, (30, 96 * 150)):
+        assert find_peak(counts.astype(float), 0.5, 150).rare_burst is None
+
+
+@pytest.mark.parametrize(("share", "is_rare"), [(0.008, True), (0.012, False)])
+def test_a_burst_is_rare_below_one_percent_of_the_requests(share, is_rare):
+    counts = np.full(96 * 150, 5.0)
+    counts[5000:5004] = share * counts.sum() / 4
+    assert (find_peak(counts, 0.5, 150).rare_burst is not None) == is_rare
+
+
+@pytest.mark.parametrize(("seconds", "is_rare"), [(32, True), (56, False)])
+def test_a_burst_of_nearly_a_minute_is_not_rare(seconds, is_rare):
+    counts = np.full(96 * 1000, 5.0)
+    counts[5000 : 5000 + 2 * seconds] = 20
+    assert (find_peak(counts, 0.5, 1000).rare_burst is not None) == is_rare
+
+
 def test_short_bursts_that_recur_are_the_peak():
     bursts = np.add.outer(np.arange(30, 7200, 300), np.arange(0, 2, 0.01)).ravel()
     load = load_of(np.sort(np.append(np.arange(0, 7200, 0.1), bursts)))

@@ -89,7 +89,7 @@ def find_peak(counts: Floats, slice_seconds: float, slices_per_window: int) -> P
         backlogs.append(period)
         counts[burst.gap_start : burst.end] = counts[burst.gap_start : burst.end].mean()
     common_period = _busiest_period(counts, slice_seconds, slices_per_window, MIN_BURST_SHARE)
-    if period.low > MAX_LOAD_VARIATION * common_period.rate:
+    if is_peak and period.rate > MAX_LOAD_VARIATION * common_period.rate:
         peak = Peak(common_period, rare_burst=period)
     else:
         peak = Peak(period, follows_gap=burst is not None)
