@@ -205,6 +205,16 @@ def test_more_throughput_for_each_user_shows_no_limit_at_a_higher_latency():
     assert not is_saturated(Measurement(np.where(times < 30, 0.02, 0.032), times, concurrency=100 * (1 + times // 30)))
 
 
+def test_more_users_of_a_mostly_idle_server_show_no_limit():
+    times = np.arange(12_000) / 200
+    assert not is_saturated(Measurement(np.where(times < 30, 0.002, 0.0032), times, concurrency=1 + times // 30))
+
+
+def test_a_rate_that_still_rises_shows_no_limit_without_the_users():
+    times = np.concatenate([30 * step + np.arange(0, 30, 1 / rate) for step, rate in enumerate([100, 160, 200])])
+    assert not is_saturated(Measurement(np.where(times < 60, 0.02, 0.03), times))
+
+
 # ---- peaks
 
 
@@ -251,6 +261,12 @@ def test_apache_logs_the_start_of_a_request(tmp_path, name):
     log = read(tmp_path / "access.log", unit="us")
     assert peak_rate(log) == pytest.approx(150, rel=0.15)
     assert fit_plan(log).capacity.estimate.value == pytest.approx(100, rel=0.05)
+
+
+def test_nginx_logs_the_end_of_a_request(tmp_path):
+    line = '192.0.2.1 - - [02/Mar/2026:10:00:{:02} +0000] "GET / HTTP/1.1" 200 5 {}\n'
+    (tmp_path / "access.log").write_text(line.format(1, "0.010") + line.format(9, "5.000"), encoding="utf-8")
+    assert np.ptp(read(tmp_path / "access.log").time) == pytest.approx(8, abs=1e-6)
 
 
 def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():

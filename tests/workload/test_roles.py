@@ -249,7 +249,7 @@ def test_the_operations_of_memcacheds_watch(tmp_path):
         Trace.read(saved(tmp_path, ["OK", *lines]), key=4, operation=3)
 
 
-@pytest.mark.parametrize("write", ["cache.del", "cache.evict"])
+@pytest.mark.parametrize("write", ["cache.del", "cache.evict", "cache.incr"])
 def test_a_write_after_the_prefix_of_a_read_draws_a_warning(tmp_path, write):
     lines = [f"{row} k{row % 7} {'cache.get' if row % 3 else write}" for row in range(40)]
     with pytest.warns(UserWarning, match=f"the field '3' has '{write}'"):
@@ -267,6 +267,7 @@ def test_a_write_after_the_prefix_of_a_read_draws_a_warning(tmp_path, write):
         ["read", "unread"],
         ["user.search", "user.view"],
         ["cache_get", "cache_miss"],
+        ["search", "store"],
     ],
 )
 def test_a_log_of_reads_draws_no_warning(tmp_path, values):
