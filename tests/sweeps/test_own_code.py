@@ -236,8 +236,8 @@ def of_three(value):
 def test_state_that_a_sweep_changes_is_no_edit(run_cell, stored, name):
     function = getattr(run_cell(STATEFUL), name)
     assert [stored(of_three, function), stored(of_three, function)] == [(6, True), (6, False)]
-    function(4)
-    assert stored(of_three, function) == (6, False)
+    function(4)  # outside a sweep, where a new entry could be a setting
+    assert [stored(of_three, function), stored(of_three, function)] == [(6, True), (6, False)]
     assert stored(of_three, getattr(run_cell(STATEFUL), name)) == (6, False)
     assert stored(of_three, getattr(run_cell(STATEFUL.replace("[2]", "[5]")), name)) == (15, True)
 
@@ -280,6 +280,8 @@ def test_a_setting_that_the_user_adds_beside_state_is_an_edit(run_cell, stored):
         ("{'a': {'factor': 2}}", "s['a']['ran'] = True", "s['a']['factor']", "s['a']['factor'] = 5"),
         ("{'calls': 0}", "s['calls'] += 1", "s.get(n, 2)", "s[3] = 5"),
         ("[2, 0]", "s[1] += 1", "s[0]", "s[0] = 5"),
+        ("{}", "s[n, 'done'] = True", "s.get(n, 2)", "s[3] = 5"),
+        ("[2]", "s.append(s[-1])", "s[-1]", "s.append(5)"),
         ("[2, 1]", "s.sort()", "s[-1]", "s.append(5)"),
         ("(2, [])", "s[1].append(n)", "s[0]", "model.__defaults__ = ((5, s[1]),)"),
         ("{2, 1}", "s.discard(1)", "max(s)", "s.add(5)"),
