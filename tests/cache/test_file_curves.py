@@ -156,6 +156,14 @@ def test_a_warm_up_counts_the_files_without_a_sampled_key(tmp_path):
     assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(tmp_path), count=2, warmup=8_000))
 
 
+@pytest.mark.parametrize("warmup", [0.2, 0.5])
+def test_a_warm_up_counts_a_server_without_a_sampled_key_as_its_requests_arrive(tmp_path, warmup):
+    idle_key = np.flatnonzero(hash_keys(np.arange(100)) / 2**64 > 0.5)[0]
+    write_parts(tmp_path, [REQUESTS, REQUESTS.assign(key=idle_key)], "npz")
+    expected = plain_ratios(Trace.read(tmp_path), count=2, warmup=round(warmup * 2 * len(REQUESTS)))
+    assert sampled(tmp_path, warmup=warmup, salts=2).miss_ratios == pytest.approx(expected, abs=0.001)
+
+
 def cache_log():
     random = np.random.default_rng(0)
     operations = random.choice(["get", "set", "delete", "pttl"], len(REQUESTS), p=[0.6, 0.25, 0.05, 0.1])

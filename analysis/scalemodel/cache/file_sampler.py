@@ -286,7 +286,9 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
         sample.opening = opening._replace(columns={name: opening.columns[name] for name in names})
     rows = design.sampled_rows(requests.keys)
     if design.with_spans:
-        rows = rows if len(rows) else np.array([run.requests - 1])  # which is in no sample, but carries the span
+        if not len(rows):  # rows that are in no sample then carry the spans, as densely as sampled ones would
+            step = round(1 / (design.sampling.sample_count * design.sampling.rate))
+            rows = np.arange((run.requests - 1) % step, run.requests, step)
         sample.samples.add(run, rows, spans=_spans(requests, rows))
     else:
         sample.samples.add(run, rows)
