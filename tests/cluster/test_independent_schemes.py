@@ -90,6 +90,21 @@ def test_a_lost_zone_with_several_copies_is_succeeded_about_evenly(nodes, replic
     assert figure == pytest.approx(RATE / (nodes * 2 / 3) / CAPACITY, rel=0.04)
 
 
+@pytest.mark.parametrize("nodes", [16, 30])
+@pytest.mark.parametrize("placement", [{"reads_from": "primary"}, {"replicas": 1, "successors": True}], ids=str)
+def test_one_of_two_zones_with_three_copies_is_succeeded_about_evenly(nodes, placement):
+    figure = utilisations(plan_of(nodes, zones=2, reads=1, **placement))["1 zone down"]
+    assert figure == pytest.approx(RATE / (nodes / 2) / CAPACITY, rel=0.06)
+
+
+@pytest.mark.parametrize(("zones", "error"), [(1, 0.03), (4, 0.04)])
+def test_four_copies_that_no_lost_zone_shares_are_succeeded_evenly(zones, error):
+    figures = utilisations(plan_of(24, zones=zones, reads=1, replicas=4, reads_from="primary"))
+    assert figures["1 node down"] == pytest.approx(RATE / 23 / CAPACITY, rel=error)
+    if zones > 1:
+        assert figures["1 zone down"] == pytest.approx(RATE / 18 / CAPACITY, rel=1e-3)
+
+
 def test_a_client_that_ignores_zones_finds_a_successor_outside_a_lost_one():
     plan = plan_of(zones=3, reads=1, replicas=1, successors=True, spread="none", workload={"rate": 1000})
     assert plan.replace(tolerate="zone").evaluate().holds

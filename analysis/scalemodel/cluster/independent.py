@@ -55,8 +55,8 @@ def independent_ranges(
 
     copies = replicas[0]
     orders = copies * (copies - 1)
-    # The orders of over three copies leave few ranges per node. That shows if a lost zone has several copies of each.
-    suits_every_order = has_equal_zones and (len(zones[0]) == 1 or copies <= max(len(zones[0]), 3))
+    # Splitting into every order leaves few ranges per node. That shows if a lost zone has several copies of each.
+    suits_every_order = has_equal_zones and (len(zones[0]) == 1 or copies <= len(zones[0]))
     if not leads:  # where one node takes over a whole range, the ranges must be finer for the same rounding error
         members = placed(ENOUGH_RANGES_PER_NODE if fewest_copies <= 2 else RANGES_PER_NODE)
     elif suits_every_order and 0 < orders <= LED_RANGES_PER_NODE <= MAX_RANGES / len(zone):
