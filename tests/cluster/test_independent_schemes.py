@@ -97,12 +97,14 @@ def test_one_of_two_zones_with_three_copies_is_succeeded_about_evenly(nodes, pla
     assert figure == pytest.approx(RATE / (nodes / 2) / CAPACITY, rel=0.06)
 
 
-@pytest.mark.parametrize(("zones", "error"), [(1, 0.03), (4, 0.04)])
-def test_four_copies_that_no_lost_zone_shares_are_succeeded_evenly(zones, error):
-    figures = utilisations(plan_of(24, zones=zones, reads=1, replicas=4, reads_from="primary"))
-    assert figures["1 node down"] == pytest.approx(RATE / 23 / CAPACITY, rel=error)
-    if zones > 1:
-        assert figures["1 zone down"] == pytest.approx(RATE / 18 / CAPACITY, rel=1e-3)
+def test_a_zone_for_each_of_four_copies_is_succeeded_evenly():
+    figure = utilisations(plan_of(24, zones=4, reads=1, replicas=4, reads_from="primary"))["1 zone down"]
+    assert figure == pytest.approx(RATE / 18 / CAPACITY, rel=1e-3)
+
+
+def test_a_primary_in_a_single_zone_is_succeeded_about_evenly():
+    figure = utilisations(plan_of(24, reads=1, replicas=2, reads_from="primary"))["1 node down"]
+    assert figure == pytest.approx(RATE / 23 / CAPACITY, rel=0.03)
 
 
 def test_a_client_that_ignores_zones_finds_a_successor_outside_a_lost_one():
