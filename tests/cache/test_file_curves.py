@@ -156,12 +156,13 @@ def test_a_warm_up_counts_the_files_without_a_sampled_key(tmp_path):
     assert curve.miss_ratios == pytest.approx(plain_ratios(Trace.read(tmp_path), count=2, warmup=8_000))
 
 
-@pytest.mark.parametrize("warmup", [0.2, 0.5])
-def test_a_warm_up_counts_a_server_without_a_sampled_key_as_its_requests_arrive(tmp_path, warmup):
+@pytest.mark.parametrize("idle_requests", [16_000, 20_000], ids=["until a failover", "throughout"])
+def test_a_warm_up_counts_the_requests_of_an_idle_server_as_they_arrive(tmp_path, idle_requests):
     idle_key = np.flatnonzero(hash_keys(np.arange(100)) / 2**64 > 0.5)[0]
-    write_parts(tmp_path, [REQUESTS, REQUESTS.assign(key=idle_key)], "npz")
-    expected = plain_ratios(Trace.read(tmp_path), count=2, warmup=round(warmup * 2 * len(REQUESTS)))
-    assert sampled(tmp_path, warmup=warmup, salts=2).miss_ratios == pytest.approx(expected, abs=0.001)
+    standby_keys = np.where(np.arange(len(REQUESTS)) < idle_requests, idle_key, REQUESTS["key"] + 10_000)
+    write_parts(tmp_path, [REQUESTS, REQUESTS.assign(key=standby_keys)], "npz")
+    expected = plain_ratios(Trace.read(tmp_path), count=2, warmup=16_000)
+    assert sampled(tmp_path, warmup=16_000, salts=2).miss_ratios == pytest.approx(expected, abs=0.002)
 
 
 def cache_log():
@@ -223,6 +224,16 @@ def test_only_the_files_that_can_begin_the_trace_keep_their_first_requests(monke
         openings.add(name, file_runs.SortedRun({"keys": times, "times": times}, 10, times[0], times[-1]))
     assert {"0", "1", "2", "88", "89"} <= set(openings.runs)
     assert len(openings.runs) < 20
+
+
+def test_a_quiet_file_that_begins_early_keeps_its_first_requests(monkeypatch):
+    monkeypatch.setattr(file_sampler, "EXAMINED_REQUESTS", 10)
+    openings = file_sampler._Openings(["busy", "quiet", "later"])
+    for name, start, end in [("later", 10, 20), ("quiet", 9, 100), ("busy", 0, 9)]:
+        times = np.linspace(start, end, 10)
+        openings.add(name, file_runs.SortedRun({"keys": times, "times": times}, 10, start, end))
+        openings._kept_files = 0  # so that the next file drops those that are not needed
+    assert set(openings.runs) == {"busy", "quiet"}
 
 
 def test_an_access_logs_sizes_are_corrected_over_all_files(tmp_path):
@@ -298,6 +309,12 @@ def test_keys_only_still_merges_files_by_their_times(tmp_path):
 def test_the_default_sizes_end_at_the_last_sizes_of_objects_that_shrink(tmp_path):
     path = write_records(tmp_path / "t.oracleGeneral", np.tile(np.arange(2_000), 2), np.repeat([1000, 300], 2_000))
     assert sampled(path, by="bytes", sizes=None, rate=0.5).sizes[-1] == Trace.read(path).footprint_bytes == 600_000
+
+
+def test_a_warm_up_does_not_hide_a_joined_copy(tmp_path):
+    write_parts(tmp_path, [*split(REQUESTS, "at random", 2), REQUESTS], "npz")
+    with pytest.raises(InputError, match="would count twice"):
+        sampled(tmp_path, warmup=0.5, salts=2)
 
 
 def test_a_joined_copy_beside_its_parts_is_refused(tmp_path):

@@ -34,8 +34,11 @@ from .size_sketch import SizeSketch
 
 T = TypeVar("T")
 
-SPAN = np.dtype([("requests", np.int64), ("reads", np.int64)])
-"""The requests of a file that a sampled one stands for: itself, and those since the sampled one before it."""
+SPAN = np.dtype([("requests", np.int64), ("reads", np.int64), ("is_sampled", np.bool_)])
+"""The requests of a file that a kept one stands for: itself, and those since the kept one before it."""
+
+SAMPLED_ROWS_PER_MARKER = 10
+"""The rows that are kept only for their spans add about a tenth to the samples. This is an assumption."""
 
 
 class SampleDesign(NamedTuple):
@@ -286,19 +289,19 @@ def _add_run(sample: _FileSample, run: SortedRun, design: SampleDesign) -> None:
         sample.opening = opening._replace(columns={name: opening.columns[name] for name in names})
     rows = design.sampled_rows(requests.keys)
     if design.with_spans:
-        if not len(rows):  # rows that are in no sample then carry the spans, as densely as sampled ones would
-            step = round(1 / (design.sampling.sample_count * design.sampling.rate))
-            rows = np.arange((run.requests - 1) % step, run.requests, step)
-        sample.samples.add(run, rows, spans=_spans(requests, rows))
+        rows, spans = _spans(requests, rows, design.sampling)
+        sample.samples.add(run, rows, spans=spans)
     else:
         sample.samples.add(run, rows)
 
 
-def _spans(requests: Columns, rows: Ints) -> NDArray:
-    """Return the `SPAN` of each sampled row. The last one also stands for the rest of its run."""
+def _spans(requests: Columns, sampled_rows: Ints, sampling: Sampling) -> tuple[Ints, NDArray]:
+    """Return the rows to keep, and the `SPAN` of each. Evenly spaced rows count requests where no key is sampled."""
+    step = round(SAMPLED_ROWS_PER_MARKER / (sampling.sample_count * sampling.rate))
+    rows = np.union1d(sampled_rows, np.arange(len(requests.keys) - 1, -1, -step))
     spans = np.zeros(len(rows), SPAN)
-    starts = np.append(0, rows[:-1] + 1)
-    spans["requests"] = np.diff(starts, append=len(requests.keys))
+    spans["requests"] = np.diff(rows, prepend=-1)
+    spans["is_sampled"][np.searchsorted(rows, sampled_rows)] = True
     if requests.operations is not None:
-        spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, starts, dtype=np.int64)
-    return spans
+        spans["reads"] = np.add.reduceat(requests.operations & COUNTS > 0, np.append(0, rows[:-1] + 1), dtype=np.int64)
+    return rows, spans

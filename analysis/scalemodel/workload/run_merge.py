@@ -171,4 +171,9 @@ def _refuse_copies(requests: Columns, runs: list[_WaitingRun], lengths: list[int
     if len(periods) > 1:
         number_by_path = {path: number for number, path in enumerate(periods)}
         sources = np.repeat(np.array([number_by_path[run.head.path] for run in runs], np.int64), lengths)
-        refuse_copies(requests, sources[order], list(periods.values()))
+        if requests.spans is not None:  # a copy has the same sampled rows, but other rows that only carry spans
+            rows = np.flatnonzero(requests.spans["is_sampled"])
+            requests = requests.take(rows)
+            order = order[rows]
+        if len(order):
+            refuse_copies(requests, sources[order], list(periods.values()))
