@@ -34,12 +34,13 @@ def cluster(load, **tables):
     )
 
 
-def system(load):
+def system(load, *, zones=1, **tables):
     return Plan.of(
         workload={"history": load},
         requests={"page": {"rate": 1, "service": "web"}},
-        services={"web": {"nodes": 10, "zones": 1, "capacity": 4500, "latency": "0.1 ms", "price": 1200}},
+        services={"web": {"nodes": 10, "zones": zones, "capacity": 4500, "latency": "0.1 ms", "price": 1200}},
         targets={"utilisation": "70%", "lead_time": "1 month"},
+        **tables,
     )
 
 
@@ -180,6 +181,12 @@ def test_a_search_serves_a_dated_event_as_the_forecast_does(date, horizon):
     tables = {"explore": {"horizon": horizon}} if horizon else {}
     plan = cluster(history(growth=0.3, noise=0.01), events={"launch": {"times": 2, "in": date}}, **tables)
     assert plan.optimize().design.nodes == plan.forecast().to_frame()["nodes"].max()
+
+
+def test_a_search_gives_each_event_of_a_later_month_its_own_load():
+    events = {"launch": {"times": 2, "in": "2028-07-01", "tolerate": "zone"}, "sale": {"times": 3, "in": "2028-07-05"}}
+    plan = system(history(growth=0.3, noise=0.01), zones=2, events=events)
+    assert plan.optimize().change == {"services.web.nodes": plan.forecast().to_frame()["nodes"].max()}
 
 
 def test_a_search_bills_the_mean_of_its_last_month_and_not_the_busiest():
