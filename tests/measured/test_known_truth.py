@@ -269,6 +269,16 @@ def test_nginx_logs_the_end_of_a_request(tmp_path):
     assert np.ptp(read(tmp_path / "access.log").time) == pytest.approx(8, abs=1e-6)
 
 
+@pytest.mark.parametrize("name", ["", "took="])
+def test_each_latency_of_an_access_log_has_its_own_unit(tmp_path, name):
+    line = '192.0.2.1 - - [02/Mar/2026:10:00:{:02} +0000] "GET / HTTP/1.1" 200 5 ' + name + "{}\n"
+    lines = [line.format(second, text) for second, text in enumerate(["900µs", "250ms", "800us", "5.5s"])]
+    (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")
+    log = read(tmp_path / "access.log")
+    assert log.low == pytest.approx([900e-6, 0.25, 800e-6, 5.5], rel=1e-9)
+    assert np.ptp(log.time) == pytest.approx(3, abs=1e-6)  # Apache has one unit, so these are the ends
+
+
 def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():
     load = load_of(np.sort(np.append(np.arange(0, 7200, 0.1), np.arange(1000, 1002, 0.01))))
     assert load.peak.value == pytest.approx(1.3, rel=0.05)  # of its minute

@@ -41,7 +41,7 @@ def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
             path = pc.replace_substring_regex(fields.key, r"\?.*", "")
             label = to_categorical(pc.binary_join_element_wise(fields.verb, path, " "))
             latency = (
-                _extract_numbers(fields.trailer, pattern) * unit_seconds
+                _extract_seconds(fields.trailer, pattern, unit_seconds, by_suffix=unit is None)
                 if pattern
                 else np.full(len(fields.time), np.nan)
             )
@@ -78,7 +78,7 @@ def _detect_latency_format(file: File, unit: float | str | None) -> tuple[str, f
         if unit is not None:
             return pattern, unit_of(unit)
         if matches[0]["unit"]:
-            return pattern, unit_of(matches[0]["unit"])
+            return pattern, max(map(unit_of, {match["unit"] for match in matches if match["unit"]}))
         if any("." in match["value"] for match in matches):
             return pattern, 1.0  # nginx writes seconds, to the millisecond
         example = max(match["value"] for match in matches)
@@ -88,9 +88,15 @@ def _detect_latency_format(file: File, unit: float | str | None) -> tuple[str, f
     return "", 1.0
 
 
-def _extract_numbers(texts: Any, pattern: str) -> Floats:
-    value = pc.extract_regex(texts, f"^(?:{pattern})$").flatten()[0] if len(texts) else pa.array([], pa.string())
-    return np.asarray(pc.cast(value, pa.float64()).to_numpy(zero_copy_only=False), np.float64)
+def _extract_seconds(texts: Any, pattern: str, unit_seconds: float, *, by_suffix: bool) -> Floats:
+    """Return the latency in each text. With `by_suffix`, its own unit counts, because Go chooses one for each value."""
+    if not len(texts):
+        return np.empty(0)
+    values, suffixes = pc.extract_regex(texts, f"^(?:{pattern})$").flatten()
+    units = np.full(len(texts), unit_seconds)
+    for suffix in filter(None, pc.unique(suffixes).to_pylist() if by_suffix else []):
+        units[pc.equal(suffixes, suffix).fill_null(False).to_numpy(zero_copy_only=False)] = unit_of(suffix)
+    return units * np.asarray(pc.cast(values, pa.float64()).to_numpy(zero_copy_only=False), np.float64)
 
 
 def read_monitor(file: File) -> Iterator[Rows]:
