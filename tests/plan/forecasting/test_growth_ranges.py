@@ -28,6 +28,7 @@ def test_a_wide_range_does_not_fill_the_disks_today(p5):
 @pytest.mark.slow(after=2)
 @pytest.mark.weekly(unless=["0", "1", "4"])
 @pytest.mark.parametrize("seed", range(12))
+@pytest.mark.filterwarnings("ignore:workload.growth is .* without a unit")  # an upper end can exceed 500%
 def test_the_median_runs_out_within_a_month_of_a_fixed_growth(seed):
     random = np.random.default_rng(seed)
     p50 = random.uniform(0.1, 1.0)
