@@ -45,7 +45,8 @@ def printed_settings(answer):
     return {key: tomllib.loads(f"value = {value}")["value"] for key, value in pairs}
 
 
-@pytest.mark.weekly
+@pytest.mark.slow
+@pytest.mark.weekly(unless=["0-cassandra"])
 @pytest.mark.parametrize(("seed", "system"), list(enumerate(["cassandra", "redis", "etcd", "mongodb", "scylladb"])))
 def test_the_settings_of_every_question_leave_a_passing_plan_passing(seed, system):
     plan = passing_plan(seed, system)

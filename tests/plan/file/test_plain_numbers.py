@@ -40,6 +40,7 @@ def test_a_doubtful_number_keeps_its_meaning_and_names_both_readings():
         ({"cluster.rebalance_bandwidth": 99_999}, '"99999 MB" or "99999 B"'),
         ({"cluster.disk": 999_999}, '"999999 GB" or "999999 B"'),
         ({"cluster.price": 1e-6}, '"0.000001 / h"'),
+        ({"cluster.price": 0.5, "cache.objects": 1000}, '"0.5 / h"'),
         ({"cluster.price": 0.5}, '"0.5 / h" or "0.5 / year"'),
         ({"targets": {"write_p99": 20.0}}, '"20 ms" or "20 s"'),
     ],
@@ -62,6 +63,8 @@ def test_a_change_warns_once(change, readings):
         {"cluster.disk_bandwidth": 100_000},
         {"cluster.memory": 1e6},
         {"cluster.price": 1e-9},
+        {"cache.objects": 1000, "cache.price": 2.02},
+        {"cache.bytes": 5e7, "cache.price": 2.02, "object_bytes": 500},
         {"growth": 1.0},
         {"growth": 4.9},
         {"latency": {"read": {"p50": 0.02, "p99": 0.15}}},
@@ -135,3 +138,10 @@ def test_the_constructor_names_the_ways_to_a_plan():
     with pytest.raises(TypeError, match="unexpected keyword argument 'system'") as caught:
         Plan(system="redis", workload={"rate": 1000})
     assert all(name in caught.value.__notes__[0] for name in ("Plan.of", "read_plan"))
+
+
+def test_a_small_price_of_a_cache_is_doubtful_without_a_new_size():
+    with pytest.warns(UserWarning, match='"0.16 / h"'):
+        plan = Plan.of(**CASSANDRA, cache={"objects": 1000, "price": 0.16})
+    with pytest.warns(UserWarning, match='"0.32 / h"'):
+        plan.with_values({"cache.price": 0.32})

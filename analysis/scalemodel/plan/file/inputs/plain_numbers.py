@@ -28,8 +28,13 @@ KEYS_IN_SECONDS = ("polling_interval", "start_delay", "window", "think_time", "t
 
 MAX_TIMEOUT = 100
 
+CACHE_SIZES = frozenset({"cache.objects", "cache.bytes"})
+"""Advice sets one of these keys together with the yearly `cache.price`, which is a few dollars for a small cache."""
 
-def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None) -> None:
+
+def question_numbers(
+    given: Mapping[str, Any], tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None
+) -> None:
     """Warn about the doubtful numbers of a plan's tables that are among a user's arguments, and are new.
 
     The other numbers come from files, from texts with units, or from data, so their units are known.
@@ -38,6 +43,8 @@ def question_numbers(given: Any, tables: Mapping[str, Any], earlier_tables: Mapp
     earlier_values = dict(_values_by_path(earlier_tables or {}))
     doubts: dict[tuple[str, ...], str] = {}
     for path, value in _values_by_path(tables):
+        if path == ("cache", "price") and not CACHE_SIZES.isdisjoint(given):
+            continue
         if path[0] != "alternatives" and not given_numbers.isdisjoint(_numbers_in(value)):
             for number, amount in amounts_at(model_of(tables), path, value):
                 is_new = number in given_numbers and number not in _numbers_in(earlier_values.get(path))
