@@ -132,3 +132,9 @@ def test_a_limit_may_move_only_to_a_higher_percentile_of_the_same_time(tables, o
     plan = review(tables + old, tables + new)
     assert plan["passed"] == passes
     assert any(target["weaker"] for target in plan["base"]["targets"]) != passes
+
+
+def test_deleting_a_limit_is_no_move_if_the_higher_percentile_was_there():
+    base = LATENCY + 'read_p95 = "20 ms"\nread_p99 = "20 ms"\n'
+    assert review(base, base)["problems"] == []
+    assert review(base, LATENCY + 'read_p99 = "20 ms"\n')["problems"] != []
