@@ -118,7 +118,7 @@ def figures(plan):
     [
         (LATENCY, 'read_p95 = "20 ms"', 'read_p99 = "20 ms"', True),
         (LATENCY, 'read_p99 = "20 ms"', 'read_p999 = "19 ms"', True),
-        (LATENCY, 'read_p95 = "20 ms"\nread_p99 = "20 ms"', 'read_p99 = "20 ms"', True),
+        (LATENCY, 'read_p95 = "20 ms"\nread_p99 = "20 ms"', 'read_p99 = "20 ms"', False),
         (LATENCY, 'read_p95 = "20 ms"', 'read_p90 = "20 ms"', False),
         (LATENCY, 'read_p999 = "20 ms"', 'read_p99 = "10 ms"', False),
         (LATENCY, 'read_p95 = "20 ms"', 'read_p99 = "21 ms"', False),
@@ -126,15 +126,9 @@ def figures(plan):
         (SYSTEM, 'p50 = "20 ms"', 'p99 = "20 ms"', True),
         (SYSTEM, 'p50 = "20 ms"', "", False),
     ],
-    ids=["p99", "p999", "implied", "lower", "lower and tighter", "looser", "writes", "request", "other request"],
+    ids=["p99", "p999", "only deleted", "lower", "lower and tighter", "looser", "writes", "request", "other request"],
 )
 def test_a_limit_may_move_only_to_a_higher_percentile_of_the_same_time(tables, old, new, passes):
     plan = review(tables + old, tables + new)
     assert plan["passed"] == passes
     assert any(target["weaker"] for target in plan["base"]["targets"]) != passes
-
-
-def test_deleting_a_limit_is_no_move_if_the_higher_percentile_was_there():
-    base = LATENCY + 'read_p95 = "20 ms"\nread_p99 = "20 ms"\n'
-    assert review(base, base)["problems"] == []
-    assert review(base, LATENCY + 'read_p99 = "20 ms"\n')["problems"] != []
