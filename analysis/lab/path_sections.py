@@ -10,7 +10,7 @@ HTTP_CACHES = """\
 ## HTTP caches
 
 `./dev measure nginx_cache varnish_cache` sends 24,000 requests for 4,000 objects of 1 kB to 1 MB through nginx 1.22 and
-Varnish 7.1, in one run. Cells have the share of the requests that did not reach the origin. The prediction is an LRU
+Varnish 7.1, in one run. Each cell is the share of the requests that did not reach the origin. The prediction is an LRU
 replay in bytes of the server's default access log.
 
 {table}
@@ -34,7 +34,7 @@ STORE_BEHIND_CACHE = """\
 
 `./dev measure store_behind_cache` reads 40,000 rows with Zipf(1) popularity from PostgreSQL 15, through an LRU cache in
 the client. Each row fills a page, and `shared_buffers` has room for 4,096 pages. The plan is a whole system whose store
-has a page cache of that size, and it gets the client's hit ratio. Cells count 150,000 requests after a warm-up.
+has a page cache of that size, and it gets the client's hit ratio. Each figure covers 150,000 requests after a warm-up.
 
 {table}
 
