@@ -279,6 +279,13 @@ def test_each_latency_of_an_access_log_has_its_own_unit(tmp_path, name):
     assert np.ptp(log.time) == pytest.approx(3, abs=1e-6)  # Apache has one unit, so these are the ends
 
 
+def test_microseconds_with_a_suffix_are_not_apaches(tmp_path):
+    line = '192.0.2.1 - - [02/Mar/2026:10:00:{:02} +0000] "GET / HTTP/1.1" 200 5 {}\n'
+    lines = [line.format(second, text) for second, text in enumerate(["900us", "800us", "5500000us"])]
+    (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")
+    assert np.ptp(read(tmp_path / "access.log").time) == pytest.approx(2, abs=1e-6)
+
+
 def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():
     load = load_of(np.sort(np.append(np.arange(0, 7200, 0.1), np.arange(1000, 1002, 0.01))))
     assert load.peak.value == pytest.approx(1.3, rel=0.05)  # of its minute

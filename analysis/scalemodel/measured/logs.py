@@ -31,8 +31,8 @@ def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
     """Read an access log; `unit` is the unit of a whole number at the end of its lines."""
     file.check_end()
     pattern, unit_seconds = _detect_latency_format(file, unit)
-    # A step counts responses, as nginx does. Apache, whose %D is in microseconds, logs when the request arrived.
-    is_apache = unit_seconds == us
+    # A step counts responses, as nginx does. Apache, whose %D is a bare number of microseconds, logs the arrival.
+    is_apache = unit is not None and unit_seconds == us
     skipped_lines = 0
     with file.open() as stream:
         for lines in stream.blocks():
@@ -78,7 +78,7 @@ def _detect_latency_format(file: File, unit: float | str | None) -> tuple[str, f
         if unit is not None:
             return pattern, unit_of(unit)
         if matches[0]["unit"]:
-            return pattern, max(map(unit_of, {match["unit"] for match in matches if match["unit"]}))
+            return pattern, unit_of(matches[0]["unit"])
         if any("." in match["value"] for match in matches):
             return pattern, 1.0  # nginx writes seconds, to the millisecond
         example = max(match["value"] for match in matches)
