@@ -1,4 +1,4 @@
-"""The folder of a release has its lists as text, and all other files in one archive.
+"""The folder of a release has its list of keys as text, and all other files in one archive.
 
 ``python tests/compatibility/archives.py FOLDER`` moves the files that you have added to a folder into its archive.
 """
@@ -14,17 +14,8 @@ HERE = Path(__file__).resolve().parent
 CACHE = HERE.parents[1] / ".cache" / "releases"
 
 ARCHIVE = "files.zip"
-LISTS = (
-    "answers.json",
-    "commands.json",
-    "names.txt",
-    "plan_keys.txt",
-    "returned.json",
-    "returned.txt",
-    "tables.json",
-    "tables.txt",
-)
-"""The names and fields of a release, which stay text so that they can be searched."""
+LISTS = ("plan_keys.txt",)
+"""These files stay text, so that they can be searched."""
 
 UNIX = 3
 """The number by which a zip file says that its members have Unix permissions."""
@@ -81,7 +72,7 @@ if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     folder = Path(sys.argv[1]).resolve()
-    if folder.parent != HERE or not (folder / "names.txt").exists():
+    if folder.parent != HERE or not (folder / ARCHIVE).exists():
         sys.exit(f"{folder} is not the folder of a release: give one in {HERE}")
     with tempfile.TemporaryDirectory() as copy:
         unpack(folder, Path(copy))

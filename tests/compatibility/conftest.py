@@ -1,7 +1,5 @@
 """Every earlier release that this one is held to has a folder here."""
 
-import warnings
-
 import pytest
 from compatibility import stored
 
@@ -16,12 +14,6 @@ def release(request, tmp_path_factory):
 
 @pytest.fixture(autouse=True)
 def among_the_users_files(request, monkeypatch):
-    """Work in that folder, where deprecation warnings are no errors."""
+    """Work in that folder."""
     if "release" in request.fixturenames:
-        folder = request.getfixturevalue("release")
-        monkeypatch.chdir(folder)
-        monkeypatch.syspath_prepend(folder)
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore", DeprecationWarning)
-        warnings.simplefilter("ignore", FutureWarning)
-        yield
+        monkeypatch.chdir(request.getfixturevalue("release"))

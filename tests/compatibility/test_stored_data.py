@@ -1,11 +1,8 @@
 """What users stored with an earlier release opens with this one, whole."""
 
 import json
-import shutil
 import sqlite3
 import tomllib
-from functools import cache, partial
-from importlib import import_module
 
 import fakeredis
 import pandas as pd
@@ -15,13 +12,16 @@ from compatibility import stored
 from compatibility.stored import releases_with
 
 from scalemodel import datasets, measured
-from scalemodel._sweeps.stated import stated_keys
 from scalemodel.cli import main
 from scalemodel.placement import CrushMap, Tablets, restore
 from scalemodel.plan import Plan, read_plan
 from scalemodel.resilience import IdempotencyStore
-from scalemodel.sweep import sweep
 from scalemodel.units import GB, TB, GiB, MiB, TiB, days
+
+SMALL = {
+    "workload": {"rate": 1000, "objects": 10**6, "object_bytes": 1000},
+    "cluster": {"nodes": 6, "zones": 3, "capacity": 15_000},
+}
 
 
 def load(path):
@@ -43,142 +43,38 @@ def test_maps_of_crush_and_tablets_say_the_same(release):
     assert tablets.load("reads").tolist() == then["tablets"]["reads"]
 
 
-def recorded_sweeps(*, are_searches):
-    return [
-        pytest.param(release, path.parent.name, id=f"{release.name}-{path.parent.name}")
-        for release in stored.RELEASES
-        for path in sorted(release.glob("sweeps/*/manifest.json"))
-        if load(path)["function"].startswith("scalemodel.") == are_searches
-    ]
+@pytest.mark.slow(after=1)
+@pytest.mark.parametrize("release", stored.RELEASES, indirect=True, ids=lambda folder: folder.name)
+def test_every_plan_opens(release, tmp_path):
+    (recorded,) = (folder for folder in stored.RELEASES if release.name.startswith(folder.name))
+    plans = [release / path.relative_to(recorded) for path in recorded.rglob("*.toml")]
+    plans += stored.example_folder(recorded, tmp_path).glob("*.toml")
+    assert plans
+    for path in plans:
+        assert read_plan(path).summary, path
 
 
-REINTERPRETED_SWEEPS = ("rf_cockroachdb", "response_times")
-"""Their manifests of 0.5.0 hold a total of `rf`, or an order of a log, that has been corrected."""
-
-SWEEPS_OF_SERIES = ("with_series", "with_frame", "with_changed_series")
-"""Their manifests hold the reading that was taken from the Series, which a later release may correct."""
-
-
-def shows_its_inputs(folder):
-    """Return whether the manifest of a recorded sweep shows that its inputs are unchanged."""
-    manifest = load(folder / "manifest.json")
-    if folder.name in REINTERPRETED_SWEEPS:
-        return manifest["scalemodel"] != "0.5.0"
-    if folder.name in SWEEPS_OF_SERIES:
-        (recorded_keys,) = manifest["stated"].values()
-        keys = stated_keys(getattr(import_module("series_study"), folder.name)())
-        return recorded_keys.items() <= (keys | {"class": "Plan"}).items()
-    has_object_of_method = isinstance(manifest["bound"].get("0"), dict)
-    has_records = "stated" in manifest or "own_code" in manifest
-    return has_records or has_object_of_method or folder.name in ("scalars", "laws")
-
-
-def contents_of(folder):
-    return {path: path.read_bytes() for path in folder.iterdir() if path.is_file()}
-
-
-@pytest.fixture(scope="module")
-def new_search(tmp_path_factory):
-    """Run a search in a new folder, once for all releases. Return its answer and its rows."""
-
-    @cache
-    def run(name):
-        folder = tmp_path_factory.mktemp(name)
-        return stored.sweeps()[name](store=folder), rows_in(folder)
-
-    return run
-
-
-def rows_in(folder):
-    return pd.concat(map(pd.read_parquet, sorted(folder.glob("block-*"))))
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("release", "name"), recorded_sweeps(are_searches=True), indirect=["release"])
-def test_searches_keep_their_files_and_answer_as_in_a_new_folder(release, name, new_search):
-    folder = release / "sweeps" / name
-    old_files = contents_of(folder)
-    table = stored.sweeps()[name](store=folder)
-    assert contents_of(folder) == old_files
-    assert len(rows_in(folder)) == load(folder / "manifest.json")["points"]
-    assert set(load(folder.with_suffix(".json"))["columns"]) <= set(table)
-    new_table, new_rows = new_search(name)
-    pd.testing.assert_frame_equal(table, new_table)
-    pd.testing.assert_frame_equal(rows_in(folder / "recomputed"), new_rows)
-
-
-@pytest.mark.slow(after=2)
-@pytest.mark.parametrize(("release", "name"), recorded_sweeps(are_searches=False), indirect=["release"])
-def test_sweeps_open_and_are_finished(release, name):
-    folder, then = release / "sweeps" / name, load(release / "sweeps" / f"{name}.json")
-    run = stored.sweeps()[name]
-    old_blocks = {path: path.read_bytes() for path in folder.glob("block-*")}
-    table = run(store=folder)
-    assert {path: path.read_bytes() for path in folder.glob("block-*")} == old_blocks
-    if not shows_its_inputs(folder):
-        assert len(list(folder.glob("recomputed/block-*"))) == len(old_blocks)
-        assert not any(pd.read_parquet(path).empty for path in old_blocks)
-        assert len(table[then["columns"]]) == len(then["data"])
-        return
-    old = pd.DataFrame(then["data"], columns=then["columns"])
-    pd.testing.assert_frame_equal(table[then["columns"]], old, check_dtype=False)
-    assert not (folder / "releases.csv").exists(), "nothing is computed anew"
-    (folder / "block-00001.parquet").unlink()
-    again = run(store=folder)
-    assert again.columns.tolist() == table.columns.tolist()
-    assert len(again) == len(table)
-    assert pd.read_csv(folder / "releases.csv")["block"].tolist() == [1]
-
-
-@pytest.mark.slow(after=2)
-@pytest.mark.parametrize(
-    ("name", "change"),
-    [
-        ("election", {"rate": 1001}),
-        ("election", {"risks.election.timeout": "2 s"}),
-        ("election", {"cluster.price": 2100}),
-        ("election", {"cluster.price": None}),
-        ("election", {"capacity": 9100}),
-        ("election", {"placement.max_fill": "70%"}),
-        ("election", {"latency.read": "3 ms"}),
-        ("priced", {"get.rate": 501}),
-        ("priced", {"db.machine": "r6i.2xlarge"}),
-        ("priced", {"db.price": 1000}),
-        ("priced", {"api.latency": "6 ms"}),
-        ("observed", {"observed.cpu": "41%"}),
-        ("observed", {"observed.read_p99": "9 ms"}),
-        ("observed", {"machine": "i4i.2xlarge"}),
-        ("memory", {"workload.data": "21 GB"}),
-        ("memory", {"risks.down.zone": "0.02%"}),
-    ],
-    ids=str,
-)
-@releases_with("sweeps/election")
-def test_a_sweep_of_a_changed_plan_does_not_resume(release, name, change, tmp_path):
-    import input_study
-
-    plan = Plan.of(**input_study.PLANS[name]).replace(**change)
-    folder = shutil.copytree(release / "sweeps" / name, tmp_path / name, ignore=shutil.ignore_patterns("recomputed"))
-    run = partial(sweep, partial(input_study.point, plan), {"x": [1, 2]}, None, store=folder)
-    if shows_its_inputs(folder):
-        with pytest.raises(ValueError, match="holds a different sweep"):
-            run()
-    else:
-        run()
-        assert len(list(folder.glob("recomputed/block-*"))) == 2
-
-
-@releases_with("series_study.py")
-def test_observed_series_are_read_as_they_were_meant(release):
-    import series_study
-
-    samples = series_study.SAMPLES
-    assert series_study.with_series() == series_study.with_frame()
-    for plan in (series_study.with_series(), series_study.with_changed_series()):
-        calibration = plan.design.node.calibration
-        assert (calibration.design.nodes, calibration.design.machine.name) == (6, "i4i.xlarge")
-        assert samples["rate"].min() <= calibration.design.rate <= samples["rate"].max()
-        assert samples["cpu"].min() <= calibration.of("cpu").observed <= samples["cpu"].max()
+@releases_with("plan_keys.txt")
+def test_plans_have_their_keys(release):
+    refused = []
+    for line in (release / "plan_keys.txt").read_text(encoding="utf-8").splitlines():
+        contents = tomllib.loads(line.replace("; ", "\n"))
+        for name, small in SMALL.items():
+            contents[name] = small | contents.get(name, {})
+        if "machine" in contents["cluster"] and "operations_per_vcpu" in contents["cluster"]:
+            del contents["cluster"]["capacity"]
+        observed = contents.get("observed", {})
+        if "cpu" in contents["cluster"] or "cpu" in observed:
+            del contents["cluster"]["capacity"]
+        if contents["workload"].keys() & {"data", "retention"} or "disk" in observed:
+            del contents["workload"]["objects"]
+        if "history" in contents["workload"]:
+            del contents["workload"]["rate"]
+        try:
+            Plan.of(**contents)
+        except (TypeError, ValueError) as error:
+            refused.append(f"{line}: {error}")
+    assert not refused, "\n".join(refused)
 
 
 @releases_with("written.toml")
@@ -220,6 +116,13 @@ def test_products_with_borrowed_rules_are_read_as_they_were_meant(release):
     assert azure.design.placing.standbys == 1
 
 
+@releases_with("routed.toml")
+def test_routing_and_the_fields_of_a_log_are_read_as_they_were_meant(release):
+    routed = read_plan("routed.toml")
+    assert (routed.value("api.routing"), routed.value("local.routing")) == ("round robin", "random")
+    assert read_plan("fields.toml").workload.popularity.n == len(pd.read_csv("fields.csv").groupby(["host", "path"]))
+
+
 @releases_with("topics.toml")
 def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
     plan = read_plan("topics.toml")
@@ -232,17 +135,6 @@ def test_topics_and_the_size_of_a_cache_are_read_as_they_were_meant(release):
 def test_rf_is_read_as_the_total_that_it_was_meant_to_be(release):
     plan = read_plan("stretched.toml")
     assert (plan.design.replicas, plan.value("rf"), plan.replace(rf=6).design.replicas) == (3, 3, 6)
-
-
-@pytest.mark.slow
-@releases_with(stored.RECOMPUTED_SEARCH)
-def test_a_search_that_was_recomputed_keeps_its_subfolder(release, new_search):
-    folder = release / stored.RECOMPUTED_SEARCH
-    old_files = contents_of(folder), contents_of(folder / "recomputed")
-    table = stored.sweeps()[folder.name](store=folder)
-    assert (contents_of(folder), contents_of(folder / "recomputed")) == old_files
-    assert len(rows_in(folder / "recomputed")) == load(folder / "manifest.json")["points"]
-    pd.testing.assert_frame_equal(table, new_search(folder.name)[0])
 
 
 @releases_with("passive.toml")

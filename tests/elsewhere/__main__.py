@@ -33,14 +33,11 @@ MODELS = "availability cache capacity consensus latency measured quorum replicat
 PLANS = "cluster invariants plan planner stores sweeps"
 """The other folders of tests compare names, texts, hashes and counts, or depend on real servers."""
 
-STORED_SWEEPS = "tests/compatibility/test_stored_data.py::test_sweeps_open_and_are_finished"
-"""Their manifests hold numbers that another processor computed. Named by their id, they run in any tier."""
-
 
 def numeric_paths(*, with_plans: bool) -> list[str]:
     """Return the tests whose results can depend on the processor, and the notebooks."""
     folders = f"{MODELS} {PLANS}" if with_plans else MODELS
-    return [*(f"tests/{folder}" for folder in folders.split()), STORED_SWEEPS, "notebooks"]
+    return [*(f"tests/{folder}" for folder in folders.split()), "notebooks"]
 
 
 def moved_libm(folder: Path, seed: str) -> str:

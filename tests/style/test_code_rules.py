@@ -120,7 +120,7 @@ def aliases_in(path):
 
 
 def test_only_the_compatibility_tests_use_aliases():
-    assert {"[promises]", 'survive = "'} <= set(aliases_in(ROOT / "tests/compatibility/test_aliases.py"))
+    assert {"[promises]", 'survive = "'} <= set(aliases_in(ROOT / "tests/compatibility/test_former_keys.py"))
     paths = [*ROOT.glob("tests/**/*.py"), *ROOT.glob("tests/**/*.toml"), *ROOT.glob("analysis/lab/*.py")]
     paths = [path for path in paths if not {"compatibility", "style"} & set(path.relative_to(ROOT).parts)]
     assert {path: aliases for path in paths if (aliases := aliases_in(path))} == {}

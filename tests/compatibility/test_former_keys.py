@@ -1,11 +1,7 @@
-"""An alias gives the same object or plan as the current name, and a message uses the name that was typed."""
-
-import inspect
+"""The former spelling of a key gives the same plan as the current one, and a message uses the one that was typed."""
 
 import pytest
 
-import scalemodel as sm
-from scalemodel._sweeps.printed_values import same_repr
 from scalemodel.plan import Plan, read_plan
 
 OLDER = """
@@ -100,34 +96,3 @@ def test_python_takes_both_names():
     for plan in (old, new):
         assert plan.value("targets.tolerate") == plan.value("promises.survive") == "zone"
         assert plan.with_values({"targets.tolerate": "node"}).promises.survive == "node"
-
-
-@pytest.mark.parametrize(
-    ("name", "alias"),
-    [
-        ("Targets", "Promises"),
-        ("max_utilisation", "how_full"),
-        ("optimize_robust", "hedge"),
-        ("simulate_scenarios", "odds"),
-        ("sensitivity", "tornado"),
-        ("interactive", "explorer"),
-    ],
-)
-def test_the_documented_name_is_the_real_one(name, alias):
-    assert getattr(sm.plan, name).__name__ == name
-    assert inspect.unwrap(getattr(sm.plan, alias)) is inspect.unwrap(getattr(sm.plan, name))
-
-
-@pytest.mark.parametrize(
-    ("new", "old", "is_same"),
-    [
-        ("Targets(read_p99=0.02)", "Promises(read_p99=0.02)", True),
-        ("Targets(read_p99=0.03)", "Promises(read_p99=0.02)", False),
-        ("Listing(held=(TokenRange(end=5),))", "Listing(held=(Held(end=5),))", True),
-        ("TokenRange(end=5)", "Promises(end=5)", False),
-        ("Search(nodes=3, targets=1)", "Search(nodes=3, promises=1)", True),
-        ("Search(nodes=3, targets=2)", "Search(nodes=3, promises=1)", False),
-    ],
-)
-def test_printed_objects_are_compared_by_their_former_names(new, old, is_same):
-    assert same_repr(new, old) == is_same
