@@ -3,6 +3,7 @@
 import ast
 import json
 import shutil
+import tomllib
 
 import matplotlib as mpl
 import pytest
@@ -11,6 +12,8 @@ from compatibility.stored import RELEASES
 from matplotlib import pyplot
 from paths import ROOT
 from write_outputs import FENCE, written
+
+from scalemodel.plan.file.inputs.differences import flattened
 
 LAST_RELEASE = RELEASES[-1]
 PAGES = sorted(LAST_RELEASE.rglob("*.md"))
@@ -40,6 +43,16 @@ def test_a_notebook_runs(path, tmp_path, monkeypatch):
     with mpl.rc_context({"backend": "agg"}):
         shown = [run_cell(cell, variables) for cell in cells]
     assert [text for text in shown if text is not None][-1].strip("*- \n")
+
+
+def test_examples_keep_the_values_that_saved_notebooks_rely_on():
+    """A saved notebook reads the examples of the installed release. A lesson with other values needs a new file."""
+    for path in [*LAST_RELEASE.glob("notebooks/*.toml"), *LAST_RELEASE.glob("data/*/*.toml")]:
+        then, now = (
+            dict(flattened(tomllib.loads(file.read_text(encoding="utf-8"))))
+            for file in (path, ROOT / path.relative_to(LAST_RELEASE))
+        )
+        assert {key: now.get(key) for key in then} == then, path.name
 
 
 def run_cell(source, variables):

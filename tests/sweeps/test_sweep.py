@@ -15,9 +15,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from scalemodel._sweeps import manifest as manifests
-from scalemodel.latency import Exponential, LogNormal
+from scalemodel._sweeps import store
+from scalemodel.errors import InputError
+from scalemodel.latency import Exponential
 from scalemodel.streams import stream
-from scalemodel.sweep import TASKS, PointFailed, sweep
+from scalemodel.sweep import TASKS, PointFailed, read, sweep
 
 # Functions that other processes import stand at the top level.
 
@@ -302,19 +304,16 @@ def test_a_block_copied_over_another_is_computed_again(tmp_path):
         ({"function": partial(ratio, b=2.0), "grid": {"a": [1]}}, 'bound is {"b": 2.0}, but was {}'),
     ],
 )
-@pytest.mark.parametrize("later", [False, True])
-def test_a_store_of_another_sweep_is_refused(tmp_path, release, later, change, named):
+def test_a_store_of_another_sweep_is_refused(tmp_path, change, named):
     call = {"function": ratio, "grid": {"a": [1], "b": [1.5]}, "seeds": 1, "store": tmp_path}
     sweep(**call)
-    if later:
-        release("0.9")
     if change.get("function") is area:
         change = {**change, "seeds": None}
     with pytest.raises(ValueError, match=f"holds a different sweep .*{named}.*to resume it, or use another folder"):
         sweep(**{**call, **change})
 
 
-def test_changed_inputs_are_noticed(tmp_path, release):
+def test_changed_inputs_are_noticed(tmp_path):
     class Trace:
         """Two of these print alike."""
 
@@ -337,10 +336,6 @@ def test_changed_inputs_are_noticed(tmp_path, release):
     manifest = json.loads((tmp_path / "manifest.json").read_text(encoding="utf-8"))
     assert manifest["function"].endswith("length")
     assert {"scalemodel", "scalemodel_sha256", "function_sha256", "seeds", "block"} <= manifest.keys()
-    release("0.9")
-    sweep(length, {"trace": [Trace([1, 2])]}, store=tmp_path)
-    with pytest.raises(ValueError, match=r"holds a different sweep \(inputs is"):  # pickles without our classes last
-        sweep(length, {"trace": [Trace([1, 3])]}, store=tmp_path)
 
 
 @pytest.mark.slow
@@ -358,6 +353,57 @@ def test_a_store_needs_a_manifest_it_can_read(tmp_path):
         sweep(area, {"width": [1]}, seeds=None, store=tmp_path / "block-00000.parquet")
     with pytest.raises(ValueError, match="memory address"):
         sweep(area, {"width": [object()]}, seeds=None, store=tmp_path / "new")
+
+
+def double(x):
+    return {"double": 2 * x}
+
+
+@pytest.mark.parametrize("is_same_sweep", [False, True])
+def test_of_two_sweeps_that_start_together_only_one_begins_the_folder(tmp_path, monkeypatch, is_same_sweep):
+    write_first = store.write_first
+
+    def after_a_rival(path, text):
+        monkeypatch.setattr(store, "write_first", write_first)
+        sweep(double, {"x": [1 if is_same_sweep else 5]}, None, store=tmp_path)
+        return write_first(path, text)
+
+    monkeypatch.setattr(store, "write_first", after_a_rival)
+    if is_same_sweep:
+        assert sweep(double, {"x": [1]}, None, store=tmp_path)["double"].item() == 2
+    else:
+        with pytest.raises(InputError, match="holds a different sweep"):
+            sweep(double, {"x": [1]}, None, store=tmp_path)
+        assert json.loads((tmp_path / "manifest.json").read_text("utf-8"))["grid"] == {"x": [5]}
+        assert pd.read_parquet(tmp_path / "block-00000.parquet")["double"].item() == 10
+
+
+def test_a_block_that_another_process_replaces_does_not_enter_the_table(tmp_path, monkeypatch):
+    sweep(double, {"x": [5]}, None, store=tmp_path / "rival")
+    replace = type(tmp_path).replace
+
+    def replace_twice(source, target):
+        replace(source, target)
+        target.write_bytes((tmp_path / "rival" / target.name).read_bytes())
+
+    monkeypatch.setattr(type(tmp_path), "replace", replace_twice)
+    assert sweep(double, {"x": [1]}, None, store=tmp_path / "own")["double"].item() == 2
+
+
+def test_the_order_of_the_axes_counts(tmp_path):
+    sweep(area, {"width": [1, 2], "height": [1, 2]}, None, store=tmp_path)
+    with pytest.raises(InputError, match=r"holds a different sweep \(grid is"):
+        sweep(area, {"height": [1, 2], "width": [1, 2]}, None, store=tmp_path)
+
+
+def late(law, load, seed):
+    return {"p99": law.quantile(0.99) * load}
+
+
+def test_an_object_counts_by_its_value(tmp_path):
+    sweep(late, {"law": [Exponential(0.01)], "load": [1]}, store=tmp_path)
+    with pytest.raises(InputError, match=r"holds a different sweep \(inputs is"):
+        sweep(late, {"law": [Exponential(0.02)], "load": [1]}, store=tmp_path)
 
 
 # ---------------------------------------------------------------- the store, in later releases
@@ -382,112 +428,97 @@ def test_the_sources_are_read_once_and_each_caller_gets_its_own_description(monk
         assert manifests.describe_code() == code
 
 
-def test_a_later_release_resumes_a_store_and_any_release_reads_it(tmp_path, release, caplog):
-    grid, broken = {"n": range(6)}, Flaky(ZeroDivisionError())
+def contents(folder):
+    return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+def test_each_release_resumes_only_its_own_rows(tmp_path, release, caplog):
+    def calls(version):
+        release(version)
+        function = Flaky()
+        same(sweep(function, grid, store=tmp_path), sweep(Flaky(), grid))
+        return [n for n, _ in function.calls]
+
+    grid = {"n": range(6)}
     release("0.8")
     with pytest.raises(PointFailed):
-        sweep(broken, grid, store=tmp_path, block=1)
+        sweep(Flaky(ZeroDivisionError()), grid, store=tmp_path)
+    old_files = contents(tmp_path)
+    assert calls("0.9") == [0, 1, 2, 3, 4, 5]
+    subfolder = tmp_path / "0.9-09090909"
+    assert contents(tmp_path) == old_files | contents(subfolder)
+    assert caplog.messages == [
+        f"{tmp_path}: another release of scalemodel (0.8-08080808) computed this folder. "
+        f"Its files are kept, and the sweep is computed in {subfolder}"
+    ]
+    (subfolder / "block-00001.parquet").unlink()
+    assert calls("0.9") == [1]
+    assert calls("1.0") == [0, 1, 2, 3, 4, 5]
+    assert calls("0.8") == [3, 4, 5]
+    assert sorted(path.name for path in tmp_path.iterdir() if path.is_dir()) == ["0.9-09090909", "1.0-10101010"]
+
+
+def test_other_sources_of_one_version_are_another_release(tmp_path, monkeypatch):
+    sweep(Flaky(), {"n": [1]}, store=tmp_path)
+    code = manifests.describe_code() | {"scalemodel_sha256": "f" * 64}
+    monkeypatch.setattr(manifests, "describe_code", lambda: code)
+    function = Flaky()
+    sweep(function, {"n": [1]}, store=tmp_path)
+    assert function.calls == [(1, 0)]
+
+
+def test_a_folder_that_an_earlier_release_has_continued_is_computed_again(tmp_path):
+    sweep(Flaky(), {"n": [1]}, store=tmp_path)
+    (tmp_path / "releases.csv").write_text("block,release\n0,0.14.0 (04040404)\n", encoding="utf-8")
+    function = Flaky()
+    for _ in range(2):
+        sweep(function, {"n": [1]}, store=tmp_path)
+    assert function.calls == [(1, 0)]
+
+
+def test_a_changed_sweep_is_refused_in_the_subfolder_of_its_release(tmp_path, release):
+    for version in ("0.8", "0.9"):
+        release(version)
+        sweep(area, {"width": [1]}, None, store=tmp_path)
+    with pytest.raises(InputError, match=r"0\.9-09090909 holds a different sweep"):
+        sweep(area, {"width": [2]}, None, store=tmp_path)
+
+
+def test_read_returns_the_rows_of_one_folder_and_names_the_others(tmp_path, release, caplog):
+    release("0.8")
+    old_table = sweep(simulate, GRID, store=tmp_path, block=2)
+    same(read(tmp_path), old_table)
     assert not caplog.messages
     release("0.9")
-    mended = Flaky()
-    table = sweep(mended, grid, store=tmp_path)  # the folder knows the size of its blocks
-    assert mended.calls == [(3, 0), (4, 0), (5, 0)]
-    same(table, sweep(Flaky(), grid))
-    computed = "scalemodel 0.8 (08080808) computed blocks 0-2"
-    advice = "Corrected results may differ between releases: use a new folder to compute all rows with this one"
-    assert caplog.messages == [f"{tmp_path}: {computed}; 0.9 (09090909) computes blocks 3-5. {advice}"]
-    for version in "0.9", "1.0", "0.8":
-        release(version)
-        caplog.clear()
-        again = Flaky()
-        same(sweep(again, grid, store=tmp_path, block=1), table)
-        assert again.calls == []
-        assert caplog.messages == [f"{tmp_path}: {computed}; scalemodel 0.9 (09090909) computed blocks 3-5. {advice}"]
-    (tmp_path / "block-00003.parquet").write_bytes(b"damaged")
-    again = Flaky()
-    same(sweep(again, grid, store=tmp_path), table)
-    assert again.calls == [(3, 0)]
-    record = pd.read_csv(tmp_path / "releases.csv")
-    assert record["block"].tolist() == [3, 4, 5, 3]
-    assert record["release"].tolist() == ["0.9 (09090909)"] * 3 + ["0.8 (08080808)"]
+    new_table = sweep(simulate, GRID, [7], store=tmp_path)
+    files = contents(tmp_path)
+    caplog.clear()
+    same(read(str(tmp_path)), old_table)
+    same(read(tmp_path / "0.9-09090909"), new_table)
+    assert caplog.messages == [f"{tmp_path}: other rows are in {tmp_path / '0.9-09090909'}"]
+    assert contents(tmp_path) == files
 
 
-def late(law, load, seed):
-    return {"p99": law.quantile(0.99) * load}
-
-
-def test_objects_are_recognised_when_their_repr_and_pickle_change(tmp_path, release, monkeypatch):
-    grid = {"law": [Exponential(0.01), LogNormal(0.002, 0.8)], "load": [1, 2]}
-    first = sweep(late, grid, store=tmp_path, block=2)
-    release("0.9")
-    monkeypatch.setattr(Exponential, "__str__", lambda law: f"{law!r}\nin other words")
-    monkeypatch.setattr(Exponential, "__reduce__", lambda law: (Exponential, (law.mean(),), {}))
+def test_read_counts_the_blocks_that_are_missing(tmp_path, caplog):
+    sweep(area, {"width": range(7)}, None, store=tmp_path, block=2)
     (tmp_path / "block-00000.parquet").unlink()
-    same(sweep(late, grid, store=tmp_path), first)  # also the names in a block that is computed now
-    for other in Exponential(0.02), LogNormal(0.01, 0.8):
-        with pytest.raises(ValueError, match=r"holds a different sweep .*grid is"):
-            sweep(late, {**grid, "law": [other, grid["law"][1]]}, store=tmp_path)
+    (tmp_path / "block-00002.parquet").write_bytes((tmp_path / "block-00001.parquet").read_bytes())
+    assert read(tmp_path)["area"].tolist() == [2, 3, 6]
+    assert caplog.messages == [f"{tmp_path}: 2 of 4 blocks are unfinished or damaged"]
+    for path in tmp_path.glob("block-*"):
+        path.unlink()
+    assert read(tmp_path).empty
 
 
-def test_bound_objects_are_compared_across_releases_if_the_manifest_records_them(
-    tmp_path, release, monkeypatch, caplog
-):
-    call = {"function": partial(late, law=Exponential(0.01)), "grid": {"load": [1, 2]}}
-    sweep(**call, store=tmp_path / "new")
-    manifest = json.loads((tmp_path / "new" / "manifest.json").read_text(encoding="utf-8"))
-    del manifest["texts"]  # as the first release wrote it
-    (tmp_path / "old").mkdir()
-    (tmp_path / "old" / "manifest.json").write_text(json.dumps(manifest), encoding="utf-8")
-    sweep(**call, store=tmp_path / "old")
-    release("0.9")
-    monkeypatch.setattr(Exponential, "__reduce__", lambda law: (Exponential, (law.mean(),), {}))
-    sweep(**call, store=tmp_path / "new")
-    assert not (tmp_path / "new" / "recomputed").exists()
-    with pytest.raises(ValueError, match=r"holds a different sweep .*bound is"):
-        sweep(partial(late, law=Exponential(0.02)), {"load": [1, 2]}, store=tmp_path / "new")
-    sweep(**call, store=tmp_path / "old")
-    assert (tmp_path / "old" / "recomputed" / "block-00001.parquet").exists()
-
-
-def test_functions_of_the_library_may_move_and_change_and_those_of_users_may_not(tmp_path, release):
-    def then(n, seed):
-        return {"x": n}
-
-    def now(n, seed):
-        return {"x": n + 0}
-
-    for name, package in (("ours", "scalemodel"), ("theirs", "study")):
-        then.__module__, now.__module__ = f"{package}.plan.figures", f"{package}.questions.figures"
-        then.__qualname__ = now.__qualname__ = "describe"
-        release("0.8")
-        sweep(then, {"n": [1]}, store=tmp_path / name)
-        release("0.9")
-        if package == "study":
-            with pytest.raises(ValueError, match=r"holds a different sweep .*function is .*function_sha256 is"):
-                sweep(now, {"n": [1]}, store=tmp_path / name)
-        else:
-            sweep(now, {"n": [1]}, store=tmp_path / name)
-            now.__qualname__ = "explain"
-            with pytest.raises(ValueError, match=r"holds a different sweep .*function is"):
-                sweep(now, {"n": [1]}, store=tmp_path / name)
-
-
-def test_functions_and_keywords_of_the_library_may_be_renamed(tmp_path, release):
-    def old(n, seed, promises):
-        return {"x": n * promises}
-
-    def new(n, seed, targets):
-        raise AssertionError("the stored block is used")
-
-    old.__module__ = new.__module__ = "scalemodel.plan"
-    old.__qualname__ = "odds"
-    new.__qualname__ = "simulate_scenarios"
-    release("0.8")
-    stored = sweep(partial(old, promises=2), {"n": [1]}, store=tmp_path)
-    release("0.9")
-    same(sweep(partial(new, targets=2), {"n": [1]}, store=tmp_path), stored)
-    with pytest.raises(ValueError, match=r"holds a different sweep .*bound is"):
-        sweep(partial(new, targets=3), {"n": [1]}, store=tmp_path)
+@pytest.mark.parametrize(
+    ("manifest", "cause"),
+    [(None, "has no manifest.json"), ("{}", "cannot be read"), ('{"points": 1, "block": 0}', "cannot be read")],
+)
+def test_read_refuses_a_folder_without_a_sweep(tmp_path, manifest, cause):
+    if manifest:
+        (tmp_path / "manifest.json").write_text(manifest, encoding="utf-8")
+    with pytest.raises(InputError, match=cause):
+        read(tmp_path)
 
 
 # ---------------------------------------------------------------- bad input

@@ -141,10 +141,9 @@ def test_a_miss_that_is_logged_without_a_size_has_that_of_its_object():
         assert trace.sizes.tolist() == [120, 120, 80, 1]
 
 
-def test_sorting_keeps_the_digest_that_stored_sweeps_hold():
+def test_a_log_that_its_times_reorder_is_another_input():
     log = pd.DataFrame({"key": list("aabc"), "size": [0, 120, 80, -1], "write": [False, True, False, False]})
     in_order, reordered = (plan_of(log.assign(time=times)) for times in ([1, 2, 3, 4], [1, 4, 2, 3]))
-    for plan in (in_order, reordered):
-        assert stated_keys(plan)["workload.trace"] == "5f9181332882363cc03a007737ddc48c6fbc7a29e8ae7c12d34fecec333ac4e5"
+    assert stated_keys(in_order) != stated_keys(reordered)
     assert in_order != reordered
     assert str(in_order.value("workload.trace")) != str(reordered.value("workload.trace"))

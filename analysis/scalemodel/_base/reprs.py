@@ -79,7 +79,7 @@ def omitting_unset(*names: str) -> Callable[[C], C]:
 
 @contextmanager
 def full_reprs() -> Iterator[None]:
-    """Print all fields meanwhile. A sweep tells its arguments apart by their reprs, also those that it has stored."""
+    """Print all fields meanwhile. A sweep tells its arguments apart by their reprs."""
     token = _shows_all_fields.set(True)
     try:
         yield

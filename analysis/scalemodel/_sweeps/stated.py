@@ -13,12 +13,6 @@ Origin: TypeAlias = Callable[[], StatedKeys | None]
 SEARCH_KEY = "search"
 """Marks the arguments of a search. The library computes the grid from their keys."""
 
-ORDER_KEY = "order_of_times"
-"""Ends the key with the digest of a log that its times reorder."""
-
-SAMPLED_KEY = "from_samples"
-"""Ends a key that marks the value before it as a reading, which the library took from a Series."""
-
 _origins: dict[int, Origin | None] = {}  # by id, so that a changed copy of an object has no origin
 
 

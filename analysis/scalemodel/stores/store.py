@@ -128,7 +128,6 @@ class Store:
     base: "Store | None" = None
     machine_classes: MachineClasses | None = None
     min_machine: MinMachine | None = None
-    # Stored sweeps recognise a store by its repr, which therefore leaves out the following fields.
     exporters: tuple[Exporter, ...] = field(default=(), repr=False)
     terms: ServiceTerms = field(default=NO_TERMS, repr=False)
     connection_limit: DefaultLimit | None = field(default=None, repr=False)

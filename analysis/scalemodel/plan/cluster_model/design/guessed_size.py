@@ -27,9 +27,6 @@ class GuessedSize(ConstantSize):
 
     sets: SizeRole = "objects"
 
-    def __repr__(self) -> str:
-        return repr(ConstantSize(self.bytes))  # a sweep that an earlier release stored knows its workload by this text
-
 
 def size_role(workload: Workload) -> SizeRole | None:
     """Return what follows from a guessed object size; None if the size is stated, or not needed."""

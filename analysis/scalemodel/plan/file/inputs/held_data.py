@@ -203,7 +203,7 @@ def _trace(value: Any, key: str) -> HeldData:
 
 
 def _trace_digest(trace: "Trace") -> str:
-    """Return the digest of some requests. The manifests of stored sweeps hold it, so it must never change."""
+    """Return the digest of some requests."""
     digest = hashlib.sha256(ascii(trace.names.tolist()).encode())
     for column in (trace.ids, None if trace.sizes is None else np.maximum(trace.sizes, 1), trace.writes):
         digest.update(b"none" if column is None else column.data)

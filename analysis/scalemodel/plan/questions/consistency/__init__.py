@@ -20,8 +20,6 @@ from .chart import draw_levels
 from .levels import ConsistencyOption
 from .wording import WORDING, drawbacks_text, given_up_text, other_level_text, price_clause, stale_reads_clause
 
-ConsistencyOption.__module__ = __name__  # stored sweeps name this module
-
 
 @dataclass(frozen=True, eq=False, repr=False)
 class ConsistencyChoice(Result):
