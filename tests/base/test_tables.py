@@ -14,7 +14,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from scalemodel._tables import Table, Text
+from scalemodel._tables import Table
 from scalemodel._tables.layout import detect_layout
 
 DATES = {
@@ -36,7 +36,7 @@ ROWS = st.lists(
 )
 DIALECTS = st.fixed_dictionaries(
     {
-        "encoding": st.sampled_from(["utf-8", "utf-8-sig", "utf-16", "cp1252"]),
+        "encoding": st.sampled_from(["utf-8", "utf-8-sig", "utf-16"]),
         "separator": st.sampled_from([",", ";", "\t", "|"]),
         "comma": st.booleans(),
         "thousands": st.booleans(),
@@ -131,17 +131,6 @@ def test_a_late_row_in_another_number_format_is_read(tmp_path):
     assert table.left_out == ["the last row, 'Total'"]
 
 
-def test_the_encoding_is_detected_from_late_bytes(tmp_path):
-    body = "a,b\n" + "x,1\n" * 400_000
-    for encoding in ("utf-8", "cp1252"):
-        last = next(reversed(list(read((body + "Größe,2\n").encode(encoding), tmp_path).blocks(texts=["a"]))))
-        assert last["a"][-1].as_py() == "Größe"
-    path = tmp_path / "mixed.csv"
-    path.write_bytes((body + "Größe,2\n").encode() + b"\xe9t\xe9,3\n")
-    with pytest.raises(ValueError, match=r"line 400003 is neither UTF-8 nor Windows-1252"):
-        Text(path).read()
-
-
 @pytest.mark.parametrize(
     ("text", "message"),
     [
@@ -155,7 +144,7 @@ def test_the_encoding_is_detected_from_late_bytes(tmp_path):
         (b"PK\x03\x04" + b"\0" * 40, "it is an archive that cannot be read"),
         (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", "it is a workbook, not a text file: save the sheet as CSV"),
         (gzip.compress(b"a,b\n1,2\n", mtime=0)[:-12], "it is damaged or truncated after"),
-        ("Мапе,b\n1,2\n".encode("cp1251"), "line 1 is neither UTF-8 nor Windows-1252"),
+        ("a,b\n1,2\n".encode("utf-16-le"), "or is UTF-16 without a byte-order mark"),
     ],
 )
 def test_invalid_files_get_a_one_sentence_error(tmp_path, text, message):

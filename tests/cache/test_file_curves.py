@@ -404,7 +404,7 @@ def test_a_file_that_is_truncated_near_its_end_is_named(tmp_path, suffix):
     data = {"": data, ".gz": gzip.compress(data, 1), ".zst": pa.compress(data, "zstd", asbytes=True)}[suffix]
     paths[1].unlink()
     (tmp_path / f"last.oracleGeneral{suffix}").write_bytes(data[:-10])
-    with pytest.raises(InputError, match=f"last.oracleGeneral{suffix} is (corrupt or )?truncated"):
+    with pytest.raises(InputError, match=f"last.oracleGeneral{suffix} is (damaged or )?truncated"):
         sampled(tmp_path)
 
 

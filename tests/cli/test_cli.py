@@ -189,7 +189,7 @@ def test_the_variant_of_maglev_is_an_option(keys, option):
     [
         ("empty.txt", b"", "contains no requests"),
         ("blank.txt", b"\n\n\n", "contains no requests"),
-        ("latin.txt", b"good\nbad \xff\x81\n", "line 2"),
+        ("binary.txt", b"good\nbad \x00\x81\n", "is not a text file"),
         ("bad.npz", b"PK\x03\x04 not a zip", "not a readable .npz"),
         ("text.npz", b"hello", "not a readable .npz"),
         ("empty.csv", b"", "contains no requests"),

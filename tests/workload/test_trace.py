@@ -133,8 +133,7 @@ def test_text_keys_are_not_converted(tmp_path):
     (tmp_path / "t.txt").write_text(" \n ".join(keys), encoding="utf-8")
     assert Trace.read(tmp_path / "t.txt").names.tolist() == keys
     (tmp_path / "t.txt").write_bytes(b"1\n" * 2**23 + b"2\n\xff\x81\n")
-    with pytest.raises(ValueError, match=r"t\.txt: line 8388610 is neither UTF-8 nor Windows-1252"):
-        Trace.read(tmp_path / "t.txt")
+    assert Trace.read(tmp_path / "t.txt").names.tolist() == ["1", "2", r"\xff\x81"]
 
 
 def test_standard_input(monkeypatch, tmp_path):

@@ -1,4 +1,4 @@
-"""Readers for text files of any common encoding and layout: `Table` for tables, and `Text` for plain lines."""
+"""Readers for text files of any common layout: `Table` for tables, and `Text` for plain lines."""
 
 from .layout import is_value, plain
 from .table import Table

@@ -12,6 +12,7 @@ import numpy as np
 from .. import units
 from .._base.arrays import Floats
 from .._base.check import floats, quoted
+from .._io.encoding import ESCAPE
 from ..errors import InputError
 from .layout import is_empty, plain
 from .table import Table
@@ -115,7 +116,7 @@ def split_unit(name: str) -> tuple[str, str]:
     >>> split_unit("Duration (ms)"), split_unit("response_time_us"), split_unit("elapsed")
     (('duration', 'ms'), ('response_time', 'us'), ('elapsed', ''))
     """
-    normalised_name = re.sub(r"\W+", "_", str(name).strip().lower()).strip("_")
+    normalised_name = re.sub(r"\W+", "_", ESCAPE.sub("", str(name)).strip().lower()).strip("_")
     base_name, _, unit = normalised_name.rpartition("_")
     if not base_name or unit not in LATENCY_UNITS:
         return normalised_name, ""
@@ -130,7 +131,7 @@ def split_time_unit(name: str) -> tuple[str, float | None]:
     >>> split_time_unit("TTL (ms)"), split_time_unit("ttlInMinutes"), split_time_unit("Time (UTC)")
     (('ttl', 0.001), ('ttl', 60.0), ('time', None))
     """
-    words = re.findall(r"[^\W_]+", words_of(re.sub("(?<=[a-z])(?=[A-Z])", " ", str(name))))
+    words = re.findall(r"[^\W_]+", words_of(re.sub("(?<=[a-z])(?=[A-Z])", " ", ESCAPE.sub("", str(name)))))
     unit = (LATENCY_UNITS.get(words[-1]) or _seconds_of(words[-1])) if len(words) > 1 else None
     if unit is None or plain(name) != "".join(words):  # `plain` has removed the brackets
         return plain(name), unit

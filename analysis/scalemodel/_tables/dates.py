@@ -10,6 +10,7 @@ import numpy as np
 from .._base.arrays import Floats
 from .._base.check import NeedsOption, quoted
 from .._base.lazy import pa, pc
+from .._io.encoding import check_decoded
 from ..errors import InputError
 
 ORDERS = ("day first", "month first")
@@ -76,6 +77,7 @@ def form_of(examples: Iterable[str], order: str | None = None) -> str:
         return name
     pairs = [(int(match[1]), int(match[2])) for text in texts if (match := _NUMERIC_DATE.match(text))]
     if not pairs:
+        check_decoded([first])
         raise InputError(
             f"{quoted(first)} is neither a time nor a date: use seconds, or dates such as 2026-12-22 09:00:01.5"
         )
@@ -138,6 +140,7 @@ def _matched_seconds(text: Any, form: str) -> Floats:
     is_mismatch = pc.and_(pc.is_null(matches), pc.greater(pc.utf8_length(text.fill_null("")), 0))
     if pc.any(is_mismatch).as_py():
         example = text.filter(is_mismatch)[0].as_py()
+        check_decoded([example])
         raise InputError(f"{quoted(example)} does not match the format of the earlier dates: use one format")
     parts = dict(zip((field.name for field in matches.type), _unchunked(matches).flatten(), strict=True))
 

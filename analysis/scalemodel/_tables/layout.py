@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from .._base.check import NeedsOption, quoted
 from .._base.keys import KEY_COLUMN_NAMES
+from .._io.encoding import ESCAPE
 from .dates import is_date
 
 SEPARATORS = ("\t", ";", "|", ",")
@@ -87,7 +88,7 @@ def plain(name: str) -> str:
 
 @lru_cache(maxsize=2**10)  # each file of a trace compares its columns with the same usual names
 def _plain_text(name: str) -> str:
-    text = name
+    text = ESCAPE.sub("", name)  # such a column is refused when it is read
     bracket = re.compile(r"[(\[]").search(text, text.rfind("\n") + 1)  # the first one of the last line
     if bracket and text.endswith((")", "]")):
         text = text[: bracket.start()]
@@ -101,7 +102,7 @@ def is_empty(field: str) -> bool:
 
 def is_value(field: str) -> bool:
     """Return whether a field is a number or a date, and therefore not a column name."""
-    text = field.strip()
+    text = (ESCAPE.sub("", field) if "\\" in field else field).strip()  # such a value is refused when it is read
     return bool(_NUMBER.fullmatch(text)) or (text[:1].isalnum() and len(text) < 50 and is_date(text))
 
 

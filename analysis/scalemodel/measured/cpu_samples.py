@@ -11,6 +11,7 @@ import numpy as np
 from .._base import check as _check
 from .._base.arrays import Floats
 from .._base.lazy import pc
+from .._io.encoding import check_decoded
 from .._tables import Table
 from .._tables.column_units import ColumnUnit, parse_cells, rate_in_cell, unit_in_name, unit_text
 from .._tables.layout import is_value
@@ -139,6 +140,7 @@ def _read_columns(
     plain_names = [name for name in names if name not in formatted_names]
     unit_texts = {}
     blocks = [np.empty((3, 0))]
+    check_decoded([cpu_column, *formatted_names])
     for block in table.blocks(texts=[cpu_column, *formatted_names], numbers=plain_names):
         cores = cores_per_unit * table.amounts(cpu_column, pc.utf8_rtrim(block[cpu_column], characters="%m "))
         rates = {}

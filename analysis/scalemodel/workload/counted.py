@@ -8,6 +8,7 @@ import numpy as np
 
 from .._base.keys import COUNT_COLUMN_NAMES
 from .._base.lazy import pa, pc, pd
+from .._io.encoding import check_decoded
 from .._tables import Table, plain
 from ..errors import InputError
 from .popularity import Empirical
@@ -62,6 +63,7 @@ def count_column(table: Table, key_column: str) -> str | None:
     keys = table.examples(key_column)
     if name is None or len(set(keys)) < len(keys):
         return None
+    check_decoded(table.examples(name))
     return name if all(re.fullmatch(r"\d[\d.,]*", example) for example in table.examples(str(name))) else None
 
 

@@ -2,12 +2,10 @@
 
 import os
 import re
-import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from io import IOBase
-from lzma import LZMAError
 from pathlib import Path
 from typing import Any
 
@@ -17,9 +15,9 @@ from .._base.arrays import Words
 from .._base.check import is_column, must_be
 from .._base.keys import are_uuids, key_column
 from .._base.lazy import pa
+from .._io.compressed import Decompressed
 from .._io.file_lists import matching_files
 from .._tables import plain
-from .._tables.text import open_decompressed
 from ..errors import BAD_INPUT, InputError, InputTypeError
 from ..hashing import hash_keys
 from .columns import Columns, ReadAgain
@@ -145,9 +143,9 @@ def _is_empty(path: Path) -> bool:
     if not path.is_file() or path.stat().st_size > MAX_IDLE_LOG_BYTES:
         return False
     try:
-        with open_decompressed(path) as file:
+        with Decompressed(path) as file:
             return bool(_IDLE_LOG.fullmatch(file.read(MAX_IDLE_LOG_BYTES + 1)))
-    except (InputError, EOFError, OSError, LZMAError, zlib.error):  # the reader reports the damage
+    except (InputError, OSError):  # the reader reports the damage
         return False
 
 

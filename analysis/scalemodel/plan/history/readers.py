@@ -15,6 +15,7 @@ from typing import Any
 
 from ..._base.check import quoted
 from ..._base.progress import Stage
+from ..._io.encoding import ESCAPE, check_decoded
 from ..._tables import Table, Text, plain
 from ..._tables.column_units import parse_cells
 from ..._tables.layout import is_empty
@@ -79,6 +80,7 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
     examples = {name: table.examples(name) for name in table.names}
     time_name = time_column(table)
     if time_name is None or len(table.names) < 2:
+        check_decoded([*table.names, *examples[table.names[0]]])
         raise InputError(f"the file must have a time column and a value column (got {', '.join(table.names[:10])})")
     non_time_columns = [
         name
@@ -118,7 +120,9 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
             texts.append(text)
         if not times:
             return NO_SAMPLES
-        cells = parse_cells(table, name, _without_placeholders(texts), of_sizes=of_sizes)
+        numbers = _without_placeholders(texts)
+        check_decoded([time_name, name, *times, *numbers])
+        cells = parse_cells(table, name, numbers, of_sizes=of_sizes)
         return Samples(*parse_times(times, date_order), *cells)
 
     # The output of df states the unit of "Used" only in the name of the total, such as "1K-blocks".
@@ -204,14 +208,14 @@ def _without_placeholders(texts: Sequence[str]) -> Sequence[str]:
     """Blank the words, such as "no data", with which a series starts or ends."""
     cells = list(texts)
     for indices in (range(len(cells)), reversed(range(len(cells)))):
-        for index in takewhile(lambda index: not re.search(r"\d", cells[index]), indices):
+        for index in takewhile(lambda index: not re.search(r"\d", ESCAPE.sub("", cells[index])), indices):
             cells[index] = ""
     return cells
 
 
 def _is_number(text: str) -> bool:
     """Return whether a text is a number, with or without a unit."""
-    number, unit = split(text)
+    number, unit = split(ESCAPE.sub("", text))  # such a number is refused when it is read
     return bool(readings(number)) and not re.search(r"\d", unit)
 
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ..._io.encoding import decoder
 from ...errors import InputError
 
 MAX_JSON_BYTES = 64_000_000
@@ -36,7 +37,7 @@ _YAML_NULLS = ("", "~", "null", "Null", "NULL")
 def head_of(path: Path) -> str:
     """Return the start of a file as text."""
     with path.open("rb") as file:
-        return _decoded(file.read(HEAD_BYTES))
+        return str(decoder().decode(file.read(HEAD_BYTES), final=True))
 
 
 def is_infrastructure_file(path: Path) -> bool:
@@ -61,13 +62,8 @@ def read_documents(path: Path) -> list[Any]:
     max_bytes = MAX_JSON_BYTES if is_json else MAX_YAML_BYTES
     if path.stat().st_size > max_bytes:
         raise InputError(_limit_exceeded_message(f"{max_bytes // 10**6} MB of {'JSON' if is_json else 'YAML'}"))
-    text = _decoded(path.read_bytes())
+    text = decoder(has_strings=is_json).decode(path.read_bytes(), final=True)
     return [_parse_json(text)] if is_json else _parse_yaml(text)
-
-
-def _decoded(content: bytes) -> str:
-    """Decode UTF-8, or the UTF-16 that PowerShell writes."""
-    return content.decode(json.detect_encoding(content), errors="replace")
 
 
 def _limit_exceeded_message(limit: str) -> str:

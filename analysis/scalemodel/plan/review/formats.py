@@ -163,7 +163,7 @@ def key_lines(text: str) -> dict[str, int]:
 def line_of(path: Path, keys: Iterable[str]) -> int:
     """Return the line of the first of some keys that a file has, or else its first line."""
     try:
-        line_by_key = key_lines(Text(path).read().decode()) if path.is_file() else {}
+        line_by_key = key_lines(Text(path, has_strings=True).read().decode()) if path.is_file() else {}
     except (InputError, OSError):
         return 1
     return next((line_by_key[key] for key in map(current_name, keys) if key in line_by_key), 1)

@@ -1,0 +1,49 @@
+r"""Decodes users' files: UTF-8, or the UTF-16 that a byte-order mark declares.
+
+Any other byte is kept as an escape, such as ``\xe9``. So it blocks nothing in a remark, and different keys stay
+different. A reader calls `check_decoded` on the numbers, dates and headers that it interprets.
+"""
+
+import codecs
+import re
+from collections.abc import Iterable
+from typing import Any
+
+from webencodings import IncrementalDecoder
+
+from .._base.check import quoted
+from ..errors import InputError
+
+ESCAPE = re.compile(r"\\x[89a-f][0-9a-f]")
+"""What stands for a byte that is not UTF-8."""
+
+SAVE_AS_UTF8 = 'save the file as UTF-8 (in Excel, as "CSV UTF-8")'
+
+_ESCAPE_FOR_STRINGS = "scalemodel.escape_for_strings"
+
+
+def _escape_for_strings(error: UnicodeError) -> tuple[str, int]:
+    escapes, end = codecs.backslashreplace_errors(error)
+    return str(escapes).replace("\\", "\\\\"), end
+
+
+codecs.register_error(_ESCAPE_FOR_STRINGS, _escape_for_strings)
+
+
+def decoder(*, has_strings: bool = False) -> Any:
+    r"""Return an incremental decoder. The strings of JSON and TOML need the backslash of an escape doubled.
+
+    Examples
+    --------
+    >>> print(decoder().decode(b"caf\xe9", final=True), decoder(has_strings=True).decode(b'"caf\xe9"', final=True))
+    caf\xe9 "caf\\xe9"
+    """
+    return IncrementalDecoder("utf-8", _ESCAPE_FOR_STRINGS if has_strings else "backslashreplace")
+
+
+def check_decoded(texts: Iterable[str]) -> None:
+    """Refuse the first text that has a byte which is not UTF-8."""
+    for text in texts:
+        if "\\" in text and ESCAPE.search(text):
+            shown_text = quoted(text).replace("\\\\", "\\")
+            raise InputError(f"{shown_text} is not UTF-8: {SAVE_AS_UTF8}")

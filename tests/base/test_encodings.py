@@ -1,0 +1,112 @@
+"""Bytes that are not UTF-8 block nothing in a remark or a key, and are refused where their meaning matters."""
+
+import gzip
+import io
+
+import pyarrow as pa
+import pytest
+
+import scalemodel as sm
+from scalemodel._tables import Text
+from scalemodel._tables.text import CHUNK_BYTES
+from scalemodel.errors import InputError
+from scalemodel.plan import read_plan
+from scalemodel.plan.history.readers import series_in
+from scalemodel.plan.values.price_list import machines
+from scalemodel.workload import Trace
+
+ADVICE = 'is not UTF-8: save the file as UTF-8 .in Excel, as "CSV UTF-8"'
+PLAN = 'title = "Größe"\n[workload]\nrate = 1000\n[cluster]\nnodes = 3\ncapacity = 1000\n'
+
+
+@pytest.fixture
+def saved(tmp_path):
+    def save(text, name="table.csv"):
+        (tmp_path / name).write_bytes(text if isinstance(text, bytes) else text.encode("cp1252"))
+        return tmp_path / name
+
+    return save
+
+
+def history(path):
+    return [series.read() for series in series_in(path)]
+
+
+def price(path):
+    return machines(str(path))["a"].price
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("keys.txt", "café\ncafè\ncafé\n"),
+        ("keys.csv", "key,Prüfer\ncafé,Jörg\ncafè,Jörg\ncafé,Jörg\n"),
+        ("keys.log", "".join(f'{{"key": "{key}", "agent": "Müller"}}\n' for key in ("café", "cafè", "café"))),
+    ],
+)
+def test_different_keys_stay_different(saved, name, text):
+    trace = Trace.read(saved(text, name))
+    assert trace.names[trace.ids].tolist() == [r"caf\xe9", r"caf\xe8", r"caf\xe9"]
+
+
+def test_a_remark_blocks_nothing(saved):
+    assert sm.measured.read(saved("Läufe\n\nlatency (ms),Prüfer\n2,Jörg\n4,Jörg\n")).requests == 2
+    assert price(saved("machine,vcpu,memory,price,Prüfer\na,2,8,500,Jörg\n")) == 500
+    [samples] = history(saved("month,rps,Prüfer\n2026-01,5,Jörg\n2026-02,6,\n2026-03,7,für März\n"))
+    assert samples.values.tolist() == [5, 6, 7]
+    assert read_plan(saved(PLAN, "plan.toml")).title == r"Gr\xf6\xdfe"
+
+
+@pytest.mark.parametrize(
+    ("read", "text"),
+    [
+        (sm.measured.read, "latency (µs)\n150\n250\n"),
+        (sm.measured.read, "time,count,latency_µs\n1,1,150\n2,1,250\n"),
+        (sm.measured.read, "latency_ms;name\n1\xa0500;a\n2\xa0500;b\n"),
+        (Trace.read, "key;count\na;1\xa0500\nb;7\n"),
+        (Trace.read, "key,time_µs\na,1\nb,2\n"),
+        (Trace.read, "key,time\na,1 Mar 2026\nb,2 März 2026\n"),
+        (price, "machine,vcpu,memory,price\na,2,8,1\xa0500\n"),
+        (price, "machine,vcpu,memory,price\na,2,8,€500\n"),
+        (price, "machine,vcpu,memory,price (€/h)\na,2,8,0.5\n"),
+        (price, "machine,vcpu,memory,€/hour\na,2,8,0.5\n"),
+        (history, "month,rps\nJan 2026,5\nFeb 2026,6\nMärz 2026,7\n"),
+        (history, "month,rps\nFeb 2026,5\nMärz 2026,6\nApr 2026,7\n"),
+        (history, "month;rps\n2026-01;1\xa0500\n2026-02;1\xa0600\n2026-03;1\xa0700\n"),
+        (history, "month,requêtes/día\n2026-01,5\n2026-02,6\n2026-03,7\n"),
+    ],
+)
+def test_a_number_a_date_or_a_used_header_is_refused(saved, read, text):
+
+    with pytest.raises(InputError, match=ADVICE):
+        read(saved(text))
+
+
+def test_a_quantity_of_a_plan_is_refused(saved):
+    with pytest.raises(InputError, match=ADVICE):
+        read_plan(saved(PLAN + '[targets]\nread_p99 = "900 µs"\n', "plan.toml"))
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_a_character_may_span_two_chunks(encoding):
+    text = "a" + "€😀" * (CHUNK_BYTES // 4)
+    assert Text(io.BytesIO(text.encode(encoding))).read() == text.encode()
+
+
+def test_a_binary_file_is_no_list_of_keys(saved):
+    with pytest.raises(InputError, match="is not a text file"):
+        Trace.read(saved(bytes(range(1, 256)) + bytes(range(256)), "keys"))
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("unpacked by a browser.gz", b"a\nb\n"),
+        ("no suffix", gzip.compress(b"a\n", mtime=0) + gzip.compress(b"b\n", mtime=0)),
+        ("pzstd.zst", b"\x50\x2a\x4d\x18\x04\0\0\0size" + pa.compress(b"a\nb\n", "zstd", asbytes=True)),
+    ],
+    ids=range(3),
+)
+def test_the_content_shows_the_compression(saved, name, content):
+    with Text(saved(content, name)) as text:
+        assert text.read() == b"a\nb\n"
