@@ -329,7 +329,7 @@ def planner(plan: Plan, draws: int = 5) -> Figures:
         raise ValueError("cannot simulate the plan: set workload.objects and latency.read")
     hot, others = 1_000, 10_000
     shares = np.append(popularity.pmf(np.arange(hot)), np.full(others, popularity.tail(hot) / others))
-    reads, writes = (wait.needed for (wait,) in design.waits)
+    reads, writes = (sum(design.needed(side).values()) for side in ("reads", "writes"))
     asked = {"read": Operation(reading, ask=reads, wait_for=reads), "write": Operation(1 - reading, wait_for=writes)}
     servers = max(1, round(design.capacity * service.mean()))
     speeds = np.full(design.nodes, design.capacity * service.mean() / servers)

@@ -45,7 +45,7 @@ def test_a_starter_meets_its_targets_on_a_machine_that_its_store_allows(system, 
 
 def test_only_commands_that_need_no_plan_are_left_out():
     covered = {arguments[0] for arguments in command_lines("plan.toml", is_system=False, prometheus="")}
-    others = set(main.list_commands(None)) - covered - {"tornado"}  # an alias
+    others = set(main.list_commands(None)) - covered
     assert others == {"init", "bench", "fit", "balance", "mrc", "machines", "schema"}
 
 

@@ -268,14 +268,6 @@ def front_rows(result):
         yield Row(str(change), change, _design_figures(row), is_at_horizon=True)
 
 
-def recommended_rows(plan, answer):
-    is_at_horizon = answer.workload != plan.workload
-    for row in _records(answer):
-        if row["consistency"] == str(plan.design.consistency):
-            change = _design_change(plan, row) | _settings(row.get("other_changes", ""))
-            yield Row(row["design"], change, _design_figures(row), is_at_horizon, ROUNDED_CACHE)
-
-
 def optimum_rows(optimum):
     if optimum.found:
         peak = optimum.best.situations.set_index("situation")
@@ -350,7 +342,6 @@ SEARCH_TABLES = {
     "optimize options": lambda answers: option_rows(answers.optimum),
     "explore": lambda answers: explored_rows(answers.plan, answers.plan.explore(progress=False)),
     "pareto": lambda answers: front_rows(answers.plan.pareto()),
-    "recommend": lambda answers: recommended_rows(answers.plan, answers.plan.recommend()),
     "compare": lambda answers: compared_rows(answers, sized=False),
     "compare --sized": lambda answers: compared_rows(answers, sized=True),
 }

@@ -111,7 +111,7 @@ QUESTION_CASES = [
 CASES = [
     *QUESTION_CASES,
     *((command, PRICED_RING) for command in SEARCH_TABLES),
-    ("recommend", SLOW_VOLUMES),
+    ("explore", SLOW_VOLUMES),
     *((command, RESIZED_SYSTEM) for command in SYSTEM_TABLES),
     ("explore", SYSTEM_WITH_CHOICES),
 ]

@@ -104,9 +104,6 @@ def routes_of(path, plan, change):
         "compare": lambda: plan.compare(**{key: [value] for key, value in short_change.items()}).options[0].plan,
         "overrides": lambda: read_plan(path, short_change),
     }
-    if len(change) == 1:
-        ((key, value),) = short_change.items()
-        routes["sweep"] = lambda: plan.sweep(key, [value]).evaluations[0]._stated.__self__
     if None not in change.values():  # TOML has no None
         texts = [f"{key}={json.dumps(value)}" for key, value in short_change.items()]
         vary = dict(map(values_to_vary, texts))

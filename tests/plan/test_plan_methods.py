@@ -86,27 +86,3 @@ def test_uncertain_inputs_are_optimised_over_scenarios(plan):
 def test_the_advised_change_can_be_applied(plan):
     assert not plan.evaluate().holds
     assert plan.replace(**plan.evaluate().change.change).evaluate().holds
-
-
-def test_a_sweep_is_one_evaluation_for_each_value(plan):
-    found = plan.sweep("rate", [20_000, 40_000, 80_000])
-    assert found.title == "All targets are met for workload.rate up to 20,000"
-    table = found.to_frame()
-    assert table["holds"].tolist() == [True, False, False]
-    for rate, busiest in zip(table["workload.rate"], table["utilisation"], strict=True):
-        cells = plan.replace(rate=rate).evaluate().cells
-        assert busiest == max(cell.got for cell in cells if cell.promise == "utilisation" and cell.promised)
-    limit = found.plot().lines
-    assert [list(line.get_xdata()) for line in limit[:1]] == [[20_000, 40_000, 80_000]]
-
-
-def test_any_key_can_be_swept(plan):
-    found = plan.sweep("system", ["cassandra", "redis"])
-    assert found.to_frame()["system"].tolist() == ["cassandra", "redis"]
-    assert [label.get_text() for label in found.plot().get_xticklabels()] == ["cassandra", "redis"]
-    levels = plan.sweep("consistency", [{"reads": "ONE", "writes": "ONE"}, {"reads": "QUORUM", "writes": "QUORUM"}])
-    assert len(levels.to_frame()) == 2
-    with pytest.raises(ValueError, match="must have at least one value"):
-        plan.sweep("nodes", [])
-    with pytest.raises(TypeError, match=r"^the values of 'nodes' must be a list \(got 12\)\nUsage: "):
-        plan.sweep("nodes", 12)

@@ -35,7 +35,7 @@ def test_completion_shows_the_taught_names_and_the_others_still_work():
     }
     assert {question.method for question in QUESTIONS.values()} < public_names(plan)
     assert "explore" in public_names(plan) & public_names(shared_plan(SYSTEM))
-    assert public_names(plan).isdisjoint({"ask", "sweep", "recommend", "with_values"})
+    assert public_names(plan).isdisjoint({"ask", "with_values"})
     assert evaluation.limit.factor == pytest.approx(1 + evaluation.headroom)
 
 

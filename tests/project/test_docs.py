@@ -115,7 +115,7 @@ def test_everything_is_two_clicks_from_the_readme():
         key for key in sorted(keys_of(SystemTables) - {"promises", "survive"}) if not re.search(rf"\b{key}\b", systems)
     ] == []
     assert [name for name in (*STORES, *QUESTIONS) if f"`{name}`" not in text] == []
-    assert [name for name in main.commands if name != "tornado" and not re.search(rf"\n\| \[?`{name}`", text)] == []
+    assert [name for name in main.commands if not re.search(rf"\n\| \[?`{name}`", text)] == []
 
 
 @pytest.mark.slow

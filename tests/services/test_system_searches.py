@@ -62,7 +62,7 @@ def test_keys_are_read_replaced_and_swept_also_in_a_store_with_its_own_file(path
     assert (changed.system.parts["db"].nodes, changed.system.parts["web"].nodes, changed.system.peak) == (9, 7, 3)
     assert changed.value("stores.db.nodes") == 9
     busy = plan.replace(**{"GET /.rate": 2_000, "web.nodes": 10})
-    assert [answer.holds for answer in busy.sweep("db.nodes", [3, 6]).evaluations] == [False, True]
+    assert [answer.holds for answer in busy.compare(**{"db.nodes": [3, 6]}).options] == [False, True]
 
 
 def test_searches_size_a_growing_system_for_its_horizon(path):

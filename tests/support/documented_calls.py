@@ -75,7 +75,7 @@ plan = Plan.of(
     cluster={"nodes": 6, "zones": 3, "capacity": 15_000, "price": 500},
     targets={"utilisation": 0.7, "read_p99": 0.05},
 )
-plan.replace(nodes=9), plan.sweep("rate", [5000, 8000]), plan.compare(nodes=[6, 9]), plan.sensitivity()
+plan.replace(nodes=9), plan.compare(nodes=[6, 9]), plan.sensitivity()
 plan.moving_data(), plan.hot_keys(), plan.tail_latency(), plan.quorum_systems(), plan.replicas_and_zones()
 plan.data_loss(), plan.headroom(), plan.recovery(), plan.failover(), plan.load_tests(), plan.cache_size()
 plan.replace(**{"cache.objects": 10_000}).cold_cache(), plan.replace(growth=0.3).forecast(12)

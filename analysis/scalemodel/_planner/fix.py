@@ -267,28 +267,10 @@ def _longest_lasting(
     return longest_search._replace(over_budget=full_search.over_budget, lasts_horizon=False)
 
 
-def _model_of_fix(fix: Fix[M], _: M) -> M:
-    return fix.model
-
-
 def _rebuilt(rebuild: Rebuild[M] | None, ahead: Callable[[M], M] | None, change: Change, _: M) -> M:
     assert rebuild is not None, "only the file of a plan can take keys"
     changed = rebuild(change)
     return changed if ahead is None else ahead(changed)
-
-
-def alternative_remedies(model: M, fixed: M) -> list[Remedy[M]]:
-    """Return the options of a model that are more than new sizes and cost less than a fixed model, each as a remedy."""
-
-    def as_remedy(fix: Fix[M]) -> Remedy[M]:
-        tradeoff = "; ".join(remedy.tradeoff for remedy in fix.remedies if remedy.tradeoff)
-        return Remedy(fix.label, fix.change, partial(_model_of_fix, fix), tradeoff, fix.remedies[0].move)
-
-    def expense(changed: M) -> float:
-        return changed.cost or changed.node_count
-
-    options = find_fixes(model).options
-    return [as_remedy(fix) for fix in options if fix.remedies and expense(fix.model) < expense(fixed)]
 
 
 def _risks_more_writes(fix: Fix[M], other: Fix[M]) -> bool:

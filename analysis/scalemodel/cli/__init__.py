@@ -9,12 +9,11 @@ from typing import Any
 
 import click
 
-from .arguments import SURE
-from .base import HELP_SETTINGS, LONGEST
+from .base import HELP_SETTINGS
 from .benchmark import bench
 from .catalogue import machines
 from .comparison import compare
-from .designs import explore, optimize, pareto, sensitivity, tornado
+from .designs import explore, optimize, pareto, sensitivity
 from .first_plan import init, schema
 from .fitting import fit
 from .forecasts import forecast
@@ -25,39 +24,12 @@ from .simulation import simulate_system
 from .targets import check, evaluate
 from .traces import balance, mrc
 
-__all__ = [
-    "LONGEST",
-    "SURE",
-    "ask",
-    "balance",
-    "bench",
-    "check",
-    "compare",
-    "evaluate",
-    "explore",
-    "export",
-    "fit",
-    "forecast",
-    "init",
-    "machines",
-    "main",
-    "mrc",
-    "notebook",
-    "observe",
-    "optimize",
-    "pareto",
-    "report",
-    "schema",
-    "simulate_system",
-    "tornado",
-]
-
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # set before numpy loads; threads slow down small matrices
 
 
 _COMMANDS_BY_JOB: dict[str, tuple[click.Command, ...]] = {
     "Main commands": (init, evaluate, forecast, ask, check),
-    "Choose a design": (compare, optimize, explore, pareto, sensitivity, tornado, simulate_system),
+    "Choose a design": (compare, optimize, explore, pareto, sensitivity, simulate_system),
     "Share the results": (report, notebook, export),
     "Measure a real system": (observe, bench, fit, balance, mrc),
     "Reference": (machines, schema),

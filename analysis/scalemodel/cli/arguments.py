@@ -10,9 +10,6 @@ import click
 from ..errors import InputError
 from .base import refuse
 
-SURE = 0.95
-"""Share of the scenarios in which a plan with uncertain inputs must meet all targets."""
-
 
 def option_value(text: str) -> tuple[str, Any]:
     """Read NAME=VALUE: the value is JSON, or else a word."""

@@ -1,6 +1,5 @@
 """Commands that look for a better design, and for the inputs that decide it."""
 
-from copy import copy
 from pathlib import Path
 from typing import Any
 
@@ -94,9 +93,3 @@ def sensitivity(path: Path, as_json: bool, overrides: dict[str, Any]) -> None:
         echo_json(table_fields(result), plan)
     else:
         show(result, as_json=False)
-
-
-tornado = copy(sensitivity)
-"""The same command under its older name, which help does not list."""
-tornado.name = "tornado"
-tornado.hidden = True

@@ -77,12 +77,4 @@ if TYPE_CHECKING:
     from .system_plan import SystemPlan as SystemPlan
     from .values.quantity import Quantiles as Quantiles
 
-    # Names of earlier releases.
-    Promises = Targets
-    explorer = interactive
-    hedge = optimize_robust
-    how_full = max_utilisation
-    odds = simulate_scenarios
-    tornado = sensitivity
-
 import_on_use(__name__)

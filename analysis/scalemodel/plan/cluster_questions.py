@@ -54,12 +54,6 @@ class ClusterQuestions(ClusterDescription, BasePlan):
         answer: Result = getattr(self, question_of(question).method)(**options)
         return answer
 
-    def recommend(self) -> "Result":
-        """Return the smallest change that meets all targets, and the cheapest design."""
-        from .questions.recommendation import Recommendation
-
-        return Recommendation(self)
-
     def load_balance(self) -> "LoadBalance":
         """How evenly is the load spread over the nodes, and would a different token setting help?
 

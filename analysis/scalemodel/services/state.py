@@ -396,10 +396,6 @@ class SystemState:
         """The response time distributions of all components, on a grid that fits most of them."""
         return self._grids[0]
 
-    # Aliases that earlier releases made public.
-    laws = response_times
-    fates = failure_rates
-
     def _grid(self, width_exponent: int) -> ResponseTimes:
         """Return the distributions on a grid that is `WIDTH_FACTOR ** width_exponent` times as wide as the first."""
         if width_exponent not in self._grids:

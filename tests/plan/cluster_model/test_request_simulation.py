@@ -18,7 +18,8 @@ MANY = 10_000
 def simulated(plan: Plan, rate: float, seed: int) -> tuple[float, float, float, float]:
     """Simulate one placement: the busiest node's utilisation, p50 and p99 of the reads, p99 of the writes."""
     design, workload, random = plan.design, plan.workload, np.random.default_rng(seed)
-    law, service, needed = workload.popularity, design.latency.read, [wait.needed for (wait,) in design.waits]
+    law, service = workload.popularity, design.latency.read
+    needed = [sum(design.needed(side).values()) for side in ("reads", "writes")]
     servers = max(1, round(design.capacity * service.mean()))
     shares, hits = np.append(law.pmf(np.arange(HOT)), np.full(MANY, law.tail(HOT) / MANY)), 0.0
     if (cached := Model(design, workload).hits(rate)) is not None:

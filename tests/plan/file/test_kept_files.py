@@ -87,7 +87,6 @@ def test_a_users_change_reads_an_overwritten_file_and_the_old_plan_keeps_its_fig
         assert mean_rate(changed) == pytest.approx(3 * rate)
     assert not plan.replace(nodes=6).evaluate().holds
     assert not plan.compare(nodes=[6]).options[0].holds
-    assert not plan.sweep("nodes", [6]).evaluations[0].holds
     assert mean_rate(plan) == rate
 
 
@@ -137,7 +136,7 @@ def test_a_copy_from_before_an_export_keeps_its_figures_and_warns(folder):
     with pytest.warns(UserWarning, match=OLD_CONTENT):
         assert changed.evaluate().holds
     with pytest.warns(UserWarning, match=OLD_CONTENT):
-        assert copy.sweep("nodes", [6]).evaluations[0].holds
+        assert copy.compare(nodes=[6]).options[0].holds
 
 
 def test_a_copy_from_after_an_export_is_changed_as_its_original_is(folder):

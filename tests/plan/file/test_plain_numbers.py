@@ -119,10 +119,10 @@ def test_a_small_store_in_bytes_is_silent():
     [
         lambda plan: plan.compare(retention=[7]),
         lambda plan: compare(plan, retention=np.array([7, 30]), nodes=[6, 9]),
-        lambda plan: plan.sweep("retention", (days for days in (7, "1 h", 14))),
+        lambda plan: plan.compare(retention=(days for days in (7, "1 h", 14))),
     ],
 )
-def test_a_comparison_and_a_sweep_warn_once(vary):
+def test_a_comparison_warns_once(vary):
     plan = Plan.of(**KAFKA, workload=MESSAGES | {"retention": "1 day"})
     _, text = only_warning(lambda: vary(plan))
     assert text.startswith('workload.retention is 7 without a unit: write "7 days" or "7 s"')

@@ -28,7 +28,7 @@ def test_the_questions_about_one_plan_mark_the_same_option():
     plan = shared_plan(ORDERS)
     recommended = plan.evaluate().recommended
     assert recommended.change == {"cache.objects": 10, "cache.policy": "lfu"}
-    for answer in (plan.hot_keys(), plan.cache_size(), plan.load_balance(), plan.load_tests(), plan.recommend()):
+    for answer in (plan.hot_keys(), plan.cache_size(), plan.load_balance(), plan.load_tests()):
         assert answer.recommended == recommended
     assert plan.hot_keys().change == recommended.change
     assert plan.moving_data().change == {"cluster.nodes": 51}
@@ -106,7 +106,6 @@ def test_a_new_cache_must_save_five_percent():
     answer = plan.cache_size()
     assert 0.95 < answer.numbers["cost"] / answer.numbers["cost_without_cache"] < 0.98
     assert answer.change == plan.optimize().change == {}
-    assert "cheapest" not in plan.recommend().designs
 
 
 @pytest.mark.slow
@@ -124,10 +123,10 @@ def test_no_design_is_called_the_cheapest_if_a_faster_volume_costs_less():
         cluster={"nodes": 3, "zones": 3, "machine": "r6i.4xlarge", "disk": "1 TB", "iops": 12_000},
         targets=TARGETS,
     )
-    answer = plan.recommend()
+    answer, cheapest = plan.evaluate(), plan.optimize()
     assert list(answer.recommended.change) == ["cluster.iops"]
-    assert answer.cheapest.cost <= min(option.cost for option in answer.options)
-    assert answer.cheapest.design.cache is None
+    assert cheapest.cost <= min(option.cost for option in answer.options)
+    assert cheapest.design.cache is None
 
 
 @pytest.mark.weekly

@@ -148,14 +148,6 @@ def test_a_region_with_lower_availability_is_reported():
     assert says(answer.finding, snapshot("Availability is lowest for clients in b."))
 
 
-def test_the_former_name_of_the_target_column_works_but_is_not_displayed():
-    table = plan(3).replicas_and_zones().table
-    assert table.to_frame()["target of 99.99 %"].tolist() == table["target of 99.99%"].tolist()
-    assert set(table["target of 99.99 %"]) == {"met", "missed"}
-    assert table._repr_html_().count("target of") == 1
-    assert repr(table).count("99.99 %") == 0
-
-
 @pytest.mark.slow
 def test_more_redis_replicas_lose_the_majority_of_primaries_and_not_a_quorum():
     plan = Plan.of(system="redis", workload={"rate": 120_000}, cluster={"nodes": 18, "zones": 3, "capacity": 100_000})

@@ -59,10 +59,3 @@ def test_python_compares_more_options_than_a_terminal_shows(plan):
     assert "28 more rows" in comparison._repr_html_()
     with pytest.raises(ValueError, match="1 to 10,000 options"):
         plan.compare(rate=range(1, 10**12))
-
-
-def test_a_sweep_has_the_figures_of_a_comparison(plan):
-    columns = ["workload.growth", "holds", "headroom", "cost", "months", "runs_out"]
-    expected = plan.compare(growth=[0.001, 0.8]).to_frame()[columns]
-    pd.testing.assert_frame_equal(plan.sweep("growth", [0.001, 0.8]).to_frame()[columns], expected)
-    assert expected["runs_out"].isna().tolist() == [True, False]

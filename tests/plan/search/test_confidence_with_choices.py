@@ -83,15 +83,6 @@ def test_choices_without_a_confidence_use_the_medians():
     assert "Medians used" in " ".join(str(optimum).split())
 
 
-def test_why_not_and_price_of_have_the_same_confidence():
-    optimum = at_99_percent()
-    assert optimum.why_not(replicas=1) == f"With replicas 1: {optimum.design.nodes} nodes, at the same cost."
-    assert "Infeasible with nodes 7: all targets are met in only" in optimum.why_not(nodes=7)
-    stricter_nodes = plan_with(utilisation="40%").optimize(confidence=0.99).design.nodes
-    assert f": {stricter_nodes} nodes with" in optimum.price_of("utilisation", 0.4)
-    assert stricter_nodes >= 2 * optimum.design.nodes - 1
-
-
 def test_choices_apply_below_the_confidence_of_the_plan():
     optimum = plan_with(confidence="99%").optimize(confidence=0.8, replicas=[2])
     assert optimum.design.replicas == 2

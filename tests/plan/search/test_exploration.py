@@ -190,8 +190,6 @@ def test_the_optimum_is_the_cheapest_of_all_designs():
     assert Model(best.design, plan.workload).cost == pytest.approx(table["cost"].min())
     assert best.found
     assert best.binding.promise == "utilisation"
-    assert "more" in best.why_not(replicas=5)
-    assert "read p99 ≤ 18 ms" in best.price_of("read_p99")
 
 
 def test_the_closest_design_is_reported_if_none_meets_the_targets():

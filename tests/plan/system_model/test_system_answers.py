@@ -294,7 +294,6 @@ def test_tail_latency_uses_the_highest_load_that_is_served():
 def test_latency_returns_the_distribution_of_a_request():
     plan = shared_plan(SHOP)
     assert plan.latency("POST /order").quantile(0.99) == pytest.approx(0.720, rel=0.01)
-    assert plan.time_spent("POST /order")["payment"] == pytest.approx(0.87, abs=0.01)
     with pytest.raises(ValueError, match="did you mean 'POST /order'"):
         plan.latency("POST /orders")
 
@@ -396,7 +395,7 @@ def test_nodes_are_added_only_where_they_help(system, helps):
         services={"web": {"nodes": 3, "capacity": 200, "latency": 0.02}},
         stores={"db": {"system": system, "nodes": 3, "capacity": 50}},
     )
-    assert bool(plan.smallest_change()) == helps
+    assert any(option.change.keys() == {"stores.db.nodes"} for option in plan.evaluate().options) == helps
 
 
 @pytest.mark.slow

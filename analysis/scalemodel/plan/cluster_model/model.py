@@ -10,7 +10,6 @@ from operator import methodcaller
 from typing import Any, Self
 
 from ..._planner.checks import Check, Target, holds, without_cost
-from ..._planner.fix import alternative_remedies
 from ..._planner.interface import CapacityModel, Change, Knob, LostGuarantee, Remedy, SizeMove
 from ..._planner.moves import CONNECTION_SETTINGS, HEDGE, NODES, QUOTA, UNEVEN_ZONES, VOLUME, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
@@ -312,10 +311,6 @@ class ClusterModel(MeasuredCluster):
     def _may_be_sized_for_recovery(self, resized: Self) -> bool:
         """Return False if a cluster that already recovers from an outage has to grow. A breaker cannot spare that."""
         return resized.design.nodes <= self.design.nodes or not holds(self, [self.target("recovery")])
-
-    def alternatives(self, fixed: Self) -> list[Remedy[Self]]:
-        """Return the options that cost less than a resized model. Kept for compatibility."""
-        return alternative_remedies(self, fixed)
 
     def size_moves(self, original: Self) -> list[SizeMove]:
         """Describe the nodes, if they differ from those of the original."""

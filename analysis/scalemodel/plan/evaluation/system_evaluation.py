@@ -160,11 +160,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         return joined(target.subject, TIMES.get(target.metric, target.metric.name))
 
     @property
-    def passes(self) -> bool:
-        """Whether every target is met. An alias of `holds`."""
-        return self.holds
-
-    @property
     def change(self) -> dict[str, Any]:
         """The fix as plan keys: ``{"services.reviews.nodes": 5, "queues.events.partitions": 96}``."""
         return {} if self.fix is None else dict(self.fix.change)
@@ -217,8 +212,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         - ``limit``: the name of the vendor's limit that a queue is closest to. It is missing for other components.
         """
         return pd.DataFrame(self._components())
-
-    parts = components
 
     @cached_property
     def _request_states(self) -> list[tuple[Situation, Request, SystemState]]:

@@ -157,8 +157,6 @@ class TitledTable(ExtraTable):
     frame: "pd.DataFrame | None" = field(default=None, repr=False)
     _labels: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
     """Display labels that apply to this table only, by column name."""
-    _former_names: Mapping[str, str] = field(default_factory=dict, repr=False, kw_only=True)
-    """Columns of earlier releases, each with its current name. `to_frame` has them, but they are not displayed."""
     _figures: Mapping[str, Any] = field(default_factory=dict, repr=False, kw_only=True)
     """The raw numbers and dates behind formatted columns. Only `to_frame` has them."""
 
@@ -175,8 +173,7 @@ class TitledTable(ExtraTable):
         """Return the table."""
         if self.frame is None:
             return pd.DataFrame()
-        former_columns = {former: self.frame[name] for former, name in self._former_names.items()}
-        return self.frame.assign(**former_columns, **self._figures)
+        return self.frame.assign(**self._figures)
 
     def __getitem__(self, column: str) -> "pd.Series":
         return self.to_frame()[column]
@@ -230,9 +227,9 @@ def in_words(frame: "pd.DataFrame") -> "pd.DataFrame":
 
 
 def displayed_columns(table: Shown) -> "pd.DataFrame":
-    """Return a table without the columns that only repeat another column, under a former name or as numbers."""
+    """Return a table without the columns that only repeat another column as numbers."""
     frame = table.to_frame()
-    return frame.drop(columns=[*table._former_names, *table._figures]) if isinstance(table, TitledTable) else frame
+    return frame.drop(columns=list(table._figures)) if isinstance(table, TitledTable) else frame
 
 
 def with_target_column(frame: "pd.DataFrame", column: str, limit: float | None) -> "pd.DataFrame":

@@ -1,1 +1,1 @@
-"""Searches over designs and inputs: explore, optimize, Pareto front, sweeps and sensitivity."""
+"""Searches over designs and inputs: explore, optimize, Pareto front and sensitivity."""

@@ -9,7 +9,6 @@ from operator import methodcaller
 from typing import Any, Self
 
 from ..._planner.checks import Check, Target, missed_checks
-from ..._planner.fix import alternative_remedies
 from ..._planner.interface import Change, Knob, LostGuarantee, Remedy, SizeMove
 from ..._planner.moves import (
     CLIENT_SETTINGS,
@@ -414,10 +413,6 @@ class SystemModel(MeasuredSystem):
     def savings(self, resized: Self) -> Sequence[Remedy[Self]]:
         """Propose a pooler instead of smaller pools or a higher limit. The stores have their savings as `members`."""
         return list(map(self._remedy, alternative_poolers(self, resized)))
-
-    def alternatives(self, fixed: Self) -> list[Remedy[Self]]:
-        """Return the options that cost less than a resized model. Kept for compatibility."""
-        return alternative_remedies(self, fixed)
 
     def size_moves(self, original: Self) -> list[SizeMove]:
         """Describe each size that differs from the original's. The nodes of a store have their class as a cluster."""

@@ -236,19 +236,6 @@ class SystemWording:
         parts = [part for part in self.model.system.parts.values() if part.price is not None]
         return "USD" if parts and all(map(_in_dollars, parts)) else ""
 
-    def cost_parts(self, model: SystemModel) -> Mapping[str, float]:
-        """Return the yearly cost of a system by part. Kept for compatibility."""
-        return model.bill.parts
-
-    def unpriced(self, model: SystemModel) -> list[str]:
-        """Return what could not be priced. Kept for compatibility."""
-        return list(model.bill.unpriced)
-
-    @property
-    def why_nodes_do_not_help(self) -> str:
-        """An empty text. Kept for compatibility."""
-        return ""
-
     def about_nodes(self, failure: Check, fixed: SystemModel | None) -> str:
         """Return an empty text: `way_out` names each component or request that nodes do not help."""
         return ""

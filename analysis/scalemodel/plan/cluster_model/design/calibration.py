@@ -157,11 +157,6 @@ class ObservedDesign:
     _searched_shards: float | None = field(default=None, repr=False)
     mean_write: tuple[float, float] | None = field(default=None, repr=False, compare=False)
 
-    @property
-    def overloaded(self) -> tuple[tuple[str, float], ...]:
-        """Empty, because an observation caps the guessed resources. Kept for compatibility."""
-        return ()
-
 
 @dataclass(frozen=True)
 class Calibration(OfOneRelease):

@@ -1,7 +1,7 @@
 """The sentences about a cluster: its targets, why a target is missed, and what to do if there is no fix."""
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -301,19 +301,6 @@ class ClusterWording:
     def currency(self) -> str:
         """The currency of the costs, if it is known."""
         return currency_of(self.cluster.design)
-
-    def cost_parts(self, cluster: ClusterModel) -> Mapping[str, float]:
-        """Return the yearly cost of a cluster by part. Kept for compatibility."""
-        return cluster.model.costs or {}
-
-    def unpriced(self, cluster: ClusterModel) -> list[str]:
-        """Return what could not be priced. Kept for compatibility."""
-        return list(cluster.bill.unpriced)
-
-    @property
-    def why_nodes_do_not_help(self) -> str:
-        """The sentence that says why no number of nodes meets the targets. Kept for compatibility."""
-        return self._why_not(NODES_DO_NOT_HELP)
 
     def about_nodes(self, failure: Check, fixed: ClusterModel | None) -> str:
         """Say why nodes do not meet a missed check, or why they do not meet the others. Empty if they meet all."""

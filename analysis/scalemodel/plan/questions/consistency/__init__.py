@@ -18,7 +18,7 @@ from ..tables import TitledTable
 from .analysis import LevelAnalysis
 from .chart import draw_levels
 from .levels import ConsistencyOption
-from .wording import WORDING, drawbacks_text, given_up_text, other_level_text, price_clause, stale_reads_clause
+from .wording import WORDING, drawbacks_text, given_up_text, other_level_text, stale_reads_clause
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -64,10 +64,6 @@ class ConsistencyChoice(Result):
     def other(self) -> str:
         """Describe an alternative: one that meets all targets, or else a safer one, or else the fastest."""
         return other_level_text(self._analysis)
-
-    def price_of(self, choice: ConsistencyOption) -> str:
-        """Describe the price of a stronger level: a missed target, a higher cost or a higher latency."""
-        return price_clause(choice, self.best)
 
     @property
     def numbers(self) -> Mapping[str, Any]:

@@ -12,7 +12,6 @@ from ...._base import check as _check
 from ...._base.lazy import Axes, pd
 from ...._planner.checks import Check, Target, holds, missed_checks
 from ....display import Shown, html_table, small
-from ....errors import InputError
 from ....workload import Workload
 from ...cluster_model.checks.targets import MEASURES, Targets, measure_of
 from ...cluster_model.design.design import Design
@@ -22,7 +21,7 @@ from ...cluster_model.moves.sizes import MAX_NODES, by_region, least_nodes, min_
 from ...cluster_model.wording.wording import MissedTarget, first_broken
 from ...evaluation.cluster_evaluation import Evaluation
 from ...evaluation.evaluate import evaluate
-from ...evaluation.figures import amount, cost_scope_note, cost_with_scope, named_frame
+from ...evaluation.figures import cost_scope_note, cost_with_scope, named_frame
 from ...values.note import NoteTexts, notes_behind, of_kind
 from ...values.text import counted, joined, listed
 from .cluster_figures import (
@@ -215,74 +214,6 @@ class Optimum(PricedSearchResult, Shown):
         best = self.best
         details = [*notes, cost_scope_note(best), best._qualified_finding, *best.to_know]
         return self._report(self.title, table, (), details=details)
-
-    def why_not(self, **chosen: Any) -> str:
-        """Compare with the best design of other choices, such as ``replicas=5`` or ``machine="r7a.2xlarge"``.
-
-        The result is a sentence with the nodes and the difference in the objective, or with the missed target.
-
-        Parameters
-        ----------
-        **chosen : object
-            One value for any of `replicas`, `consistency`, `zones`, `machine`, `cache` and `nodes`. The other choices
-            of the space are searched again.
-        """
-        other_optimum = self._optimum_for(
-            Space.of(self.space, **{name: [value] for name, value in chosen.items()}), self.best.asked
-        )
-        choices = ", ".join(f"{name} {value}" for name, value in chosen.items())
-        if not other_optimum.found:
-            return f"Infeasible with {choices}: {self._failure_of(other_optimum)}."
-        return f"With {choices}: {counted(other_optimum.design.nodes, 'node')}, {self._difference(other_optimum)}."
-
-    def price_of(self, promise: str, value: float | None = None) -> str:
-        """Return the price of a stricter target: one more nine, 10% less latency, or the given value.
-
-        The result is a sentence with the best design for that target, and its difference in the objective.
-
-        Parameters
-        ----------
-        promise : str
-            The name of a target, such as ``"read_p99"``, ``"utilisation"`` or ``"availability"``.
-        value : float, optional
-            The new limit as a number: seconds for a latency, and a fraction for a utilisation or an availability. By
-            default, an availability gets one more nine, and any other limit is 10% lower. It is required if that
-            target is not set.
-        """
-        current_limit = getattr(self.best.asked, promise, None)
-        _check.known(promise, MEASURES, f"target {_check.quoted(promise)}")
-        if value is None:
-            if current_limit is None:
-                raise InputError(f"the plan has no target {promise}: pass value=")
-            value = 1 - (1 - current_limit) / 10 if promise == "availability" else 0.9 * current_limit
-        stricter_optimum = self._optimum_for(self.space, self.best.asked.having(promise, value))
-        text = measure_of(self.design, promise).promised(value)
-        if not stricter_optimum.found:
-            return f"{text}: infeasible in this search space."
-        nodes = counted(stricter_optimum.design.nodes, "node")
-        replicas = counted(stricter_optimum.design.replicas, "replica")
-        return f"{text}: {nodes} with {replicas}, {self._difference(stricter_optimum)}."
-
-    def _failure_of(self, other: "Optimum") -> str:
-        missed_target = first_broken(other.design, self.best.model.workload, other.best.asked)
-        return missed_target.words if missed_target else "the cost exceeds its target"
-
-    def _optimum_for(self, space: Space, targets: Targets) -> "Optimum":
-        return optimize(space, self.best.model.workload, targets, self.objective)
-
-    def _difference(self, other: "Optimum") -> str:
-        search = ClusterSearch(self.space, self.best.model.workload, self.best.asked)
-        objective_difference = search.objective(other.design, self.objective) - search.objective(
-            self.design, self.objective
-        )
-        if abs(objective_difference) < 1e-9:
-            return "at the same cost" if self.objective == "cost" else "the same as the best design"
-        difference_text = (
-            amount(abs(objective_difference), self.best)
-            if self.objective == "cost"
-            else f"{abs(objective_difference):,.0f} nodes"
-        )
-        return f"{difference_text} {'more' if objective_difference > 0 else 'less'}"
 
 
 def optimize(

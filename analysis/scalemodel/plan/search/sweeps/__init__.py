@@ -1,1 +1,1 @@
-"""Searches that vary a plan's inputs: sweeps, sensitivity and robust designs."""
+"""Searches that vary a plan's inputs: sensitivity and robust designs."""
