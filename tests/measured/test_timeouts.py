@@ -1,5 +1,7 @@
 """Requests that timed out belong to the latency of a log. Other failures do not."""
 
+import json
+
 import numpy as np
 import pytest
 from paths import GOLDEN
@@ -117,3 +119,31 @@ def test_only_the_slow_failures_are_timeouts():
     log = with_timeouts(Measurement([0.01] * 90 + [0.002] * 5 + [1.0] * 5, ok=[True] * 90 + [False] * 10))
     assert log.failures == 5
     assert log.percentile(0.99) == pytest.approx((1.0, np.inf))
+
+
+def k6_csv(rows):
+    lines = [f"http_req_duration,{int(end)},{ms},GET,/,{code or ''},{0 if code else 200}" for end, ms, code in rows]
+    return ["metric_name,timestamp,metric_value,method,name,error_code,status", *lines]
+
+
+def k6_json(rows):
+    for end, ms, code in rows:
+        tags = {"name": "/", "status": "0", "error_code": str(code)} if code else {"name": "/", "status": "200"}
+        data = {"time": f"{np.datetime64(round(end * 1e3), 'ms')}Z", "value": ms, "tags": tags}
+        yield json.dumps({"metric": "http_req_duration", "type": "Point", "data": data})
+
+
+@pytest.mark.parametrize("lines", [k6_csv, k6_json])
+@pytest.mark.parametrize(("code", "is_timeout"), [(1050, True), (1211, True), (1212, False)])
+def test_k6_logs_a_request_that_never_connected_with_0_ms(tmp_path, lines, code, is_timeout):
+    rows = [
+        (1_800_000_000 + number / 50, *((0, code) if number % 10 == 0 else (1e3 * QUICK[number], 0)))
+        for number in range(2000)
+    ]
+    if is_timeout:
+        rows[1000] = (rows[1000][0], 2000, 1050)  # one had a connection
+    (tmp_path / "k6.txt").write_text("\n".join(lines(rows)) + "\n", encoding="utf-8")
+    fit = fit_plan(read(tmp_path / "k6.txt"))
+    assert fit.tables["risks"]["errors"] == 0.1
+    assert fit.tables["latency"]["read"]["p99"] == pytest.approx(2 if is_timeout else 0.149, rel=0.02)
+    assert ("or more" in fit.to_toml()) == is_timeout

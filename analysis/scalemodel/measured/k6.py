@@ -15,12 +15,12 @@ from typing import Any
 
 import numpy as np
 
-from .._base.arrays import Floats
+from .._base.arrays import Bools, Floats
 from .._base.lazy import pa, pc
 from .._tables import dates
 from .._tables.column_units import to_epoch_seconds
 from ..errors import PARSER_ERRORS, InputError, malformed_as
-from ..units import ms
+from ..units import ms, us
 from .consoles import CONSOLE_PATTERNS, k6_rows, read_k6_console, without_colours
 from .files import File
 from .rows import Rows, in_blocks
@@ -28,6 +28,9 @@ from .tables import is_success, success_mask, to_categorical
 
 DURATION_METRIC = "http_req_duration"
 USERS_METRIC = "vus"
+
+TIMEOUT_CODES = ("1050", "1211")
+"""The values of `error_code` for a request that timed out, and for a connection that did."""
 
 
 class _UserCounts:
@@ -85,11 +88,12 @@ def _read_csv(file: File) -> Iterator[Rows]:
         table.column(header) for header in ("metric_name", "timestamp", "method", "name")
     )
     value_column = table.column("metric_value")
+    code_column = table.find("error_code")
     users = _UserCounts()
     for block in table.blocks(
         numbers=[value_column],
         times=[time_column],
-        categories=[metric_column, method_column, name_column, outcome_column],
+        categories=[metric_column, method_column, name_column, outcome_column, *filter(None, [code_column])],
     ):
         metric_names = block[metric_column].dictionary.to_pylist()
         codes = block[metric_column].indices.to_numpy(zero_copy_only=False)
@@ -106,9 +110,12 @@ def _read_csv(file: File) -> Iterator[Rows]:
             concurrency = users.update_and_interpolate(end_times, times[is_users], block[value_column][is_users])
             in_whole_seconds = bool((end_times == np.floor(end_times)).all())  # as k6 writes them by default
             start_times = end_times if in_whole_seconds else end_times - latency
+            is_timeout = np.zeros(len(latency), np.bool_)
+            if code_column:
+                error_codes = block[code_column].filter(request_mask).cast(pa.string())
+                is_timeout = np.asarray(pc.is_in(error_codes, pa.array(TIMEOUT_CODES)))
             yield Rows(
-                low=latency,
-                high=latency,
+                *_latency_bounds(latency, is_timeout),
                 time=start_times,
                 ok=success_mask(block[outcome_column].filter(request_mask), file),
                 label=label,
@@ -117,7 +124,7 @@ def _read_csv(file: File) -> Iterator[Rows]:
             )
 
 
-def _read_json(file: File) -> Iterator[tuple[float, str, bool, str, float]]:
+def _read_json(file: File) -> Iterator[tuple[float, str, bool, str, float, bool]]:
     metric_pattern = re.compile(rf'"metric":\s*"(?:{DURATION_METRIC}|{USERS_METRIC})"')
     users = np.nan
     for line_number, line in enumerate(file.lines(), 1):
@@ -136,12 +143,22 @@ def _read_json(file: File) -> Iterator[tuple[float, str, bool, str, float]]:
             if not isinstance(end_time, str):
                 raise TypeError(end_time)
             ok = is_success(tags.get("expected_response") or tags.get("status", "0"))
-            yield data["value"] * ms, end_time, ok, f"{tags.get('method', '')} {tags['name']}".strip(), users
+            label = f"{tags.get('method', '')} {tags['name']}".strip()
+            yield data["value"] * ms, end_time, ok, label, users, str(tags.get("error_code")) in TIMEOUT_CODES
         except PARSER_ERRORS:
             raise InputError(f"line {line_number} is not a k6 result, or is cut off") from None
 
 
-def _build_rows(values: Any, end_times: Any, ok: Any, label: Any, users: Any) -> Rows:
+def _build_rows(values: Any, end_times: Any, ok: Any, label: Any, users: Any, is_timeout: Any) -> Rows:
     latency = np.array(values, np.float64)
     start_times = dates.seconds(pa.array(end_times, pa.string()), "year") - latency
-    return Rows(low=latency, high=latency, time=start_times, ok=ok, label=label, concurrency=users)
+    bounds = _latency_bounds(latency, np.array(is_timeout))
+    return Rows(*bounds, time=start_times, ok=ok, label=label, concurrency=users)
+
+
+def _latency_bounds(latency: Floats, is_timeout: Bools) -> tuple[Floats, Floats]:
+    """Return the bounds of each latency. k6 leaves out connecting, so a request that never connects has 0 ms.
+
+    A timeout gets a lower bound above 0, because it would otherwise be a request without a measured latency.
+    """
+    return np.where(is_timeout, np.maximum(latency, us), latency), np.where(is_timeout, np.inf, latency)

@@ -168,6 +168,7 @@ class Measurement(Shown):
             count=self.count,
             step=self.step,
             estimate=self.estimate,
+            kind=self.kind,
         )
 
     def only(self, label: str | None = None, ok: bool | None = None) -> "Measurement":
@@ -188,6 +189,11 @@ class Measurement(Shown):
         if not row_mask.any():
             raise InputError(f"no request has label {label!r} and ok {ok!r}: omit one of the two filters")
         return self._where(row_mask)
+
+    @cached_property
+    def kind(self) -> Ints:
+        """A number for each row, which is the same for requests that do the same work; 0 if only the label shows it."""
+        return np.zeros_like(self.label)
 
     @cached_property
     def requests(self) -> int:

@@ -19,14 +19,23 @@ def with_timeouts(requests: Measurement) -> Measurement:
 
     Few logs name the cause of a failure. But ordinary errors are as quick as the successes, or quicker, so timeouts
     show as an excess of slow failures. A report's failures have no latencies of their own.
+
+    A reader marks a known timeout by a latency without an upper bound. Its logged time may be only a part of the wait,
+    so it gets that of the longest timeout or success.
     """
     if requests.ok.all():
         return requests
-    is_timeout = np.zeros_like(requests.ok) if requests._runs else _timeouts(requests.low, requests.count, requests.ok)
+    if requests._runs:
+        return requests._where(requests.ok)
+    low = requests.low
+    is_marked = ~requests.ok & (low > 0) & np.isinf(requests.high)
+    is_timeout = is_marked | _timeouts(low, requests.count * ~is_marked, requests.ok)
+    if not is_timeout.any():
+        return requests._where(requests.ok)
+    low = np.where(is_marked, low[is_marked | requests.ok].max(), low)
     sample = requests._where(requests.ok | is_timeout)
-    if is_timeout.any():
-        return Measurement.of([sample.rows()._replace(high=np.where(sample.ok, sample.high, np.inf))], sample)
-    return sample
+    rows = sample.rows()._replace(low=low[requests.ok | is_timeout], high=np.where(sample.ok, sample.high, np.inf))
+    return Measurement.of([rows], sample)
 
 
 def _timeouts(latency: Floats, count: Floats, ok: Bools) -> Bools:
