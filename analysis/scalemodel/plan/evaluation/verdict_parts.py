@@ -38,6 +38,15 @@ def past_spikes_text(decision: Decision[Any]) -> str:
     return deciding_spikes(decision.outlook, decision.horizon)
 
 
+def lower_bound_text(decision: Decision[Any]) -> str:
+    """Say that the advice is sized for a lower bound of the capacity, if a faster node needs less."""
+    if not decision.rests_on_lower_bound or not (decision.missed or decision.search.fix):
+        return ""
+    return (
+        "Measure before you order: any change below is sized for a lower bound of the capacity, and may not be needed."
+    )
+
+
 def summary_text(decision: Decision[Any], *, has_targets: bool, uses_medians: bool) -> str:
     """Write the last line: the outcome, the number of situations that decide it, and the remarks that need a search."""
     if decision.holds or decision.missed:

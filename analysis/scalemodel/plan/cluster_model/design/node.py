@@ -51,6 +51,8 @@ class Node:
         Whether `price` is a default, and not the plan's.
     calibration : Calibration, optional
         The corrections from an observation of the running system.
+    has_lower_bound : bool
+        Whether the stated capacity is a load that the node served, and not its limit.
     """
 
     machine: MachineType | None = None
@@ -70,6 +72,7 @@ class Node:
     compression: float = 1.0
     has_default_price: bool = False
     calibration: Calibration | None = None
+    has_lower_bound: bool = False
     _volume_speeds: Callable[..., dict[str, float]] | None = field(default=None, compare=False, repr=False)
     """Returns the speeds of a volume that the plan's targets need, by resource, given a design and a workload."""
 

@@ -149,6 +149,7 @@ class ResourceLoads:
                 contention=latency.contention,
                 node_profile=node_load,
                 _hedge=hedge,
+                _has_lower_bound=design.node.has_lower_bound,
             )
             for load, node_load in zip_longest(profiles, node_profiles)
         ]

@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 from ....errors import InputError
 from ..inputs.differences import current_name, parsed_for_tables, parsed_values, value_text
 from ..inputs.editing import BaseDescription, edited
+from ..inputs.lower_bound import replacing_bound
 from ..inputs.reading import read_edited_tables, read_tables
 from ..inputs.stated_hits import hits_text
 from ..inputs.stated_speeds import scaled_keys
@@ -18,7 +19,7 @@ P = TypeVar("P", bound=BaseDescription)
 def overridden(plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:
     """Return a plan as `replace` changes it, and the values by their full names, with those that had to follow."""
     values = {current_name(key): value for key, value in plan._by_full_keys(overrides).items()}
-    changed = plan._changed(parsed_values(plan, values))
+    changed = plan._changed(replacing_bound(plan._tables, parsed_values(plan, values)))
     return changed.plan, values | scaled_keys(changed.scalings)
 
 
