@@ -27,7 +27,6 @@ from numpy.typing import NDArray
 from ._base import check as _check
 from ._base.lazy import pd
 from ._base.progress import Stage, watched
-from ._guidance.modules import guide_module as _guide_module
 from ._io.files import replacing, shipped
 from .errors import InputError
 
@@ -326,6 +325,3 @@ _CONVERTERS: dict[str, Callable[[Path, Path], object]] = {
     "azure_llm": _convert_azure_llm,
     "twitter_stats": _convert_twitter_stats,
 }
-
-
-_guide_module(__name__)

@@ -15,17 +15,14 @@ from ._base import check as _check
 from ._base.arrays import Ints, Words
 from ._base.keys import KEY_TYPES_MESSAGE, MAX_KEYS_WITHOUT_ARROW, key_column
 from ._base.lazy import pa, pd
-from ._guidance.modules import guide_module as _guide_module
 from ._kernels import few_hashes  # noqa: F401 - takes over where there are few keys
 from ._kernels import hashing as kernels
 from .errors import InputError, InputTypeError
 
 __all__ = [
     "ALGORITHMS",
-    "FEW",
     "KEY_TYPES_MESSAGE",
     "MAX_KEYS_WITHOUT_ARROW",
-    "WANTED",
     "Algorithm",
     "Integers",
     "KeyBytes",
@@ -50,11 +47,6 @@ class Prepared(NamedTuple):
 
     found: "Integers | KeyBytes"
     """The converted keys: 64-bit integers, or a buffer of bytes with the offset of each key."""
-
-
-# Former names.
-FEW = MAX_KEYS_WITHOUT_ARROW
-WANTED = KEY_TYPES_MESSAGE
 
 
 @dataclass(frozen=True)
@@ -263,6 +255,3 @@ def _read_only_view(array: NDArray[Any]) -> NDArray[Any]:
     view = array.view()
     view.flags.writeable = False
     return view
-
-
-_guide_module(__name__)

@@ -11,17 +11,14 @@ from numpy.typing import NDArray
 
 from ._base.arrays import Floats, Words
 from ._base.check import whole
-from ._guidance.modules import guide_module as _guide_module
 
-__all__ = ["CHUNK", "MAX_DRAWS", "MOST_DRAWS", "chunks", "random_keys", "stream", "uniforms"]
+__all__ = ["CHUNK", "MAX_DRAWS", "chunks", "random_keys", "stream", "uniforms"]
 
 CHUNK = 2**16
 """Draws per chunk. A constant, never a function of the number of workers."""
 
 MAX_DRAWS = 2**31
 """Maximum draws in one call (16 GiB)."""
-
-MOST_DRAWS = MAX_DRAWS  # its former name
 
 
 def stream(seed: int, chunk: int = 0) -> np.random.Generator:
@@ -74,6 +71,3 @@ def _fill(buffer: NDArray, seed: int, draw: Callable[[np.random.Generator, int],
     for chunk, part in chunks(len(buffer)):
         buffer[part] = draw(stream(seed, chunk), part.stop - part.start)
     return buffer
-
-
-_guide_module(__name__)

@@ -8,8 +8,6 @@ Examples
 2147483648
 """
 
-from ._guidance.modules import guide_module as _guide_module
-
 ns = 1e-9
 us = 1e-6
 ms = 1e-3
@@ -35,6 +33,3 @@ per_second = 1.0
 per_minute = 1 / minutes
 per_day = 1 / days
 per_year = 1 / years
-
-
-_guide_module(__name__)

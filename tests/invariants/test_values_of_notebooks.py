@@ -192,11 +192,10 @@ def test_a_subclass_keeps_its_own_fields():
     assert Salted(4, salt=7).salt == 7
 
 
-def test_a_wrong_option_of_a_policy_shows_the_usage():
+def test_a_wrong_option_of_a_policy_is_bad_input():
     with pytest.raises(InputError, match="has no option 'sizes'") as caught:
         cache.simulate([1, 2, 1], "lru", 200, sizes=[1, 1, 1])
     assert type(caught.value) is InputError
-    assert "by=" in caught.value.__notes__[0]
 
 
 def test_only_models_with_weights_ask_for_them():

@@ -11,7 +11,6 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 from paths import ROOT
-from website.aliases import ALIASES
 from website.api import FURTHER_READING, TABLE_HEADER, UNDOCUMENTED, read_tasks
 from website.build import build
 
@@ -57,14 +56,13 @@ def test_every_link_within_the_site_leads_somewhere(site):
 
 
 @pytest.mark.slow
-def test_each_public_object_is_documented_once_and_no_alias_is(site):
+def test_each_public_object_is_documented_once(site):
     _, pages = site
     names = [name for page in pages.values() for name in page.ids if re.fullmatch(r"scalemodel(\.\w+){2,3}", name)]
     documented = Counter(id(member(name.removeprefix("scalemodel."))) for name in names if name.count(".") == 2)
     subjects = [name for name in scalemodel.__all__ if hasattr(getattr(scalemodel, name), "__all__")]
     public = [f"{subject}.{name}" for subject in subjects for name in getattr(scalemodel, subject).__all__]
     assert [name for name in public if name not in UNDOCUMENTED and documented[id(member(name))] != 1] == []
-    assert [name for name in names if ".".join(name.split(".")[-2:]) in ALIASES] == []
 
 
 @pytest.mark.slow

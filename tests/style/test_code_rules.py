@@ -101,29 +101,26 @@ def test_text_files_are_opened_with_an_explicit_encoding():
     assert places == []
 
 
-ALIAS_PATTERNS = [
-    *(rf"{function}\(" for function in ("Promises", "odds", "tornado", "explorer", "how_full", "after_stall")),
-    r"hedge(?<!\whedge)\(",
-    r"\.(?:comes_back|unhurried|worst_death)\b",
+FORMER_KEY_PATTERNS = [
     r"plan\.promises\b",
     r"\[promises\]",
     r"promises=\{",
     r'"(?:promises|survive|elects|at_once)(?:":|\.)',
     r'survive = ["[]',
 ]
-"""Uses of the aliases of functions, attributes, tables and keys. Each starts with a literal, which is fast to find."""
+"""Uses of the former spellings of tables and keys. Each starts with a literal, which is fast to find."""
 
 
-def aliases_in(path):
+def former_keys_in(path):
     text = path.read_text(encoding="utf-8")
-    return [use for pattern in ALIAS_PATTERNS for use in re.findall(pattern, text)]
+    return [use for pattern in FORMER_KEY_PATTERNS for use in re.findall(pattern, text)]
 
 
-def test_only_the_compatibility_tests_use_aliases():
-    assert {"[promises]", 'survive = "'} <= set(aliases_in(ROOT / "tests/compatibility/test_former_keys.py"))
+def test_only_the_compatibility_tests_use_former_keys():
+    assert {"[promises]", 'survive = "'} <= set(former_keys_in(ROOT / "tests/compatibility/test_former_keys.py"))
     paths = [*ROOT.glob("tests/**/*.py"), *ROOT.glob("tests/**/*.toml"), *ROOT.glob("analysis/lab/*.py")]
     paths = [path for path in paths if not {"compatibility", "style"} & set(path.relative_to(ROOT).parts)]
-    assert {path: aliases for path in paths if (aliases := aliases_in(path))} == {}
+    assert {path: keys for path in paths if (keys := former_keys_in(path))} == {}
 
 
 def test_each_public_package_has_a_folder_of_tests():

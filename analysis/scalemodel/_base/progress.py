@@ -18,7 +18,6 @@ from types import FunctionType
 from typing import Any, ParamSpec, Self, TextIO, TypeVar, cast
 
 from .callers import is_users_call
-from .usage import add_usage
 
 BAR_WIDTH = 10
 MAX_WIDTH = 79
@@ -276,8 +275,7 @@ def watched(function: Callable[..., T]) -> Callable[..., T]:
     """Make a call of a function a wait, unless one has begun.
 
     The argument ``progress=False`` hides the wait. So does a false `_progress` attribute of the first argument.
-    The error of a wrong call gets the function's usage. If the user calls the function, its first argument learns that
-    through its method `_before_users_call`, if it has one.
+    If the user calls the function, its first argument learns that through its `_before_users_call`, if it has one.
     """
     if unwatched(function) is not function:
         return function
@@ -287,16 +285,12 @@ def watched(function: Callable[..., T]) -> Callable[..., T]:
         subject = args[0] if args else next(iter(kwargs.values()), None)
         if hasattr(type(subject), "_before_users_call") and is_users_call(sys._getframe(1)):
             cast(Any, subject)._before_users_call(function.__name__)
-        try:
-            if _stages or sys.stderr is _screen_cache.silent_stderr:
-                return function(*args, **kwargs)
-            has_setting = args and hasattr(type(args[0]), "_progress")
-            shown_by_default = getattr(args[0], "_progress", True) if has_setting else True
-            with Stage(shown=kwargs.get("progress", shown_by_default)):
-                return function(*args, **kwargs)
-        except TypeError as error:
-            add_usage(error, function, kwargs)
-            raise
+        if _stages or sys.stderr is _screen_cache.silent_stderr:
+            return function(*args, **kwargs)
+        has_setting = args and hasattr(type(args[0]), "_progress")
+        shown_by_default = getattr(args[0], "_progress", True) if has_setting else True
+        with Stage(shown=kwargs.get("progress", shown_by_default)):
+            return function(*args, **kwargs)
 
     return watched_call
 

@@ -29,7 +29,6 @@ if TYPE_CHECKING:
     from ..workload import loop_trace as loop_trace
     from ..workload import mixed_trace as mixed_trace
     from ..workload import scan_trace as scan_trace
-    from ..workload import twin as twin
     from .admission import AdaptSize as AdaptSize
     from .admission import Admission as Admission
     from .admission import Bloom as Bloom

@@ -5,7 +5,6 @@ from textwrap import wrap
 from typing import Any
 
 from .._base import check as _check
-from .._base.guidance import Guided
 from .._base.mapping import without_none
 from .._io.toml import printable, toml_table
 from ..display import format_time
@@ -26,7 +25,7 @@ MIN_SPREAD = 1.02
 
 
 @dataclass(frozen=True)
-class CpuCost(Guided):
+class CpuCost:
     """CPU seconds per read and per write, and what each kB of the object adds to them; with 90% intervals.
 
     A cost that was not measured is None. `write_per_kb` is `per_kb` by default.

@@ -44,9 +44,6 @@ class DiskUse(Shown):
         peaks = self.after.max(axis=1)
         return self.nodes[int(np.argmax(np.isclose(peaks, peaks.max(), rtol=1e-10, atol=0)))]
 
-    worst_death = worst_failure
-    """Alias of `worst_failure`."""
-
     @property
     def fullest_after(self) -> float:
         """Highest disk usage after the worst failure, as a fraction of the capacity."""

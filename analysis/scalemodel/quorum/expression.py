@@ -21,7 +21,6 @@ import numpy as np
 
 from .._base.arrays import Bools
 from .._base.check import duration, is_frame, is_na, is_series, nearest, number, positive, quoted, truths, whole
-from .._base.guidance import Guided
 from .._base.labels import has_labels
 from ..errors import InputError, InputTypeError
 from ..latency.data import is_from_scipy, is_latency_like, latency_of
@@ -33,7 +32,7 @@ MAX_DEPTH = 100
 """Maximum nesting depth of an expression."""
 
 
-class Expression(Guided, ABC):
+class Expression(ABC):
     """A family of quorums: all sets of nodes that satisfy the expression. A superset of a quorum is also a quorum.
 
     Build one from `Node` objects with ``*`` (both parts are needed), ``+`` (either part is enough), `choose`,
@@ -41,8 +40,6 @@ class Expression(Guided, ABC):
     """
 
     parts: "tuple[Expression, ...]"
-
-    _advice_after_miss = "Its load, latency and fault tolerance are those of QuorumSystem(reads=expression)."
 
     def __mul__(self, other: "Expression") -> "Expression":
         return gate(None, [self, _checked_expression(other)])

@@ -5,7 +5,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from .._base.check import nearest
-from .._base.guidance import Guided
 from .._base.lazy import Axes, pd
 from ..display import DASHES, PALETTE, Shown, axes
 from ..errors import InputError
@@ -26,7 +25,7 @@ AXIS_LABELS = {
 
 
 @dataclass(frozen=True, eq=False)
-class Found(Guided):
+class Found:
     """A system solved by a search, with its best strategy and the value of the objective.
 
     Attributes

@@ -49,10 +49,8 @@ if TYPE_CHECKING:
     from .policy_comparison import compare_policies as compare_policies
     from .recorded_calls import replay as replay
     from .recovery import Recovery as Recovery
-    from .recovery import after_stall as after_stall
+    from .recovery import simulate_outage as simulate_outage
     from .resilience4j_settings import to_resilience4j as to_resilience4j
     from .speculative_reads import SpeculativeReads as SpeculativeReads
-
-    simulate_outage = after_stall
 
 check_kinds(__name__)

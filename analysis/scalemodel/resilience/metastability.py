@@ -14,7 +14,7 @@ from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike
 from .policy import Policy
-from .recovery import CAPACITY_PER_CLIENT, after_stall
+from .recovery import CAPACITY_PER_CLIENT, simulate_outage
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -126,7 +126,7 @@ def metastability_map(
     capacity : float
         Calls per second that can be served.
     clients : int, optional
-        As for `after_stall`. This and the capacity matter only if each client process has a budget, a limit or a
+        As for `simulate_outage`. This and the capacity matter only if each client process has a budget, a limit or a
         breaker.
     loads : int or sequence of float
         Fractions of the capacity, or the number of loads to try up to 98%.
@@ -135,7 +135,7 @@ def metastability_map(
     within : float
         Seconds after which a system that has not recovered counts as permanently down.
     seed : int
-        As for `after_stall`.
+        As for `simulate_outage`.
     progress : bool
         Show a progress bar after one second.
 
@@ -166,11 +166,11 @@ def metastability_map(
     recovery = np.full((len(load_grid), len(stall_grid)), math.inf)
     for row, load in zip(recovery, steps(load_grid, "Simulating loads", shown=progress), strict=True):
         for i, stall in enumerate(stall_grid):
-            outcome = after_stall(
+            outcome = simulate_outage(
                 capacity, load * capacity, service, policy, stall=stall, clients=clients, within=within, seed=seed
             )
             row[i] = outcome.seconds
-            if not outcome.comes_back:
+            if not outcome.recovers:
                 break  # a longer outage leaves a longer queue, so the system would not recover from it either
     return MetastabilityMap(
         policy=policy,
@@ -191,7 +191,7 @@ def critical_load(policy: Policy, capacity: float = 10_000.0, clients: int | Non
     ----------
     policy : Policy
     capacity, clients
-        As for `after_stall`.
+        As for `simulate_outage`.
 
     Examples
     --------

@@ -9,7 +9,7 @@ from ..display import PALETTE, Shown, axes, format_share, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike
 from .policy import Policy
-from .recovery import Recovery, after_stall
+from .recovery import Recovery, simulate_outage
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -30,7 +30,7 @@ class PolicyComparison(Shown):
     @property
     def first_back(self) -> str | None:
         """The first policy with which the system recovers, if there is one."""
-        return next((name for name, recovery in self.recoveries.items() if recovery.comes_back), None)
+        return next((name for name, recovery in self.recoveries.items() if recovery.recovers), None)
 
     @property
     def advice(self) -> str:
@@ -57,7 +57,7 @@ class PolicyComparison(Shown):
     @property
     def title(self) -> str:
         """What the table shows."""
-        recovered_count = sum(recovery.comes_back for recovery in self.recoveries.values())
+        recovered_count = sum(recovery.recovers for recovery in self.recoveries.values())
         duration_text = format_time(next(iter(self.recoveries.values())).stall)
         load_text = format_share(self.load)
         policy_count = len(self.recoveries)
@@ -82,7 +82,7 @@ class PolicyComparison(Shown):
         """Plot the highest recoverable load for each policy, with the current load."""
         ax = axes(ax, height=1.2 + 0.4 * len(self.recoveries))
         names = list(self.recoveries)[::-1]
-        colours = [PALETTE[0] if self.recoveries[name].comes_back else PALETTE[3] for name in names]
+        colours = [PALETTE[0] if self.recoveries[name].recovers else PALETTE[3] for name in names]
         ax.barh(names, [100 * self.highest_loads[name] for name in names], color=colours)
         ax.axvline(100 * self.load, color="black", linestyle="--")
         ax.set_xlim(0, 100)
@@ -110,7 +110,7 @@ def compare_policies(
     policies : mapping of str to Policy
         The policies by name, with the easiest change first.
     capacity, rate, service, stall, clients, within, seed
-        As for `after_stall`.
+        As for `simulate_outage`.
 
     Examples
     --------
@@ -123,21 +123,19 @@ def compare_policies(
     """
     if not policies:
         raise InputError("there are no policies to compare: give a mapping from names to policies")
-    simulate_outage = partial(
-        after_stall, capacity, service=service, stall=stall, clients=clients, within=within, seed=seed
+    outage_at = partial(
+        simulate_outage, capacity, service=service, stall=stall, clients=clients, within=within, seed=seed
     )
     highest_loads = {
-        name: _highest_load(partial(simulate_outage, policy=policy), capacity) for name, policy in policies.items()
+        name: _highest_load(partial(outage_at, policy=policy), capacity) for name, policy in policies.items()
     }
-    return PolicyComparison(
-        {name: simulate_outage(rate, policy=policy) for name, policy in policies.items()}, highest_loads
-    )
+    return PolicyComparison({name: outage_at(rate, policy=policy) for name, policy in policies.items()}, highest_loads)
 
 
-def _highest_load(simulate_outage: "partial[Recovery]", capacity: float) -> float:
+def _highest_load(outage_at: "partial[Recovery]", capacity: float) -> float:
     """Return the highest load in whole percentage points from which a system recovers, or 0."""
     low, high = 0, 100
     while high - low > 1:
         middle = (low + high) // 2
-        low, high = (middle, high) if simulate_outage(middle * capacity / 100).comes_back else (low, middle)
+        low, high = (middle, high) if outage_at(middle * capacity / 100).recovers else (low, middle)
     return low / 100

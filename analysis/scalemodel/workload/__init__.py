@@ -43,7 +43,6 @@ if TYPE_CHECKING:
     from .synthetic import mixed_trace as mixed_trace
     from .synthetic import scan_trace as scan_trace
     from .synthetic import synthetic_trace as synthetic_trace
-    from .synthetic import twin as twin
     from .trace import Trace as Trace
     from .trace import TraceDescription as TraceDescription
 

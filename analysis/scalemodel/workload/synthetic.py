@@ -262,7 +262,3 @@ def synthetic_trace(trace: TraceLike, seed: int = 0) -> Trace:
     renumbered = Trace(shuffled_ids)
     request_sizes = None if sizes is None else sizes[shuffled_ids]
     return Trace._numbered(renumbered.ids, np.arange(renumbered.objects), sizes=request_sizes, times=trace.times)
-
-
-twin = synthetic_trace
-"""Alias of `synthetic_trace`."""

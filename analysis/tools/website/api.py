@@ -19,7 +19,6 @@ from scalemodel.plan import Evaluation, Plan, SystemPlan
 from scalemodel.plan.questions import QUESTIONS
 from scalemodel.plan.values.taught import Taught
 
-from .aliases import ALIASES
 from .pages import toctree, write
 
 LIBRARY = Path(scalemodel.__file__).parent
@@ -35,11 +34,11 @@ ROW = re.compile(r"^\| \[?`([\w.]+)`\S* \| ?(.*?) ?\|$", re.MULTILINE)
 UNDOCUMENTED = {
     f"{subject}.{name}"
     for subject, names in {
-        "display": "MAX_TITLE_WIDTH MOST_ROWS TITLE",
+        "display": "MAX_TITLE_WIDTH MOST_ROWS",
         "failures": "Chance FAILOVERS_PER_YEAR LIKELY_UP USUAL_NODE USUAL_ZONE",
-        "hashing": "FEW Integers KEY_TYPES_MESSAGE KeyBytes Keys MAX_KEYS_WITHOUT_ARROW WANTED",
-        "streams": "CHUNK MAX_DRAWS MOST_DRAWS",
-        "sweep": "Combine Grid MAX_SEEDS MOST_SEEDS Row TASKS",
+        "hashing": "Integers KEY_TYPES_MESSAGE KeyBytes Keys MAX_KEYS_WITHOUT_ARROW",
+        "streams": "CHUNK MAX_DRAWS",
+        "sweep": "Combine Grid MAX_SEEDS Row TASKS",
     }.items()
     for name in names.split()
 }
@@ -96,7 +95,7 @@ def read_tasks(texts: dict[Path, str]) -> dict[Path, list[Task]]:
     names = [f"{subject}.{name}" for subject in subjects for name in getattr(_subject(subject), "__all__", ())]
     # A subject can export a name of another one, which is then documented where it is defined.
     for name in sorted(names, key=lambda name: not _file_of(name).startswith(f"scalemodel.{name.partition('.')[0]}.")):
-        if name in ALIASES or name in UNDOCUMENTED or id(_original(name)) in documented:
+        if name in UNDOCUMENTED or id(_original(name)) in documented:
             continue
         if _file_of(name) not in task_by_file:
             raise LookupError(f"the public name {name} is in no task; list it on its page in docs/api/")

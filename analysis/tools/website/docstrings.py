@@ -7,8 +7,6 @@ from docutils import nodes
 from sphinx import addnodes
 from sphinx.application import Sphinx
 
-from .aliases import ALIASES
-
 ATTRIBUTE_ENTRY = re.compile(r"^:ivar ([^:]+):(.*\n(?:(?: .*)?\n)*):vartype [^:]+:(.*)", re.MULTILINE)
 """The names, the description and the type of an entry under "Attributes", as napoleon writes them."""
 
@@ -24,10 +22,9 @@ def setup(app: Sphinx) -> dict[str, bool]:
 
 
 def _skip_member(app: Sphinx, kind: str, name: str, member: Any, skip: bool, options: Any) -> bool | None:
-    """Leave out aliases, and the fields of named tuples, which the docstring of their class describes."""
-    is_alias = f"{app.env.current_document.autodoc_class}.{name}" in ALIASES
+    """Leave out the fields of named tuples, which the docstring of their class describes."""
     is_field = str(getattr(member, "__doc__", "")).startswith("Alias for field number")
-    return True if is_alias or is_field else None
+    return True if is_field else None
 
 
 def _list_references(app: Sphinx, kind: str, name: str, member: Any, options: Any, lines: list[str]) -> None:

@@ -134,12 +134,6 @@ def test_choices_whose_unit_is_known_are_silent(tmp_path, choices):
     assert len(read_plan(path).compare(retention=choices).options) == len(choices)
 
 
-def test_the_constructor_names_the_ways_to_a_plan():
-    with pytest.raises(TypeError, match="unexpected keyword argument 'system'") as caught:
-        Plan(system="redis", workload={"rate": 1000})
-    assert all(name in caught.value.__notes__[0] for name in ("Plan.of", "read_plan"))
-
-
 def test_a_small_price_of_a_cache_is_doubtful_without_a_new_size():
     with pytest.warns(UserWarning, match='"0.16 / h"'):
         plan = Plan.of(**CASSANDRA, cache={"objects": 1000, "price": 0.16})

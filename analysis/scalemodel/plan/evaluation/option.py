@@ -3,7 +3,6 @@
 from dataclasses import dataclass, field, fields
 from typing import Any
 
-from ..._base.guidance import Guided
 from ..._base.reprs import summarised
 from ..._planner.fix import Fix
 from ..._planner.moves import Disruption
@@ -11,7 +10,7 @@ from ..._planner.moves import Disruption
 
 @summarised("label", "nodes", "cost", "months", "disruption", "change")
 @dataclass(frozen=True)
-class Option(Guided):
+class Option:
     """A change with which a plan meets its targets.
 
     Attributes

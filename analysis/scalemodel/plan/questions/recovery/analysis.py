@@ -7,7 +7,15 @@ from typing import NamedTuple
 
 from ...._planner.fix import Fix
 from ...._planner.moves import CLIENT_SETTINGS, KeyChange
-from ....resilience import Policy, PolicyComparison, Recovery, Resilience4j, TokenBudget, after_stall, compare_policies
+from ....resilience import (
+    Policy,
+    PolicyComparison,
+    Recovery,
+    Resilience4j,
+    TokenBudget,
+    compare_policies,
+    simulate_outage,
+)
 from ....resilience.recovery import CAPACITY_PER_CLIENT
 from ...cluster_model.checks.situations import ClusterSituation
 from ...cluster_model.design.clients import (
@@ -28,7 +36,7 @@ LIMIT_DRAWBACK = "the limit depends on the number of client processes"
 NO_RETRY_DRAWBACK = "users see every transient failure"
 """The drawbacks of the settings."""
 
-_simulated_outage = lru_cache(maxsize=8)(after_stall)
+_simulated_outage = lru_cache(maxsize=8)(simulate_outage)
 """Cached, because the question is asked again with other defaults, and most of them leave these inputs unchanged."""
 
 

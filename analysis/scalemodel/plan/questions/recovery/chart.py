@@ -24,7 +24,7 @@ def draw_recoveries(analysis: RecoveryAnalysis, ax: "Axes | None") -> "Axes":
         (line,) = ax.plot(table.time_s, served_percent.clip(max=100), label=name)
         if name == AS_PLANNED:  # a wide band stays visible below the lines that coincide with it
             line.set(linewidth=7, alpha=0.5)
-        if recovery.comes_back:
+        if recovery.recovers:
             end_time = max(end_time, min(1.2 * (outage + recovery.seconds), MAX_RECOVERY_TIME))
     ax.set(xlim=(-10, end_time), xlabel="time since the start of the outage (s)")
     ax.set(ylim=(-10, 105), ylabel="requests served (%)")

@@ -10,7 +10,6 @@ from itertools import combinations
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...._base.guidance import add_names
 from ...._base.lazy import Axes, pd
 from ...._planner.fix import Fix
 from ...._sweeps.stated import SEARCH_KEY, set_origin, stated_keys
@@ -137,7 +136,7 @@ class Exploration(PricedSearchResult, Shown):
 
     def __getattr__(self, name: str) -> Any:
         if name != "table":
-            raise add_names(AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}"), self, name)
+            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}")
         object.__setattr__(self, name, pd.DataFrame(self.rows))
         return self.table
 
