@@ -37,6 +37,7 @@ jobs:
       # What `check` and `evaluate` import. The last three are only for a recovery target or a trace.
       - run: >-
           pip install --no-compile "numpy>=2" "scipy>=1.15" "click>=8.2" "pydantic>=2.11" "pyyaml>=6"
+          "webencodings>=0.5.1" "xopen>=2.1" "xxhash>=3.5"
           "numba>=0.62" "pandas>=2.2.2" "pyarrow>=18"
       - run: pip install --no-compile --no-deps "$SCALEMODEL"
       # If a plan names the JSON of Terraform or rendered manifests that are not in git, write them here.

@@ -24,7 +24,7 @@ from scalemodel.placement import HashRing, JumpHash, Maglev, Rendezvous
 from scalemodel.streams import random_keys
 from scalemodel.workload import Zipf
 
-_jit.PATIENCE = 0.0  # measure the compiled kernels, not their numpy substitutes for small inputs
+_jit.PATIENCE = 0.0  # measure the compiled kernels, also for small inputs
 
 MAX_RATIO = 3
 ROUNDS = 7

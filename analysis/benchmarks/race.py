@@ -15,7 +15,7 @@ from results import REFERENCE, Result
 
 from scalemodel._base import jit as _jit
 
-_jit.PATIENCE = 0.0  # measure the compiled kernels, not their numpy substitutes for small inputs
+_jit.PATIENCE = 0.0  # measure the compiled kernels, also for small inputs
 
 TIMEOUT_SECONDS = 240
 MIN_ROUNDS = 3

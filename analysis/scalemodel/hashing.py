@@ -15,7 +15,6 @@ from ._base import check as _check
 from ._base.arrays import Ints, Words
 from ._base.keys import KEY_TYPES_MESSAGE, MAX_KEYS_WITHOUT_ARROW, key_column
 from ._base.lazy import pa, pd
-from ._kernels import few_hashes  # noqa: F401 - takes over where there are few keys
 from ._kernels import hashing as kernels
 from .errors import InputError, InputTypeError
 

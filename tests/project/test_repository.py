@@ -166,7 +166,11 @@ def test_the_workflow_for_plans_installs_what_they_need_and_no_more(tmp_path):
     assert set(listed) < set(PYPROJECT["project"]["dependencies"]), "with the same bounds"
     names = {Requirement(each).name for each in listed}
     plans = [path for folder in ("designs", "systems") for path in (ROOT / "data" / folder).glob("*.toml")]
-    plans += [ROOT / "notebooks" / "orders.toml", unpacked("e893b32") / "uncertain.toml"]
+    plans += [
+        ROOT / "notebooks" / "orders.toml",
+        ROOT / "notebooks" / "news.toml",
+        unpacked("e893b32") / "uncertain.toml",
+    ]
     (tmp_path / "db.yaml").write_text(
         "apiVersion: postgresql.cnpg.io/v1\nkind: Cluster\nmetadata: {name: db}\nspec: {instances: 3}\n",
         encoding="utf-8",

@@ -18,7 +18,6 @@ from scalemodel.placement import CassandraRing, HashRing, Ketama, RedisSlots, Re
 from scalemodel.workload import Empirical, Trace, formats
 from scalemodel.workload._kernels.monitor import FIELDS, find_fields
 from scalemodel.workload._kernels.numbering import by_slot
-from scalemodel.workload._kernels.records import oracle_columns
 from scalemodel.workload.file_runs import SortedRun
 from scalemodel.workload.logs import _substrings
 from scalemodel.workload.trace import _with_ttls_of_writes
@@ -103,9 +102,7 @@ def test_keys_that_stay_in_arrow_reach_the_same_nodes(placement):
     assert lazy.equals(plain)
 
 
-@pytest.mark.parametrize("convert", [oracle_columns._run, oracle_columns.few], ids=["kernel", "few"])
-def test_binary_records_keep_their_values_and_offsets_across_pieces(tmp_path, monkeypatch, convert):
-    monkeypatch.setattr(formats, "oracle_columns", convert)
+def test_binary_records_keep_their_values_and_offsets_across_pieces(tmp_path, monkeypatch):
     monkeypatch.setattr(formats, "CACHED_RECORDS", 4)
     monkeypatch.setattr(formats, "BLOCK_RECORDS", 12)
     records = np.zeros(30, [("time", "<u4"), ("id", "<u8"), ("size", "<u4"), ("next", "<i8")])

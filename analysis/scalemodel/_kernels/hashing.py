@@ -5,10 +5,13 @@ A key of bytes is ``data[start:stop]`` in a uint8 buffer that holds many keys. K
 """
 
 from binascii import crc_hqx
+from functools import partial
+from itertools import pairwise
 
 import numpy as np
+from xxhash import xxh64_intdigest
 
-from scalemodel._base.jit import helper, inlined, instructions, kernel
+from scalemodel._base.jit import compiled_late, helper, inlined, instructions, kernel
 from scalemodel._base.lazy import ir, types
 
 U32 = np.uint32
@@ -38,7 +41,7 @@ def high_product(typing_context, a, b):
     return types.uint64(types.uint64, types.uint64), generate
 
 
-@instructions
+@partial(instructions, in_python=np.bitwise_count)
 def bit_count(typing_context, x):
     """Count the bits that are set in a uint64."""
 
@@ -157,7 +160,7 @@ def fmix64_u64_keys(keys):
     return hashes
 
 
-@kernel
+@compiled_late
 def splitmix64_u64_keys(keys):
     hashes = np.empty(len(keys), np.uint64)
     for k in range(len(keys)):
@@ -227,7 +230,7 @@ def xxh64_bytes(data, start, stop, seed):
     return xx_avalanche(h)
 
 
-@kernel
+@compiled_late
 def xxh64_u64_keys(keys, seed):
     hashes = np.empty(len(keys), np.uint64)
     for k in range(len(keys)):
@@ -236,6 +239,13 @@ def xxh64_u64_keys(keys, seed):
 
 
 xxh64_keys = of_texts(xxh64_bytes, seeded=True)
+
+
+@xxh64_keys.for_few(2**21)
+def _xxh64_by_library(data, offsets, seed):
+    """Call xxhash, because Python cannot run the kernel's instructions."""
+    text = data.tobytes()
+    return np.array([xxh64_intdigest(text[start:end], int(seed)) for start, end in pairwise(offsets.tolist())], U64)
 
 
 # --- murmur3 ----------------------------------------------------------------------------------------------------------

@@ -4,13 +4,16 @@ Python handles no signal while machine code runs, and a cache replay cannot be s
 long call therefore runs in a thread, and shares an array with the caller: its position, and whether it must stop.
 """
 
+from functools import partial
+from time import thread_time
+
 from scalemodel._base.jit import POSITION, STOP, Interruptible, instructions
 from scalemodel._base.lazy import types
 
 interruptible = Interruptible
 
 
-@instructions
+@partial(instructions, in_python=lambda deadline, _: thread_time() > deadline)
 def must_stop(typing_context, control, position):
     """Report a position, and return whether to stop. Atomic accesses are not optimised out of a loop."""
 

@@ -12,7 +12,7 @@ from .._base.threads import in_threads
 from ..errors import InputError
 from ..workload import Trace
 from ..workload.operations import STORES
-from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
+from ._kernels import stack
 from .curve import GRID_POINTS, MissRatioCurve
 from .policies import PolicyLike, find_policy, find_policy_among
 from .replay import By, simulate, smallest_object, warmup_length

@@ -14,7 +14,7 @@ from ..errors import InputError
 from ..hashing import hash_keys
 from ..workload import Trace
 from ..workload.operations import COUNTS
-from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
+from ._kernels import stack
 from .admission import AdaptSize, as_admission
 from .curve import MissRatioCurve
 from .exact_curves import curve_maker, curve_of_reads, default_sizes, smallest_size

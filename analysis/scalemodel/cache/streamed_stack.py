@@ -4,7 +4,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from .._base.arrays import Ints
-from ._kernels import few_distances, stack  # noqa: F401 - few_distances replaces the kernels for short traces
+from ._kernels import stack
 
 
 class StreamedStack:

@@ -144,8 +144,6 @@ def differences(
                 LatencyDifference(caveat=caveat, measure="p50", modelled=0.0, simulated=math.inf, margin=0.0)
                 for caveat in caveats
             ]
-        except ModuleNotFoundError:  # numba is not installed
-            break
         comparisons = [_compare_latencies(caveat, state_of[caveat.request], run) for caveat in caveats]
         if not any(difference.inconclusive for comparison in comparisons for difference in comparison):
             break

@@ -2,7 +2,6 @@
 
 import json
 import re
-import sys
 from collections import OrderedDict
 from typing import get_args
 
@@ -288,14 +287,11 @@ def test_no_estimate_is_mentioned_with_a_trace_or_without_a_cache(path):
     assert FORMULA_HITS not in " ".join(idle.evaluate().to_know)
 
 
-def test_mistakes_name_the_key(path, monkeypatch):
+def test_mistakes_name_the_key(path):
     with pytest.raises(ValueError, match=r"workload\.trace must be a file"):
         plan_of(path.with_name("absent.txt"))
     with pytest.raises(ValueError, match=r"workload\.trace and workload\.alpha"):
         plan_of(path, alpha=0.0)
-    monkeypatch.setitem(sys.modules, "numba", None)
-    with pytest.raises(ModuleNotFoundError, match="pip install numba"):
-        plan_of(path)
 
 
 @pytest.mark.filterwarnings("default:whole lines")

@@ -8,8 +8,7 @@ import math
 
 import numpy as np
 
-from scalemodel._base.jit import compiled_late, helper, machine_only
-from scalemodel._base.jit import short_kernel as kernel
+from scalemodel._base.jit import compiled_late, helper, kernel, machine_only
 
 CONSTANT, EXPONENTIAL, UNIFORM, WEIBULL, PARETO, LOGNORMAL, GAMMA = range(7)
 

@@ -6,14 +6,14 @@ from functools import partial
 import numpy as np
 
 from scalemodel._base.arrays import Bools, Floats, Ints
-from scalemodel._base.jit import short_kernel
+from scalemodel._base.jit import kernel
 
 from .families import tails_of
 from .order import kth_tails
 from .roots import choose_trials, gaps, shrink_brackets, widen_brackets
 
 
-@partial(short_kernel, compile_time=16)  # only thousands of calls repay this kernel and all that it calls
+@partial(kernel, compile_time=16)  # only thousands of calls repay this kernel and all that it calls
 def kth_quantiles(
     rows: Floats,
     starts: Ints,

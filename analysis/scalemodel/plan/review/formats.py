@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from ..._base.terminal import wrap
+from ..._io.files import toml_text
 from ..._io.toml import printable
-from ..._tables import Text
 from ...errors import InputError
 from ..file.inputs.differences import current_name, flattened
 from ..values.note import WARNING_KINDS, last_line, of_kind, texts_of
@@ -163,7 +163,7 @@ def key_lines(text: str) -> dict[str, int]:
 def line_of(path: Path, keys: Iterable[str]) -> int:
     """Return the line of the first of some keys that a file has, or else its first line."""
     try:
-        line_by_key = key_lines(Text(path, has_strings=True).read().decode()) if path.is_file() else {}
+        line_by_key = key_lines(toml_text(path.read_bytes(), path)) if path.is_file() else {}
     except (InputError, OSError):
         return 1
     return next((line_by_key[key] for key in map(current_name, keys) if key in line_by_key), 1)

@@ -1,14 +1,16 @@
 """Numbering keys in order of first appearance."""
 
+from functools import partial
+
 import numpy as np
 
-from scalemodel._base.jit import kernel
+from scalemodel._base.jit import compiled_late, kernel
 
 U64 = np.uint64
 GOLDEN = U64(0x9E3779B97F4A7C15)
 
 
-@kernel
+@partial(compiled_late, max_size=2**17)
 def by_slot(keys, low, table, known, ids, start):
     """Number `keys` like `dense`, using the offset from `low` as the slot. Return the count of distinct keys."""
     count = start
@@ -21,18 +23,6 @@ def by_slot(keys, low, table, known, ids, start):
             known[count] = keys[i]
             count += 1
         ids[i] = number
-    return count
-
-
-@by_slot.for_few(2**18)
-def _few_by_slot(keys, low, table, known, ids, start):
-    slots = (keys - low).astype(np.int64)
-    unknown_slots = slots[table[slots] < 0]
-    new_slots = unknown_slots[np.sort(np.unique(unknown_slots, return_index=True)[1])]
-    count = start + len(new_slots)
-    table[new_slots] = np.arange(start, count)
-    known[start:count] = new_slots.astype(U64) + low
-    ids[:] = table[slots]
     return count
 
 

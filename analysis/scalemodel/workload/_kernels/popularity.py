@@ -8,6 +8,7 @@ of which two corrections are kept: from rank 1024 on, the third is below 1e-14 o
 """
 
 import math
+from functools import partial
 
 import numpy as np
 
@@ -26,7 +27,7 @@ def powers(rank, alpha):
     return out
 
 
-@kernel
+@partial(compiled_late, max_size=2**17)
 def cumulative(values):
     """Sums of the first 0, 1, ..., n values, compensated (Neumaier): the error does not grow with n."""
     out = np.empty(len(values) + 1)
@@ -39,18 +40,6 @@ def cumulative(values):
         total = new
         out[i + 1] = total + lost
     return out
-
-
-@cumulative.for_few(2**18)
-def _cumulative_of_few(values):
-    """Compute `cumulative` in Python."""
-    out, total, lost = [0.0], 0.0, 0.0
-    for value in values.tolist():
-        new = total + value
-        lost += (total - new) + value if total >= value else (value - new) + total
-        total = new
-        out.append(total + lost)
-    return np.array(out, np.float64)
 
 
 @formula

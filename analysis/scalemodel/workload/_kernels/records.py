@@ -22,14 +22,3 @@ def oracle_columns(records, position, keys, sizes, times, start):
         times[start + i] = time
         last_time = time
     return -1
-
-
-@oracle_columns.for_few(2**20)
-def _few_oracle_columns(records, position, keys, sizes, times, start):
-    rows = slice(start, start + len(records))
-    keys[rows] = records["id"]
-    sizes[rows] = records["size"]
-    times[rows] = records["time"]
-    is_invalid = (records["next"] >= 0) & (records["next"] <= position + np.arange(len(records)))
-    is_invalid |= np.diff(times[rows], prepend=times[start - 1] if start else 0.0) < 0
-    return int(np.argmax(is_invalid)) if is_invalid.any() else -1

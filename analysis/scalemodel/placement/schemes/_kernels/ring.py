@@ -7,10 +7,12 @@ the wrap-around.
 """
 
 from functools import partial
+from itertools import pairwise
 
 import numpy as np
+from xxhash import xxh64_intdigest
 
-from scalemodel._base.jit import helper, inlined, kernel
+from scalemodel._base.jit import compiled_late, helper, inlined, kernel
 from scalemodel._kernels.hashing import xxh64_bytes
 from scalemodel._kernels.interruptible import interruptible, must_stop
 
@@ -18,6 +20,11 @@ from .hashes import murmur2_bytes
 
 CACHED_BITS = 19
 """A counting sort with more bits than this misses the CPU cache."""
+
+FEW_POINTS = 2**15
+"""Python builds and searches a ring of this size sooner than numba compiles the kernels."""
+
+FEW_BUCKETS = 2 * FEW_POINTS + 1
 
 ONE = np.uint64(1)
 UNDERSCORE = np.uint8(95)
@@ -64,7 +71,17 @@ def name_points(names, offsets, counts, seed, murmur2):
     return points
 
 
-@kernel
+@name_points.for_few(FEW_POINTS)
+def _name_points_by_xxhash(names, offsets, counts, seed, murmur2):
+    """Call the library, because Python cannot run the instructions of the hash kernels."""
+    if murmur2 or counts.sum() > FEW_POINTS:
+        return NotImplemented
+    texts = [names[start:end].tobytes() for start, end in pairwise(offsets)]
+    labels = (b"%b_%d" % (text, i) for text, count in zip(texts, counts, strict=True) for i in range(count))
+    return np.array([xxh64_intdigest(label, int(seed)) for label in labels], np.uint64)
+
+
+@partial(compiled_late, max_size=FEW_POINTS)
 def sort_points(points, owners, bits):
     """Sort points and owners stably, and return the start of each bucket of the top bits.
 
@@ -127,7 +144,7 @@ def first_at_or_after(key, points, starts, shift):
     return k
 
 
-@kernel
+@partial(compiled_late, max_size=FEW_BUCKETS)
 def lookup(hashes, points, owners, starts, bits):
     """Return the owner of the first point at or after each hashed key."""
     shift = np.uint64(64 - bits)
@@ -137,7 +154,7 @@ def lookup(hashes, points, owners, starts, bits):
     return found
 
 
-@interruptible
+@partial(interruptible, late=True, max_size=FEW_BUCKETS)
 def replicas(hashes, points, owners, starts, bits, domains, n, control):
     """Walk clockwise from each key and take the first `n` owners of distinct domains."""
     shift = np.uint64(64 - bits)
