@@ -118,8 +118,7 @@ alternatives = { five = { placement = { rf = 5 } } }
 def test_rf_in_a_change_counts_per_region(tmp_path, change):
     path = tmp_path / "db.toml"
     path.write_text(TWO_REGIONS, encoding="utf-8")
-    with pytest.warns(UserWarning, match="is read per region"):
-        plan = change(path)
+    plan = change(path)
     assert (plan.design.replicas, plan.value("replicas"), plan.value("rf")) == (10, 10, 5)
 
 

@@ -72,7 +72,7 @@ def test_a_varied_rf_is_shown_by_region_without_a_warning(tmp_path):
         .replace(**{"cluster.regions": ["us-east-1", "us-west-2", "eu-west-1"]})
         .to_toml(tmp_path / "db.toml")
     )
-    result = CliRunner().invoke(main, ["compare", str(path), "--vary", "rf=1,2"], catch_exceptions=False)
+    result = CliRunner().invoke(main, ["compare", str(path), "--vary", "rf=1,2", "--all"], catch_exceptions=False)
     assert "replicas by region 1 + 1 + 1 2 + 2 + 2" in words(result.stdout)
     assert "per region" not in result.stderr
 

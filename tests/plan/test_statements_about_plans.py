@@ -86,7 +86,7 @@ def test_a_plan_with_too_much_data_has_no_headroom(tmp_path):
 
 def test_a_comparison_of_replicas_shows_the_fullest_disk():
     plan = Plan.of(workload={"rate": 100, "data": "1 TB"}, cluster={"nodes": 10, "capacity": 1000, "disk": "1 TB"})
-    assert "fullest disk 30% 50%" in " ".join(str(plan.compare(replicas=[3, 5])).split())
+    assert "fullest disk 30% 50%" in " ".join(plan.compare(replicas=[3, 5]).full_text().split())
 
 
 def test_read_replicas_have_no_majority():
@@ -110,7 +110,7 @@ def test_a_history_gives_the_rate_and_a_late_order_is_named_in_the_chart():
     assert plan.value("rate") == pytest.approx(975, rel=0.02)
     figure = plan.compare(nodes=[3, 12]).plot().figure
     texts = figure.findobj(lambda artist: hasattr(artist, "get_text"))
-    assert "an order is overdue" in " ".join(" ".join(text.get_text() for text in texts).split())
+    assert "order overdue" in " ".join(" ".join(text.get_text() for text in texts).split())
 
 
 def test_the_machines_of_an_inline_store_are_beside_its_plan(tmp_path):

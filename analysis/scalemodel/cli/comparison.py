@@ -8,7 +8,7 @@ import click
 from ..errors import InputError
 from .arguments import as_json_flag, plan_files
 from .base import command
-from .output import show
+from .output import echo_answer, show
 from .plan_values import load_plan, set_option, values_to_vary
 
 
@@ -21,10 +21,16 @@ from .plan_values import load_plan, set_option, values_to_vary
     help="Compare these values of a plan setting, written in TOML syntax. Repeat --vary to compare all combinations.",
 )
 @click.option("--sized", is_flag=True, help="Resize each option first: nodes, volumes and machine size.")
+@click.option("--all", "everything", is_flag=True, help="Also print every reason, figure and note.")
 @set_option
 @as_json_flag
 def compare(
-    paths: tuple[Path, ...], vary: tuple[str, ...], sized: bool, as_json: bool, overrides: dict[str, Any]
+    paths: tuple[Path, ...],
+    vary: tuple[str, ...],
+    sized: bool,
+    everything: bool,
+    as_json: bool,
+    overrides: dict[str, Any],
 ) -> None:
     """Compare plans or alternatives side by side.
 
@@ -42,4 +48,8 @@ def compare(
             f"{paths[0]} has nothing to compare with: add a table [alternatives.NAME] with the keys that differ, name "
             "a second plan, or use --vary KEY=V1,V2"
         )
-    show(comparison_of(plans, choices, sized=sized, is_typed=True), as_json=as_json)
+    comparison = comparison_of(plans, choices, sized=sized, is_typed=True)
+    if everything and not as_json:
+        echo_answer(comparison.full_text())
+    else:
+        show(comparison, as_json=as_json)

@@ -84,7 +84,7 @@ def test_a_comparison_shows_a_p95_only_with_its_target():
 
 
 def test_a_guessed_write_p90_is_marked_like_the_p99():
-    lines = str(plan_of(write_p90="1 s").compare(nodes=[3, 4])).splitlines()
+    lines = plan_of(write_p90="1 s").compare(nodes=[3, 4]).full_text().splitlines()
     assert [line.count("~") for line in lines if line.startswith(("write p90", "write p99"))] == [2, 2]
     assert any("Latencies are at peak load" in line for line in lines)
 

@@ -307,7 +307,8 @@ def test_a_printed_answer_can_be_pickled():
 def test_a_comparison_names_an_unverified_price():
     plan = Plan.of(system="cassandra", workload={"rate": 500}, cluster={"nodes": 3, "machine": "m6i.xlarge"})
     assert says(
-        one_line(plan.compare(system=["cassandra", "keyspaces"])), snapshot("estimated prices of Amazon Keyspaces")
+        one_line(plan.compare(system=["cassandra", "keyspaces"]).full_text()),
+        snapshot("estimated prices of Amazon Keyspaces"),
     )
 
 

@@ -1,6 +1,7 @@
 """Choosing a replication factor: the comparison, its chart, and the guarantees in advice and reviews."""
 
 import json
+import math
 import tomllib
 from itertools import product
 
@@ -10,7 +11,7 @@ from answer_length import MAX_LINES_OF_COMPARISON_SUMMARY
 from click.testing import CliRunner
 from inline_snapshot import snapshot
 from paths import TEST_PLANS
-from wording import ends_with, says
+from wording import says
 
 from scalemodel.cli import main
 from scalemodel.errors import InputError
@@ -69,9 +70,9 @@ def test_four_replication_factors_have_figures_in_one_table(system, nodes, survi
     options = json.loads(json.dumps(comparison.to_dict()))["options"]
     assert [option["stores"][0]["node_failures_survived"] for option in options] == survived
     summary, table, *_ = str(comparison).split("\n\n")
-    assert all(name in table for name in frame["name"])
+    assert [line.split()[0] for line in table.splitlines()[-4:]] == ["1", "2", "3", "5"]
     assert len(summary.splitlines()) <= MAX_LINES_OF_COMPARISON_SUMMARY
-    assert all(name in summary for name in frame["name"])
+    assert all(name in str(comparison) for name in frame["name"])
     assert max(map(len, table.splitlines())) <= 80
 
 
@@ -161,21 +162,22 @@ def test_a_name_shows_how_an_ambiguous_number_was_read():
     assert names == ["read_p99 1 s; growth 2,000%", "read_p99 2 ms; growth 2,000%"]
 
 
-def test_the_chart_of_replicas_has_cost_against_downtime():
+def test_the_chart_of_replicas_has_cost_and_downtime():
     comparison = plan_of("cassandra").compare(replicas=[1, 3])
     ax = comparison.plot()
-    costs, minutes = zip(*(points.get_offsets()[0] for points in ax.collections), strict=True)
+    costs, downtimes = ([bar.get_width() for bar in panel.patches] for panel in ax.figure.axes[:2])
     plt.close(ax.figure)
     assert list(costs) == [option.cost for option in comparison.options]
     shares = [REPLICA_DOWN, 3 * REPLICA_DOWN**2 - 2 * REPLICA_DOWN**3]
-    assert minutes == pytest.approx([share * YEAR / 60 for share in shares])
+    assert list(map(math.expm1, downtimes)) == pytest.approx([share * YEAR for share in shares])
 
 
 @pytest.mark.slow
 def test_the_chart_of_sizes_and_growth_has_the_headroom_and_the_months():
     comparison = plan_of("cassandra", rate=10_000).compare(nodes=[3, 6], growth=["30%", "60%"])
     frame = comparison.to_frame()
-    for panel, column in zip(comparison.plot().figure.axes, ["cost", "headroom", "months"], strict=True):
+    cost, _, months, headroom = comparison.plot().figure.axes
+    for panel, column in ((cost, "cost"), (months, "months"), (headroom, "headroom")):
         assert [bar.get_width() for bar in panel.patches] == pytest.approx(list(frame[column]))
     figure, ax = plt.subplots()
     assert [comparison.plot(ax)] == figure.axes
@@ -296,7 +298,6 @@ def test_a_level_lists_each_kind_of_drawback():
     assert "lose their quorum" in drawbacks["reads LOCAL_QUORUM, writes LOCAL_ONE"]
 
 
-@pytest.mark.filterwarnings("ignore:rf = 3 is read per region")
 @pytest.mark.parametrize(
     ("system", "total"),
     [("Cassandra", 9), ("scylladb", 9), ("kafka", 3), ("cockroachdb", 3), ("YugabyteDB", 3), ("mongodb", 3)],
@@ -372,9 +373,9 @@ def test_a_comparison_of_an_index_has_the_words_of_its_store():
     assert "(number_of_replicas: 1)" in comparison.title
     assert says(comparison.reasons[0], snapshot("durability against {} node failures"), 2)
     ax = comparison.plot()
-    failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_legend().texts)
+    failing, best, other = (" ".join(text.get_text().split()) for text in ax.get_yticklabels())
     assert ax.get_title(loc="left").startswith("Jobs")
-    assert ends_with(failing, snapshot("lose their quorum with one node down"))
+    assert failing == "replicas 1 (fails)"
     assert (best, other) == ("replicas 2 (best)", "replicas 3")
 
 

@@ -47,7 +47,7 @@ def test_each_option_has_its_own_size_and_names_its_hardware(plan, five):
     comparison = plan.compare(replicas=[3, 5, 7], sized=True)
     assert comparison.options[1].plan == five.plan
     assert [option.cost for option in comparison.options] == pytest.approx([27_411, 36_193, 45_275], rel=0.01)
-    summary = " ".join(str(comparison).partition("\n\n")[0].split())
+    summary = " ".join(str(comparison).split())
     for text in ('3" (9 m6i.2xlarge nodes', '5" (6 m6i.4xlarge nodes', '7" (12 m6i.2xlarge nodes'):
         assert text in summary
 

@@ -3,6 +3,7 @@
 import pytest
 
 from scalemodel import Plan
+from scalemodel.plan.search.comparison.detail_layout import details_text
 
 
 def ring(**tables):
@@ -30,7 +31,7 @@ def test_a_stronger_level_is_less_available_and_a_weaker_one_less_safe(today, ot
 
 
 def test_a_table_that_continues_below_has_whole_labels():
-    blocks = ring().compare(rf=[2, 3, 5], consistency=["ONE", "QUORUM"])._table().split("\n\n")
+    blocks = details_text(ring().compare(rf=[2, 3, 5], consistency=["ONE", "QUORUM"])._detail_rows).split("\n\n")
     assert len(blocks) == 2
     for lines in map(str.splitlines, blocks):
         labels = " ".join(line.partition("  ")[0] for line in lines)

@@ -62,11 +62,10 @@ def test_where_every_option_risks_writes_a_zone_is_the_smaller_risk():
 
 
 @pytest.mark.slow
-def test_both_charts_mark_the_option_that_can_lose_writes():
-    scatter = plan_from(PAYMENTS).compare(replicas=[2, 3]).plot()
-    bars = plan_from(PAYMENTS).compare(min_in_sync=[1, 2]).plot()
+def test_the_chart_marks_the_option_that_can_lose_writes():
+    charts = [plan_from(PAYMENTS).compare(**vary).plot() for vary in ({"replicas": [2, 3]}, {"min_in_sync": [1, 2]})]
     plt.close("all")
-    for labels, marks in ((scatter.get_legend().texts, scatter.collections), (bars.get_yticklabels(), bars.patches)):
+    for labels, marks in ((ax.get_yticklabels(), ax.patches) for ax in charts):
         assert ["can lose writes" in label.get_text() for label in labels] == [True, False]
         assert str(marks[0].get_facecolor()) != str(marks[1].get_facecolor())
 

@@ -190,7 +190,6 @@ def alternatives_section(plan: BaseDescription) -> ReportSection:
         comparison = compare(plan)
     except InputError as error:
         return ReportSection(question, f"No answer: {error}", status=Status.UNANSWERED)
-    tables = ((comparison.in_words, "The plan and its alternatives"),)
     action = None
     if comparison.best is not None and not comparison.options[0].holds:
         text = joined(f'The alternative "{comparison.best}" meets all targets.', comparison._tradeoff)
@@ -199,10 +198,10 @@ def alternatives_section(plan: BaseDescription) -> ReportSection:
         asks=question,
         decision=comparison.title,
         reasons=comparison._reasons(with_keys=False),
-        frame=None,
+        frame=comparison._table_frame,
         picture=picture(comparison.plot()),
-        tables=tables,
-        notes=comparison.notes,
+        tables=((comparison.in_words, "All figures of the plan and its alternatives"),),
+        notes=(comparison._legend, *comparison.notes),
         name="alternatives",
         action=action,
         status=Status.COMPARISON,

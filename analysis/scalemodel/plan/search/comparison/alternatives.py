@@ -10,7 +10,6 @@ from typing import Any
 
 from ...._base.progress import steps
 from ...._base.reprs import summarised
-from ...._base.worker_warnings import collected_warnings
 from ...._planner.moves import RESIZES, MoveChoice
 from ....errors import BAD_INPUT, InputError
 from ...evaluation.display.speed_wording import scaled_note, unscaled_note
@@ -38,7 +37,7 @@ CURRENT_PLAN_NAME = "current"
 @summarised("name")
 @dataclass(frozen=True, eq=False)
 class ComparedOption:
-    """One column of a comparison.
+    """One option of a comparison.
 
     Attributes
     ----------
@@ -69,6 +68,7 @@ class ComparedOption:
     moves: tuple[str, ...] = ()
     lasts_horizon: bool = True
     _fits_load: bool = field(default=False, repr=False)
+    _name_parts: tuple[tuple[str, str], ...] = field(default=(), repr=False)
 
     evaluation = forwarded("_record", EvaluatedOption.evaluation)
     holds = forwarded("_record", EvaluatedOption.holds)
@@ -93,6 +93,7 @@ class ComparedOption:
             has_no_size=self.has_no_size,
             lasts_horizon=self.lasts_horizon,
             fits_load=self._fits_load,
+            name_parts=self._name_parts,
         )
 
     def sized(self, choice: MoveChoice = RESIZES) -> "ComparedOption":
@@ -199,16 +200,15 @@ def with_varied_values(
     errors = dict[str, str]()
     for option, combination in steps(list(product(options, product(*choices.values()))), "Building options"):
         change = dict(zip(choices, combination, strict=True))
-        value_labels = [
-            f"{label} {value_text(value) if is_typed else text_as_read(option.plan, key, value)}"
+        parts = [("", option.name)] if len(options) > 1 else []
+        parts += [
+            (label, value_text(value) if is_typed else text_as_read(option.plan, key, value))
             for label, (key, value) in zip(labels, change.items(), strict=True)
         ]
-        name = "; ".join([option.name, *value_labels] if len(options) > 1 else value_labels)
+        name = "; ".join(f"{label} {value}" if label else value for label, value in parts)
         try:
-            if is_typed:
-                with collected_warnings():  # of how `rf` is read, which the printed table shows by region
-                    change = option.plan._by_full_keys(change)
-            valid_options[name] = _fitted_option(option, name, change, is_typed=is_typed, is_sized=is_sized)
+            varied_option = _fitted_option(option, name, change, is_typed=is_typed, is_sized=is_sized)
+            valid_options[name] = replace(varied_option, _name_parts=tuple(parts))
         except BAD_INPUT as error:
             errors[name] = str(error)
             if not is_sized and _lacks_only_nodes(option, change, is_typed=is_typed):

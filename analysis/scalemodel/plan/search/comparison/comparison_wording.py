@@ -235,30 +235,29 @@ def offer_texts(passing: Sequence[EvaluatedOption], max_gains: int | None = None
         is_saving = _saves_by_risking_writes(option, passing[0])
         gains = [] if is_saving else sorted(_gains(option, passing[0]), key=known_gains.__contains__)
         known_gains.update(gains)
-        hardware = _hardware_text(option) if names_machines else ""
-        yield _offer_text(option, passing[0], gains[:max_gains], hardware, is_brief=max_gains == 1)
+        yield _offer_text(option, passing[0], gains[:max_gains], _hardware_text(option) if names_machines else "")
 
 
-def _offer_text(
-    option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], hardware: str, *, is_brief: bool
-) -> str:
-    """Describe the cost of an option against the best one, its gains, and the main guarantee that it lacks."""
-    drawbacks = _advantages(best, option)
-    drawback_clause = f", but {drawbacks[0].loss}" if drawbacks else ""
+def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[str], hardware: str) -> str:
+    """Describe the cost of an option against the best one, its gains, and each of its clear drawbacks."""
+    drawbacks = [advantage.loss for advantage in (*_advantages(best, option), *_better_figures(best, option))]
+    drawback_clause = f", but {listed(drawbacks)}" if drawbacks else ""
     if option.cost is None or best.cost is None:
         cost_clause = "also meets all targets"
     elif costs_the_same(option, best):
         cost_clause = "costs the same"
-    elif option.cost < best.cost:
-        cost_clause = f"costs {per_year(best.cost - option.cost, option.evaluation.words.currency)} less"
     else:
-        extra_cost = per_year(option.cost - best.cost, option.evaluation.words.currency)
-        if is_brief and gains and not drawbacks:
-            return f'"{option.name}" ({hardware and f"{hardware}, "}+{extra_cost}) offers {listed(gains)}.'
-        cost_clause = f"costs {extra_cost} more"
+        difference = per_year(abs(option.cost - best.cost), option.evaluation.words.currency)
+        cost_clause = f"costs {difference} {'less' if option.cost < best.cost else 'more'}"
     gain_clause = f" and offers {listed(gains) if gains else 'no clear gain'}" if gains or not drawbacks else ""
     name = joined(f'"{option.name}"', hardware and f"({hardware})")
     return f"{name} {cost_clause}{gain_clause}{drawback_clause}."
+
+
+def is_equally_safe(option: EvaluatedOption, other: EvaluatedOption) -> bool:
+    """Return whether an option has every guarantee of another, and not clearly more downtime."""
+    has_more_downtime = _clearly_less(other.figures.downtime or 0.0, option.figures.downtime or 0.0)
+    return not _advantages(other, option) and not has_more_downtime
 
 
 def _advantages(option: EvaluatedOption, other: EvaluatedOption) -> list[Advantage]:
@@ -288,24 +287,43 @@ def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
     needs_backup = best_figures.region_failure.data_lost == math.inf
     if needs_backup and data_lost and math.isfinite(data_lost):
         yield "a copy in another region (so a region failure loses only the latest writes, not all since the backup)"
-    if figures.availability and best_figures.availability:
+    yield from (advantage.gain for advantage in _better_figures(option, best))
+
+
+def _better_figures(option: EvaluatedOption, other: EvaluatedOption) -> Iterator[Advantage]:
+    """Yield the availability, lifetime, latencies and headroom in which an option is clearly better than another."""
+    figures = option.figures
+    other_figures = other.figures
+    if figures.availability and other_figures.availability:
         unavailability = credible_unavailability(figures.availability, figures.stores.values())
-        if _clearly_less(unavailability, 1 - best_figures.availability):
-            yield f"{availability_text(1 - unavailability)} availability (instead of {option_availability_text(best)})"
-    latency_margin = LATENCY_UNCERTAINTY if _differ_by_guess("latency", option, best) else 1.0
-    cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, best) else 1.0
-    has_more_headroom = _clearly_less(cpu_margin * (1 + best.headroom), 1 + option.headroom)
-    if _clearly_less(best.months, option.months) and (cpu_margin == 1 or has_more_headroom):
+        if _clearly_less(unavailability, 1 - other_figures.availability):
+            yield Advantage(
+                f"{availability_text(1 - unavailability)} availability (instead of {option_availability_text(other)})",
+                f"the downtime is {downtime_text(other)} per year (instead of {downtime_text(option)})",
+            )
+    latency_margin = LATENCY_UNCERTAINTY if _differ_by_guess("latency", option, other) else 1.0
+    cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, other) else 1.0
+    has_more_headroom = _clearly_less(cpu_margin * (1 + other.headroom), 1 + option.headroom)
+    if _clearly_less(other.months, option.months) and (cpu_margin == 1 or has_more_headroom):
         period = f"for {duration(option.months)}" if math.isfinite(option.months) else "beyond the forecast"
-        yield f"capacity {period} (instead of {duration(best.months)})"
-    comparable_subjects = best_figures.p99.keys() - {side for side, _, _ in option.remote_misses}
+        yield Advantage(
+            f"capacity {period} (instead of {duration(other.months)})",
+            f"capacity lasts only {duration(other.months)}",
+        )
+    comparable_subjects = other_figures.p99.keys() - {side for side, _, _ in option.remote_misses}
     for subject, seconds in figures.p99.items():
-        text, best_text = (percentile_text(compared, subject) for compared in (option, best))
-        is_comparable = subject in comparable_subjects and text != best_text
-        if is_comparable and _clearly_less(latency_margin * seconds, best_figures.p99[subject]):
-            yield f"a {subject} p99 of {text} (instead of {best_text})"
+        text, other_text = (percentile_text(compared, subject) for compared in (option, other))
+        is_comparable = subject in comparable_subjects and text != other_text
+        if is_comparable and _clearly_less(latency_margin * seconds, other_figures.p99[subject]):
+            yield Advantage(
+                f"a {subject} p99 of {text} (instead of {other_text})",
+                f"the {subject} p99 is {other_text} (instead of {text})",
+            )
     if has_more_headroom:
-        yield f"{headroom_text(option.headroom)} headroom (instead of {headroom_text(best.headroom)})"
+        text, other_text = headroom_text(option.headroom), headroom_text(other.headroom)
+        yield Advantage(
+            f"{text} headroom (instead of {other_text})", f"the headroom is {other_text} (instead of {text})"
+        )
 
 
 def _differ_by_guess(name: GuessName, option: EvaluatedOption, other: EvaluatedOption) -> bool:
