@@ -18,19 +18,7 @@ from ._base.lazy import pa, pd
 from ._kernels import hashing as kernels
 from .errors import InputError, InputTypeError
 
-__all__ = [
-    "ALGORITHMS",
-    "KEY_TYPES_MESSAGE",
-    "MAX_KEYS_WITHOUT_ARROW",
-    "Algorithm",
-    "Integers",
-    "KeyBytes",
-    "Keys",
-    "Prepared",
-    "hash_keys",
-    "key_bytes",
-    "prepare",
-]
+__all__ = ["ALGORITHMS", "Algorithm", "Prepared", "hash_keys", "key_bytes", "prepare"]
 
 Keys: TypeAlias = (
     "Sequence[int] | Sequence[str] | Sequence[bytes] | NDArray[Any] | pd.Series[Any] | pd.Index[Any] | pa.Array"

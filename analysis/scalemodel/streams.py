@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from ._base.arrays import Floats, Words
 from ._base.check import whole
 
-__all__ = ["CHUNK", "MAX_DRAWS", "chunks", "random_keys", "stream", "uniforms"]
+__all__ = ["random_keys", "stream"]
 
 CHUNK = 2**16
 """Draws per chunk. A constant, never a function of the number of workers."""

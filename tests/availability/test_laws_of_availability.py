@@ -49,11 +49,9 @@ def backwards(topology):
 def test_every_model_has_a_law():
     """The laws read a result through the call that returns it."""
     results = ["ClusterLoss", "CopysetLoss", "Durability", "ErrorBudget", "KeyDowntimes"]
-    results += ["PartitionUnavailability", "ReplicaCounts", "SimulatedDurability", "SimulatedLoss"]
-    results += ["SystemUnavailability"]
+    results += ["PartitionUnavailability", "ReplicaCounts", "SimulatedDurability", "SystemUnavailability"]
     abstract = ["Code"]
-    without_figures = ["Sla", "read_slas"]
-    assert names_without_law(av, __file__) == sorted(results + abstract + without_figures)
+    assert names_without_law(av, __file__) == sorted(results + abstract)
 
 
 # --- units ------------------------------------------------------------------------------------------------------------
@@ -266,8 +264,10 @@ def test_formulas_agree_with_their_simulations(seed):
     exact = av.durability(STRIPE, afr=0.1, repair=repair).loss_probability(years)
     assert lives.loss_probability == pytest.approx(exact, abs=4 * lives.standard_error)
     placement = Copysets(20, scatter_width=draw(2, 10))
-    events = shown(av.simulate_copyset_loss(placement, 5, 1000, seed))
-    assert events.probability == pytest.approx(av.copyset_loss(placement, 5).probability, abs=4 * events.standard_error)
+    generator = np.random.default_rng(seed)
+    is_down = generator.permuted(np.tile(np.arange(20) < 5, (1000, 1)), axis=1)
+    is_lost = is_down[:, placement.sets].all(axis=2).any(axis=1)
+    assert is_lost.mean() == pytest.approx(av.copyset_loss(placement, 5).probability, abs=4 * is_lost.std() / 1000**0.5)
     failures = Failures(draw() / 1000, zone=0.001, maintenance=Maintenance(1, 100))
     sampled = av.unavailability(QUORUMS, SIX, failures, method="sampled", samples=5000, seed=seed)
     assert sampled.both == pytest.approx(majority_down(SIX, 3, failures), rel=4 * sampled.relative_error)

@@ -12,11 +12,11 @@ from paths import DATA
 
 from scalemodel.availability import (
     composed_unavailability,
+    down_from_sla,
     error_budget,
     fallback,
     miss_probability,
     parallel,
-    read_slas,
     series,
 )
 from scalemodel.latency import Constant, Exponential, Gamma
@@ -108,18 +108,11 @@ def test_longer_and_more_outages_miss_more(incidents, outage):
 
 
 def test_published_slas_have_a_source():
-    slas = read_slas(PUBLISHED)
+    slas = list(pd.read_csv(PUBLISHED).itertuples())
     assert len(slas) > 10
-    assert all(sla.source.startswith("https://") and 0 < sla.down < 0.02 for sla in slas)
+    assert all(sla.source.startswith("https://") and 0 < down_from_sla(sla.promise) < 0.02 for sla in slas)
     assert len({(sla.service, sla.deployment) for sla in slas}) == len(slas)
-    assert {sla.down for sla in slas if sla.service == "Google Cloud Spanner"} == {1e-4, 1e-5}
-
-
-def test_a_table_with_other_columns_is_refused(tmp_path):
-    path = tmp_path / "x.csv"
-    path.write_text("service,promise\na,99%\n", encoding="utf-8")
-    with pytest.raises(ValueError, match="columns"):
-        read_slas(path)
+    assert {down_from_sla(sla.promise) for sla in slas if sla.service == "Google Cloud Spanner"} == {1e-4, 1e-5}
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,6 @@ from scalemodel.availability import (
     copyset_loss,
     durability,
     latent_errors,
-    simulate_copyset_loss,
     simulate_durability,
 )
 from scalemodel.latency import Weibull
@@ -40,14 +39,6 @@ def test_bounds_follow_from_two_moments_of_the_lost_sets(monkeypatch, failed):
     assert loss.low == pytest.approx(max(bonferroni, cauchy_schwarz))
     assert loss.high == pytest.approx(min(np.mean(counts * (len(SETS) + 1 - counts)) / len(SETS), 1))
     assert loss.share_lost_if_any == pytest.approx(counts[counts > 0].mean() / len(SETS), rel=0.01)
-
-
-def test_simulated_events_match_the_enumeration():
-    counts = lost_sets(6)
-    simulated = simulate_copyset_loss(PLACEMENT, 6, samples=2000)
-    assert simulated.standard_error == pytest.approx(np.std(counts > 0) / math.sqrt(2000), rel=0.03)
-    frequencies = list(simulated.to_frame()["probability_of_as_much"][:2])
-    assert frequencies == pytest.approx([np.mean(counts >= 1), np.mean(counts >= 2)], abs=0.03)
 
 
 def test_tiered_sets_need_two_failures_and_the_backup():

@@ -7,16 +7,16 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from inline_snapshot import snapshot
+from reference.cache import exact_fifo
+from reference.traces import loop_trace
 from wording import says
 
 from scalemodel.cache import (
     Trace,
     cache_tree,
     che,
-    exact_fifo,
     exact_lru,
     irm_trace,
-    loop_trace,
     miss_ratio_curve,
     model_error,
     simulate,
@@ -347,7 +347,7 @@ LAW = Zipf(10, 1.0)
             lambda: exact_lru(np.ones(21) / 21, 2),
             r"the exact model supports at most 20 objects \(got 21\); use che\(\)",
         ),
-        (lambda: exact_fifo([0.5, 0.5], 3), r"the cache size must be an integer from 1 to 2 \(got 3\)"),
+        (lambda: exact_lru([0.5, 0.5], 3), r"the cache size must be an integer from 1 to 2 \(got 3\)"),
         (lambda: ttl_cache(LAW, 1, 0), r"ttl must .*got 0"),
         (lambda: ttl_cache(LAW, 0, 1), r"rate must .*got 0"),
         (lambda: ttl_cache(LAW, 1, np.inf), "with ttl=inf and no invalidation, entries never expire"),

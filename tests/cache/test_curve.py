@@ -4,8 +4,9 @@ import numpy as np
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from reference.traces import loop_trace
 
-from scalemodel.cache import Trace, compare_curves, irm_trace, loop_trace, miss_ratio_curve, simulate, sweep
+from scalemodel.cache import Trace, compare_curves, irm_trace, miss_ratio_curve, simulate, sweep
 from scalemodel.workload import LogNormalSize, Uniform, Zipf
 
 

@@ -110,7 +110,6 @@ def test_a_formula_is_the_same_in_any_unit(name, seed):
 OF_A_LIST = {  # `tandem` is an exception, because its list is the order in which requests reach the caches
     "che": lambda counts: cache.che(Empirical(counts), 2),
     "exact_lru": lambda counts: cache.exact_lru(np.divide(counts, sum(counts)), 2),
-    "exact_fifo": lambda counts: cache.exact_fifo(np.divide(counts, sum(counts)), 2),
     "cache_tree": lambda sizes: cache.cache_tree(KEYS, sizes, 50, shares=sizes).miss_ratio,
     "che_curve": lambda sizes: cache.che_curve(KEYS, sizes=sizes),
     "observed_curve": lambda sizes: cache.observed_curve(10, 0.5, sizes=sizes),
@@ -307,8 +306,7 @@ def test_other_ends(seed):
     draw = round_draws(seed)
     size = draw(1, 5)
     ttl = draw()
-    equal_keys = [cache.exact_lru([0.1] * 10, size), cache.exact_fifo([0.1] * 10, size)]
-    assert_same([*equal_keys, cache.che(Uniform(10), size).hit_ratio], [size / 10] * 3)
+    assert_same([cache.exact_lru([0.1] * 10, size), cache.che(Uniform(10), size).hit_ratio], [size / 10] * 2)
     assert_same(cache.expiring_lru(KEYS, 200, 10, ttl=ttl).hit_ratio, cache.ttl_cache(KEYS, 10, ttl).hit_ratio)
     assert_same(cache.stampede(10, ttl, 1, "xfetch", 1e-9).regenerations, cache.stampede(10, ttl, 1).regenerations)
     assert_same(cache.expiry_wave(10, 1, ttl, 1e-12), cache.expiry_wave(10, 1, ttl))

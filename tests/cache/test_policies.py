@@ -7,6 +7,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from outside_data import dataset
 from reference import cache as reference
+from reference.traces import loop_trace
 
 from scalemodel.cache import (
     POLICIES,
@@ -19,8 +20,6 @@ from scalemodel.cache import (
     Trace,
     catalogue,
     irm_trace,
-    loop_trace,
-    scan_trace,
     simulate,
     sweep,
 )
@@ -276,7 +275,7 @@ def test_loops_and_scans():
     assert simulate(loop_trace(100, 1000), "lru", 99).hits == 0
     assert simulate(loop_trace(100, 1000), "belady", 99).misses == pytest.approx(100 + 900 / 99, abs=2)
     assert simulate(loop_trace(100, 1000), "lru", 100).misses == 100
-    assert simulate(scan_trace(1000), "s3fifo", 100).hits == 0
+    assert simulate(loop_trace(1000, 1000), "s3fifo", 100).hits == 0
 
 
 # --- admission --------------------------------------------------------------------------------------------------------

@@ -64,10 +64,8 @@ def quorum_requests(draw, time, unit):
 
 def queues(draw, time, unit):
     service = draw()
-    origin = capacity.origin_load(0.5, 1 / unit, 1 / unit, time(service))
     curve = capacity.LoadCurve(2, Exponential(service * unit))
     return [
-        origin.mean_wait / unit,
         capacity.MMc(1 / unit, 1 / unit, 2).drained_after(3 / unit, time(service)) / unit,
         curve.sf([0.5], [time(2 * service)]),
         curve.highest_utilisation(0.99, time(10 * service)),

@@ -7,9 +7,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from reference import load_balancing as reference
+from reference.load_balancing import choices_queue_tail, choices_tail
 from scipy.stats import poisson
 
-from scalemodel.capacity import choices_queue_tail, choices_tail, dispatch, dispatch_queue
+from scalemodel.capacity import dispatch, dispatch_queue
 from scalemodel.capacity import load_balancing as module
 from scalemodel.capacity._kernels import load_balancing as kernels
 from scalemodel.placement import HashRing, JumpHash, Topology
@@ -197,13 +198,6 @@ def test_queues_of_many_nodes_are_the_fixed_point(d):
         assert abs(result.tail[level] - limit[level]) < 5 * error + 0.003
 
 
-def test_the_fixed_point_by_hand():
-    assert choices_queue_tail(0.5, 1)[:4] == pytest.approx([1, 0.5, 0.25, 0.125], rel=1e-15, abs=0)
-    assert choices_queue_tail(0.9, 2)[:5] == pytest.approx([1, 0.9, 0.9**3, 0.9**7, 0.9**15])
-    assert choices_queue_tail(0.9, 3)[:4] == pytest.approx([1, 0.9, 0.9**4, 0.9**13])
-    assert choices_queue_tail(0.9, 2)[-1] >= 1e-15
-
-
 def test_round_robin_queues_match_erlang_arrivals():
     result = quiet_queue("round_robin", 10, 0.8, 200_000, seeds=10)
     exact = reference.round_robin_tail(0.8, 10, 8)
@@ -300,12 +294,5 @@ def test_invalid_job_counts_are_rejected(jobs):
 
 @pytest.mark.parametrize("utilisation", [0, 1, -0.5, 1.5, float("nan")])
 def test_utilisations_are_checked(utilisation):
-    for ask in (lambda: quiet_queue("random", 3, utilisation), lambda: choices_queue_tail(utilisation)):
-        with pytest.raises(ValueError, match=r"utilisation must be (greater than 0 and less than 1|a finite number)"):
-            ask()
-
-
-@pytest.mark.parametrize("load", [0, -1, 1001, float("nan"), float("inf")])
-def test_mean_loads_are_checked(load):
-    with pytest.raises(ValueError, match=r"mean_load must be above 0 and at most 1000 \(got"):
-        choices_tail(load)
+    with pytest.raises(ValueError, match=r"utilisation must be (greater than 0 and less than 1|a finite number)"):
+        quiet_queue("random", 3, utilisation)

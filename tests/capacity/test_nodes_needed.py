@@ -12,15 +12,14 @@ from scalemodel.capacity import (
     Cluster,
     KeyLoads,
     Layout,
-    NodesCompared,
     Operation,
     Quorum,
     Station,
-    fewest_enough,
     load_profile,
     nodes_for,
     simulate_cluster,
 )
+from scalemodel.capacity.nodes_needed import fewest_enough
 from scalemodel.latency import Exponential, LogNormal
 from scalemodel.placement import HashRing
 from scalemodel.workload import DiurnalLoad, Uniform, Workload, Zipf
@@ -118,11 +117,6 @@ def test_a_cache_saves_nodes_and_makes_hot_keys_feasible():
     none, some, every = (way.nodes for way in ways.values())
     assert none is None
     assert some > every == 3  # 10,000 writes a second, three operations each, and no reads
-    compared = NodesCompared(ways, price=2000.0)
-    assert compared.title == f"Nodes needed: infeasible (0 cached), {some} (10 cached), 3 (10000 cached)"
-    assert [compared.first_within(nodes) for nodes in (1, some - 1, some)] == [None, "10000 cached", "10 cached"]
-    assert compared.to_frame()["cost"].iloc[1:].tolist() == [2000 * some, 6000]
-    assert says([text.get_text() for text in compared.plot().texts], snapshot("infeasible at any node count"))
 
 
 def test_the_hottest_are_cached_first():
@@ -184,13 +178,6 @@ def test_a_hot_key_can_make_the_latency_target_infeasible():
 def test_bad_input(arguments, says):
     with pytest.raises(ValueError, match=says):
         nodes_for(Workload(1000, 0.7, EVEN), **arguments)
-
-
-def test_bad_comparisons():
-    with pytest.raises(ValueError, match="there is nothing to compare"):
-        NodesCompared({})
-    with pytest.raises(ValueError, match=r"price must .*got -1"):
-        NodesCompared({"as it is": nodes_for(Workload(1000, 0.7, EVEN), capacity=1e4)}, price=-1)
 
 
 HOT, OTHERS = 1000, 10_000

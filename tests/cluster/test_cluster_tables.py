@@ -198,8 +198,6 @@ def test_groups_and_partitions_of_two_regions():
     assert sorted(zone[shards.members[:, 0]]) == [0, 1, 2]
     assert np.sort(shards.members).tolist() == [[0, 1, 6], [2, 3, 7], [4, 5, 8]]
     assert placing.unequal_groups(shards, 8).share == approx([3 / 8, 3 / 8, 2 / 8])
-    overlapping, _ = placing.overlapping(((3, 3), (6,)), (2, 1), used_share=0.5)
-    assert overlapping.members.tolist() == [[0, 1, 6], [1, 2, 7], [2, 0, 8]] * 2
     index, _ = index_shards(((2, 2), (4,)), (2, 1), 4, 4, apart=True)
     assert np.sort(index.members).tolist() == [[0, 1, 4], [2, 3, 5], [1, 2, 6], [0, 3, 7]]
 

@@ -14,7 +14,7 @@ from scalemodel.topology import RoundTrips, Topology
 
 TRIPS = RoundTrips({("us", "eu"): 0.08, ("us", "asia"): 0.15, ("eu", "asia"): 0.22}, within=0.001)
 PROTOCOLS = [consensus.Raft, consensus.MultiPaxos, consensus.Spanner]
-LEADERLESS_PROTOCOLS = [consensus.ABD, consensus.EPaxos]
+LEADERLESS_PROTOCOLS = [consensus.EPaxos]
 
 
 def detector_figures(detector, unit=1):

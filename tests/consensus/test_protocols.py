@@ -12,8 +12,6 @@ from hypothesis import strategies as st
 from reference import leaders as reference
 
 from scalemodel.consensus import (
-    ABD,
-    Atlas,
     Aurora,
     Batch,
     Chain,
@@ -113,18 +111,9 @@ CASES = {
         lambda: EPaxos(NOISY, 0.3).commit_latency("d"),
         lambda net: reference.coordinated(net, 3, 3, EVERY, 3, 3, 0.3),
     ),
-    "atlas": (
-        lambda: Atlas(NOISY, 0.3, f=2).commit_latency("d"),
-        lambda net: reference.coordinated(net, 3, 3, EVERY, 4, 3, 0.3),
-    ),
     "fast paxos": (
         lambda: FastPaxos(NOISY, "b", 0.25).commit_latency("e"),
         lambda net: reference.fast_paxos(net, 4, 1, EVERY, 4, 3, 0.25),
-    ),
-    "abd write": (lambda: ABD(NOISY).commit_latency("d"), lambda net: reference.abd(net, 3, EVERY, [False, True])),
-    "abd regular read": (
-        lambda: ABD(NOISY).read_latency("d", "regular"),
-        lambda net: reference.abd(net, 3, EVERY, [False]),
     ),
     "spanner": (
         lambda: Spanner(NOISY, "b").commit_latency("c"),
@@ -145,10 +134,6 @@ CASES = {
     "aurora read": (
         lambda: Aurora(SIX, "b").read_latency("a"),
         lambda net: reference.aurora(net, 0, 1, [1], 1, store=False),
-    ),
-    "atlas without a fast quorum": (
-        lambda: Atlas(NOISY.without("a", "e"), f=2).commit_latency("e"),
-        lambda net: reference.coordinated(net, 4, 3, [1, 2, 3], 3, 3, 1.0),
     ),
     "fast paxos without a fast quorum": (
         lambda: FastPaxos(NOISY.without("a", "e"), "b").commit_latency("e"),
@@ -228,7 +213,6 @@ def test_more_acknowledgements_are_never_faster(numbers):
     d = deployment(numbers)
     assert np.all(np.diff([seconds(FlexiblePaxos(d, "b", q1=5, q2=q)) for q in range(1, 6)]) >= 0)
     assert np.all(np.diff([seconds(PrimaryBackup(d, "b", acks=k)) for k in range(5)]) >= 0)
-    assert np.all(np.diff([seconds(Atlas(d, f=f)) for f in (1, 2)]) >= 0)
     assert seconds(FlexiblePaxos(d, "b", q1=3, q2=3)) == seconds(MultiPaxos(d, "b")) == seconds(Raft(d, "b"))
     assert seconds(PrimaryBackup(d, "b", acks=2)) == seconds(Raft(d, "b"))
     assert seconds(PrimaryBackup(d, "b")) == seconds(FlexiblePaxos(d, "b", q1=1, q2=5))
@@ -253,7 +237,6 @@ def test_latency_depends_on_the_leader_location(numbers, client):
     )
     assert stale <= lease <= index == log
     assert follower == pytest.approx(index) if client == "c" else follower >= index - 1e-12 or follower >= stale
-    assert seconds(Raft(d, client), client, "index") <= seconds(ABD(d), client, "atomic")
 
 
 @pytest.mark.slow
@@ -264,16 +247,10 @@ def test_fast_rounds_and_conflicts(numbers, client, rate):
     fast = FastPaxos(d, "b")
     # without collisions a client waits for one round trip, to the fourth nearest
     assert seconds(fast, client) == sorted(d.reach(client, x).trip for x in PLACES)[3]
-    # more is awaited than by a classic quorum that the client asks itself
-    assert seconds(fast, client) >= seconds(ABD(d, single_writer=True), client)
     mixed = seconds(FastPaxos(d, "b", rate), client)
     quickly, slowly = (seconds(FastPaxos(d, "b", x), client) for x in (0, 1))
     assert mixed == pytest.approx((1 - rate) * quickly + rate * slowly)
     assert seconds(EPaxos(d, rate), client) >= seconds(EPaxos(d), client) - 1e-12
-    assert seconds(Atlas(d, rate, f=1), client) == seconds(Atlas(d, f=1), client)
-    # a register's read is two rounds, as a write by one of several
-    assert seconds(ABD(d), client, "atomic") == pytest.approx(2 * seconds(ABD(d), client, "regular"))
-    assert seconds(ABD(d), client) == seconds(ABD(d), client, "atomic")
 
 
 @quick
@@ -371,13 +348,13 @@ def test_latency_with_replicas_down():
         assert 0 <= protocol.resilience < 5
     tolerated = {p.name: p.resilience for p in all_protocols(PLAIN)}
     assert tolerated == {
-        "Raft": 2, "MultiPaxos": 2, "FlexiblePaxos": 1, "PrimaryBackup": 4, "Chain": 4, "EPaxos": 2, "Atlas": 1,
-        "FastPaxos": 2, "ABD": 2, "Spanner": 2, "TwoPhaseCommit": 2, "Aurora": 1,
+        "Raft": 2, "MultiPaxos": 2, "FlexiblePaxos": 1, "PrimaryBackup": 4, "Chain": 4, "EPaxos": 2,
+        "FastPaxos": 2, "Spanner": 2, "TwoPhaseCommit": 2, "Aurora": 1,
     }  # fmt: skip
     messages = {p.name: p.messages_per_commit for p in all_protocols(PLAIN)}
     assert messages == {
-        "Raft": 10, "MultiPaxos": 10, "FlexiblePaxos": 10, "PrimaryBackup": 10, "Chain": 6, "EPaxos": 14, "Atlas": 14,
-        "FastPaxos": 14, "ABD": 20, "Spanner": 10, "TwoPhaseCommit": 21, "Aurora": 12,
+        "Raft": 10, "MultiPaxos": 10, "FlexiblePaxos": 10, "PrimaryBackup": 10, "Chain": 6, "EPaxos": 14,
+        "FastPaxos": 14, "Spanner": 10, "TwoPhaseCommit": 21, "Aurora": 12,
     }  # fmt: skip
 
 
@@ -388,8 +365,6 @@ def test_latency_with_replicas_down():
         lambda d: FlexiblePaxos(d, "e", q1=2, q2=4),
         lambda d: FastPaxos(d, "e"),
         EPaxos,
-        lambda d: Atlas(d, f=2),
-        ABD,
         lambda d: Spanner(d, "e"),
         lambda d: TwoPhaseCommit(groups(d, "ee")),
         lambda d: Aurora(d, "e"),
@@ -407,8 +382,8 @@ def test_commits_go_on_with_as_many_failures_as_are_tolerated_and_no_more(make):
 
 def all_protocols(d):
     return [
-        Raft(d), MultiPaxos(d), FlexiblePaxos(d, q1=4, q2=2), PrimaryBackup(d), Chain(d), EPaxos(d), Atlas(d),
-        FastPaxos(d), ABD(d), Spanner(d), TwoPhaseCommit(groups(d, "ab")), Aurora(d, "a"),
+        Raft(d), MultiPaxos(d), FlexiblePaxos(d, q1=4, q2=2), PrimaryBackup(d), Chain(d), EPaxos(d),
+        FastPaxos(d), Spanner(d), TwoPhaseCommit(groups(d, "ab")), Aurora(d, "a"),
     ]  # fmt: skip
 
 
@@ -496,8 +471,6 @@ LACKING = RoundTrips({("a", "b"): 0.01, ("b", "c"): 0.01}, within=0.001)
         ),
         (lambda: FastPaxos(PLAIN, conflict_rate=2), r"conflict rate must .*got 2"),
         (lambda: EPaxos(PLAIN, conflict_rate=math.nan), r"the conflict rate must .*got nan"),
-        (lambda: Atlas(PLAIN, f=3), r"f \(for 5 replicas\) must be an integer from 1 to 2 \(got 3\)"),
-        (lambda: Atlas(Deployment(NETWORK, ["a", "b"])), r"Atlas needs at least 3 replicas \(got 2\)"),
         (
             lambda: Aurora(Deployment(NETWORK), "a", write=2, read=4),
             r"with 5 replicas, write \+ read must exceed 5 and write must exceed 2\.5",

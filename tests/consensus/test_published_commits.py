@@ -4,12 +4,11 @@ import matplotlib as mpl
 import numpy as np
 import pandas as pd
 import pytest
-from deployments import AWS, COMMITS, GCP, PLAIN, TABLE, in_one_spot
+from deployments import AWS, COMMITS, GCP, TABLE, in_one_spot
 from outside_data import unpublished_file
 from paths import DATA
 
 from scalemodel.consensus import (
-    Atlas,
     Aurora,
     Deployment,
     EPaxos,
@@ -51,8 +50,7 @@ def test_quorums_of_fantoch_over_google_round_trips():
         wait = FlexiblePaxos(Deployment(GCP), row.place, q2=row.size).round_latency().mean()
         assert int(1e3 * wait) == row.value
     for row in published("gcp", "leaderless commit").itertuples():  # it counts 1 ms to the own region
-        f = row.size - 2
-        wait = Atlas(Deployment(GCP), f=f).commit_latency(row.place).mean()
+        wait = EPaxos(Deployment(GCP)).commit_latency(row.place).mean()
         assert int(1e3 * (wait - GCP.between(row.place, row.place))) + 1 == row.value
 
 
@@ -61,7 +59,6 @@ def test_quorum_sizes():
         assert EPaxos(in_one_spot(row.size)).fast_quorum == row.value
     for n, fast in {3: 3, 4: 3, 5: 4, 6: 5, 7: 6, 8: 6}.items():  # Lamport: n > 2 e + f
         assert FastPaxos(in_one_spot(n)).fast == fast
-    assert [Atlas(PLAIN, f=f).fast_quorum for f in (1, 2)] == [3, 4]
 
 
 def test_the_small_table_is_part_of_the_full_matrix():

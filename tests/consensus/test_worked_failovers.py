@@ -9,8 +9,6 @@ from deployments import NETWORK
 from scipy import stats
 
 from scalemodel.consensus import (
-    ABD,
-    Atlas,
     Aurora,
     Chain,
     Deployment,
@@ -32,6 +30,7 @@ from scalemodel.consensus import (
 )
 from scalemodel.consensus.time_without_leader import ElectionDowntime
 from scalemodel.latency import Constant, Exponential, Uniform
+from scalemodel.topology import RoundTrips
 from scalemodel.units import days, ms, years
 
 SITES = Deployment(NETWORK, storage=Constant(3 * ms))
@@ -47,10 +46,7 @@ GROUPS = [Raft(SITES, "a"), PrimaryBackup(SITES, "b", acks=1), Raft(SITES, "b")]
         (PrimaryBackup(SITES, "b", acks=3), 10 + 60 + 3, 2 + 8, 3),
         (Chain(SITES), (1 + 10 + 25 + 45 + 20 + 90) / 2 + 5 * 3, 6, 4),
         (Aurora(SITES, "b", write=4, read=2), 10 + 60 + 3, 2 + 10, 1),
-        (ABD(SITES), 30 + 33, 20, 2),
-        (ABD(SITES, single_writer=True), 33, 10, 2),
         (EPaxos(SITES, conflict_rate=0.2), 1 + 33 + 0.2 * 33, 2 + 12 + 0.2 * 8, 2),
-        (Atlas(SITES, conflict_rate=0.2, f=2), 1 + 73 + 0.2 * 33, 2 + 12 + 0.2 * 8, 2),
         (FastPaxos(SITES, "b", conflict_rate=0.2), 0.8 * 73 + 0.2 * (15 + 3 + 12.5 + 28 + 5), 14 + 0.2 * 9, 2),
         (Spanner(SITES, "b", clock=TrueTime(2 * ms, 1e-4, 60), overlapped=False), 10 + 28 + 2 * 5, 2 + 8, 2),
         (TwoPhaseCommit(GROUPS, per_participant=2 * ms), 1 + 6 + (10 + 28) + 33, 2 + 24 + 6, 1),
@@ -67,8 +63,6 @@ def test_a_commit_from_the_first_site(protocol, commit_ms, messages, resilience)
 def test_reads_and_degraded_commits():
     aurora = Aurora(SITES, "b", write=3, read=3)
     assert [aurora.read_latency("a", kind).mean() / ms for kind in aurora.reads] == pytest.approx([11, 35])
-    assert [ABD(SITES).read_latency("a", kind).mean() / ms for kind in ABD.reads] == pytest.approx([63, 30])
-    assert Atlas(SITES.without("b", "e"), f=2).commit_latency("a").mean() / ms == pytest.approx(1 + 73 + 73)
     assert Spanner(SITES, "b").read_write_latency("a").mean() / ms == pytest.approx(10 + 10 + 28)
 
 
@@ -162,3 +156,11 @@ def test_three_failovers_fit_into_ten_days():
     expected = {"downtime_mean_ms": 20_000, "downtime_p99_ms": 20_000, "budget_s": 69.12, "period_days": 10}
     expected |= {"used": 40 / 69.12, "chance_to_miss": stats.poisson.sf(3, 2)}
     assert row[list(expected)].to_dict() == pytest.approx(expected)
+
+
+def test_epaxos_without_a_fast_quorum_takes_two_rounds_of_a_majority():
+    """Seven replicas lie 10 ms apart on a line. The fast quorum is five, and the fourth replica is 30 ms away."""
+    positions = np.arange(7) * 10 * ms
+    line = Deployment(RoundTrips.from_matrix(list("abcdefg"), abs(positions[:, None] - positions)))
+    assert EPaxos(line).commit_latency("a").mean() / ms == pytest.approx(40)
+    assert EPaxos(line.without("e", "f", "g")).commit_latency("a").mean() / ms == pytest.approx(30 + 30)

@@ -12,8 +12,8 @@ from scalemodel.placement import (
     balance,
     compare,
     movement,
-    one_fewer,
 )
+from scalemodel.placement.rebalancing import one_fewer
 from scalemodel.workload import Zipf
 
 

@@ -25,6 +25,7 @@ import scalemodel.placement as pl
 from scalemodel.errors import InputError, InputTypeError
 from scalemodel.hashing import ALGORITHMS, hash_keys, key_bytes, prepare
 from scalemodel.placement import BoundedLoad, Crush, HashRing, Limits, TabletPlacement, Tablets, Topology
+from scalemodel.placement.rebalancing import one_fewer, one_more
 from scalemodel.topology import RoundTrips
 from scalemodel.workload import Empirical, Uniform, Zipf
 
@@ -356,7 +357,7 @@ def peak_loads(n):
 def compared_movement(n):
     ring = HashRing(3, 10, [1, n, 2])
     rows = [shown(pl.compare({"ring": ring}, change)).rows[0] for change in ("add", "remove")]
-    changes = [pl.movement(ring, change(ring)) for change in (pl.one_more, pl.one_fewer)]
+    changes = [pl.movement(ring, change(ring)) for change in (one_more, one_fewer)]
     return [[(row["moved"], row["even"]) for row in rows], [(change.moved, change.minimum) for change in changes]]
 
 
@@ -526,10 +527,9 @@ ENDS = {
         [
             pl.peak_to_mean_cdf(1 + 1 / n, 2, 1),
             pl.peak_to_mean_quantile(1 / n, 2, 1),
-            pl.share_quantile(1 / n, 2, 1),
             pl.ownership_cv(2, 1),
         ],
-        [1 / n, 1 + 1 / n, 2 / n, 3**-0.5],
+        [1 / n, 1 + 1 / n, 3**-0.5],
     ],
     "all nodes are neighbours": lambda n: [
         shown(pl.neighbours(HashRing(n, 200), 2)).counts.mean(),

@@ -28,7 +28,7 @@ NAMES = {
     "consensus": "Raft MultiPaxos FlexiblePaxos EPaxos Spanner TwoPhaseCommit election_downtime",
     "cache": "Trace simulate sweep miss_ratio_curve compare_curves che",
     "availability": "unavailability k_of_n_unavailability Replicas ReedSolomon LRC durability copyset_loss",
-    "capacity": "origin_load nodes_for dispatch",
+    "capacity": "nodes_for dispatch",
     "resilience": "Policy simulate_outage compare_policies metastability_map Resilience4j replay hedged_under_load",
     "measured": "read Measurement coordinated_omission",
     "plan": "read_plan evaluate explore optimize pareto Design "

@@ -11,7 +11,7 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 from paths import ROOT
-from website.api import FURTHER_READING, TABLE_HEADER, UNDOCUMENTED, read_tasks
+from website.api import FURTHER_READING, TABLE_HEADER, read_tasks
 from website.build import build
 
 import scalemodel
@@ -62,7 +62,7 @@ def test_each_public_object_is_documented_once(site):
     documented = Counter(id(member(name.removeprefix("scalemodel."))) for name in names if name.count(".") == 2)
     subjects = [name for name in scalemodel.__all__ if hasattr(getattr(scalemodel, name), "__all__")]
     public = [f"{subject}.{name}" for subject in subjects for name in getattr(scalemodel, subject).__all__]
-    assert [name for name in public if name not in UNDOCUMENTED and documented[id(member(name))] != 1] == []
+    assert [name for name in public if documented[id(member(name))] != 1] == []
 
 
 @pytest.mark.slow

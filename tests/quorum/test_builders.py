@@ -5,7 +5,6 @@ from quorum_examples import close, named
 
 from scalemodel.quorum import (
     QuorumSystem,
-    crumbling_wall,
     grid,
     hierarchical,
     parse,
@@ -25,8 +24,6 @@ def test_builders_make_the_systems_of_their_papers():
     assert binary.dual().equivalent(binary)
     ternary = tree(list("abcd"), degree=3)
     assert {"".join(sorted(q)) for q in ternary.minimal_quorums()} == {"ab", "ac", "ad", "bcd"}
-    wall = crumbling_wall([["a"], ["b", "c"], ["d", "e", "f"]])
-    assert wall.dual().equivalent(wall)  # a single node on top: nondominated (Peleg and Wool)
     assert paths(list("abcde")).equivalent(parse("a*b + a*c*e + d*e + d*c*b"))
     for order in (1, 2, 3):
         bridge = paths(2 * order * (order + 1) + 1)

@@ -25,7 +25,6 @@ from scalemodel.quorum import (
     QuorumWays,
     aurora_quorums,
     choose,
-    crumbling_wall,
     grid,
     hierarchical,
     majority,
@@ -58,7 +57,6 @@ SYSTEMS = {
 }
 # The position of a node is its role in these.
 ORDERED_SYSTEMS = {
-    "wall": lambda nodes: QuorumSystem(crumbling_wall([nodes[:2], nodes[2:]])),
     "tree": lambda nodes: QuorumSystem(tree(nodes[:5])),
     "paths": lambda nodes: QuorumSystem(paths(nodes[:5])),
     "primary": lambda nodes: primary_backup_quorums(nodes, 2),
@@ -230,7 +228,7 @@ def test_dependent_nodes_warn_where_latency_counts():
 def test_ends():
     for expression in (tree(THREE), hierarchical(THREE), weighted(dict.fromkeys(THREE, 2))):
         assert expression.equivalent(majority(THREE))
-    for expression in (grid(THREE, 1), crumbling_wall([THREE]), primary_backup_quorums(THREE).writes):
+    for expression in (grid(THREE, 1), primary_backup_quorums(THREE).writes):
         assert expression.equivalent(read_one_write_all(THREE).writes)
     nodes = drawn_nodes(round_draws(0), "abc", "log")
     to_all = QuorumSystem(majority(nodes)).strategy(1, f=1).latency_law(1)

@@ -5,6 +5,7 @@ Lists have the most recent at the end. Sizes are those with which an object was 
 
 import math
 from collections import OrderedDict
+from decimal import Decimal
 
 from .hashing import M64, splitmix64
 
@@ -701,3 +702,17 @@ def server_misses(capacity, rows):
             if key in expiry:
                 expiry[key] = time + last_ttl[key]
     return misses
+
+
+def exact_fifo(p, size):
+    """The hit ratio of FIFO under independent references (Gelenbe, 1973).
+
+    The probability that the cache holds a set of objects is proportional to the product of their popularities.
+    """
+    products = [Decimal(1)] + [Decimal(0)] * size  # summed over the sets of 0, 1, ... objects; too small for floats
+    hits = [Decimal(0)] * (size + 1)  # the same sums, with each set weighted by its total popularity
+    for share in map(Decimal, p):
+        for count in range(size, 0, -1):
+            hits[count] += share * (hits[count - 1] + share * products[count - 1])
+            products[count] += share * products[count - 1]
+    return float(hits[size] / products[size])

@@ -96,18 +96,6 @@ def fast_paxos(net, client, leader, replicas, fast, classic, rate):
     return np.where(net.rng.random(net.trials) < rate, slow, quick)
 
 
-def abd(net, client, replicas, rounds):
-    """Rounds that the client makes with a majority: whether each stores something."""
-    at = net.start
-    for store in rounds:
-        back = []
-        for r in replicas:
-            there = net.send(at, client, r)
-            back.append(net.send(net.store(there) if store else there, r, client))
-        at = kth(back, len(replicas) // 2 + 1)
-    return at
-
-
 def uncertainty(rng, trials, delay, drift, poll):
     """A sawtooth looked at at random."""
     return delay + drift * (rng.random(trials) * poll)

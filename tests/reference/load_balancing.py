@@ -7,6 +7,7 @@ from itertools import accumulate
 import numpy as np
 import scipy.sparse.linalg
 from scipy import sparse
+from scipy.integrate import solve_ivp
 
 from .hashing import M64, splitmix64
 
@@ -138,3 +139,19 @@ def chance_that_all_have_at_most(most: int, jobs: int, nodes: int) -> float:
     if len(power) <= jobs:
         return 0.0
     return float(power[jobs] * math.exp(math.lgamma(jobs + 1) - jobs * math.log(nodes)))
+
+
+def choices_tail(mean_load: float, d: int) -> np.ndarray:
+    """The share of many nodes with at least 0, 1, 2, ... jobs, by Mitzenmacher's ``ds_k/dt = s_(k-1)^d - s_k^d``."""
+    empty = np.zeros(int(mean_load + 12 * np.sqrt(mean_load) + 24))
+
+    def derivative(_, tail):
+        return np.append(1.0, tail[:-1] ** d) - tail**d
+
+    solution = solve_ivp(derivative, (0.0, mean_load), empty, "DOP853", rtol=1e-10, atol=1e-14)
+    return np.append(1.0, np.clip(solution.y[:, -1], 0.0, 1.0))
+
+
+def choices_queue_tail(utilisation: float, d: int) -> list[float]:
+    """The share of many queues with at least 0 to 5 jobs: ``utilisation^(1 + d + ... + d^(k-1))``."""
+    return [utilisation ** sum(d**power for power in range(level)) for level in range(6)]

@@ -13,7 +13,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from scalemodel.cache import Trace, irm_trace, loop_trace, mixed_trace, scan_trace, simulate
+from scalemodel.cache import Trace, irm_trace, simulate
 from scalemodel.workload import LogNormalSize, Uniform, Zipf, synthetic_trace
 from scalemodel.workload.numbering import Numbering
 
@@ -391,21 +391,10 @@ def test_churn_brings_new_objects_at_the_rate_that_was_asked_for():
     assert simulate(churning, "lru", 50).miss_ratio > simulate(still, "lru", 50).miss_ratio
 
 
-def test_mixtures_keep_order_and_shares():
-    parts = [irm_trace(Zipf(50, 1.0), 20_000), scan_trace(5000), loop_trace(7, 5000)]
-    mixed = mixed_trace(parts, [0.6, 0.2, 0.2], seed=2)
-    of = np.searchsorted([50, 5050], mixed.names[mixed.ids], side="right")
-    for number, part in enumerate(parts):
-        own = mixed.names[mixed.ids][of == number]
-        base = [0, 50, 5050][number]
-        assert np.array_equal(own - base, part.ids[: len(own)])
-        assert len(own) / mixed.requests == pytest.approx([0.6, 0.2, 0.2][number], abs=0.02)
-    with pytest.raises(ValueError, match=r"shares must have one value per trace \(got 3 traces and 2 shares\)"):
-        mixed_trace(parts, [0.5, 0.5])
-
-
 def test_a_synthetic_trace_keeps_the_counts_and_nearly_the_miss_ratio_curve():
-    trace = mixed_trace([irm_trace(Zipf(3000, 1.0), 60_000, churn=0.02), loop_trace(500, 9000)], [0.9, 0.1])
+    keys = irm_trace(Zipf(3000, 1.0), 60_000, churn=0.02).ids.copy()
+    keys[::10] = keys.max() + 1 + np.arange(6000) % 500  # a tenth of the requests loop over other keys
+    trace = Trace(keys)
     made = synthetic_trace(trace, seed=3)
     assert np.array_equal(np.sort(made.counts), np.sort(trace.counts))
     for size in (30, 300, 1000):

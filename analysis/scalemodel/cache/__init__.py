@@ -26,9 +26,6 @@ if TYPE_CHECKING:
     from ..workload import TraceDescription as TraceDescription
     from ..workload import Zipf as Zipf
     from ..workload import irm_trace as irm_trace
-    from ..workload import loop_trace as loop_trace
-    from ..workload import mixed_trace as mixed_trace
-    from ..workload import scan_trace as scan_trace
     from .admission import AdaptSize as AdaptSize
     from .admission import Admission as Admission
     from .admission import Bloom as Bloom
@@ -45,7 +42,6 @@ if TYPE_CHECKING:
     from .cost import CacheCost as CacheCost
     from .cost import cache_cost as cache_cost
     from .curve import MissRatioCurve as MissRatioCurve
-    from .exact import exact_fifo as exact_fifo
     from .exact import exact_lru as exact_lru
     from .expiring import ExpiringResult as ExpiringResult
     from .expiring import expiring_lru as expiring_lru

@@ -104,7 +104,7 @@ class Probability(Admission):
 
     Examples
     --------
-    >>> round(float(Probability(0.1).mask(scan_trace(10_000), size=100).mean()), 1)
+    >>> round(float(Probability(0.1).mask(Trace(list(range(10_000))), size=100).mean()), 1)
     0.1
     """
 

@@ -1,12 +1,10 @@
-"""Exact hit ratios of small LRU and FIFO caches."""
+"""The exact hit ratio of a small LRU cache."""
 
-import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base import check as _check
 from .._base.arrays import Floats
 from ..errors import InputError
-from .che_model import characteristic_time
 
 MAX_EXACT_OBJECTS = 20
 """Maximum number of objects for `exact_lru`, whose running time doubles with each object."""
@@ -41,7 +39,7 @@ def exact_lru(probabilities: ArrayLike, size: int) -> float:
     ----------
     - W. King, "Analysis of demand paging algorithms", IFIP Congress 1971.
     """
-    p, size = _checked_arguments(probabilities, size, MAX_EXACT_OBJECTS)
+    p, size = _checked_arguments(probabilities, size)
     n = len(p)
     set_probabilities = {0: 1.0}
     popularity_by_set = {0: 0.0}
@@ -62,59 +60,10 @@ def exact_lru(probabilities: ArrayLike, size: int) -> float:
     return float(sum(probability * popularity_by_set[members] for members, probability in set_probabilities.items()))
 
 
-def exact_fifo(probabilities: ArrayLike, size: int) -> float:
-    """Return the exact hit ratio of FIFO, which equals that of RANDOM, under independent references.
-
-    The probability that the cache holds a set of objects is proportional to the product of their popularities. The sums
-    of these products are built one object at a time, which scales to thousands of objects.
-
-    Parameters
-    ----------
-    probabilities : array or Series of float
-        Fraction of the requests for each object, such as ``keys.value_counts(normalize=True)``. They must all be above
-        0 and sum to 1. There can be at most a million objects.
-    size : int
-        Cache size in objects, from 1 to the number of objects.
-
-    Returns
-    -------
-    float
-        Fraction of the requests that hit in the steady state.
-
-    Examples
-    --------
-    >>> from scalemodel.workload import Zipf
-    >>> round(exact_fifo(Zipf(5, 1.0).pmf([0, 1, 2, 3, 4]), 2), 12)
-    0.503649635036
-
-    References
-    ----------
-    - E. Gelenbe, "A unified approach to the evaluation of a class of replacement algorithms", IEEE TC 1973.
-    """
-    p, size = _checked_arguments(probabilities, size, 10**6)
-    if size == len(p):
-        return 1.0
-    # Scaling all p by one factor does not change the result. The factor makes `size` cached objects likely.
-    factor = characteristic_time(lambda t: float((p * t / (1 + p * t)).sum()), size, 1 / p.max())
-    p_cached = p * factor / (1 + p * factor)
-    # Entry j is the probability of j cached objects, and that probability weighted by their total popularity.
-    count_probabilities = np.zeros(size + 1)
-    weighted_probabilities = np.zeros(size + 1)
-    count_probabilities[0] = 1.0
-    for cached, popularity in zip(p_cached, p, strict=True):
-        weighted_probabilities[1:] = weighted_probabilities[1:] * (1 - cached) + cached * (
-            weighted_probabilities[:-1] + popularity * count_probabilities[:-1]
-        )
-        weighted_probabilities[0] *= 1 - cached
-        count_probabilities[1:] = count_probabilities[1:] * (1 - cached) + cached * count_probabilities[:-1]
-        count_probabilities[0] *= 1 - cached
-    return float(weighted_probabilities[size] / count_probabilities[size])
-
-
-def _checked_arguments(probabilities: ArrayLike, size: int, max_objects: int) -> tuple[Floats, int]:
+def _checked_arguments(probabilities: ArrayLike, size: int) -> tuple[Floats, int]:
     p = _check.amounts(probabilities, "probabilities")
     if not p.all() or abs(p.sum() - 1) > 1e-9:
         raise InputError(f"probabilities must all be above 0 and sum to 1 (got a sum of {p.sum():.6g})")
-    if len(p) > max_objects:
-        raise InputError(f"the exact model supports at most {max_objects} objects (got {len(p)}); use che()")
+    if len(p) > MAX_EXACT_OBJECTS:
+        raise InputError(f"the exact model supports at most {MAX_EXACT_OBJECTS} objects (got {len(p)}); use che()")
     return p / p.sum(), _check.whole(size, "the cache size", 1, len(p))

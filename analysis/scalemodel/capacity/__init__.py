@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from .cluster_latency import ClusterLatency as ClusterLatency
     from .cluster_latency import Copies as Copies
     from .cluster_latency import LoadProfile as LoadProfile
-    from .cluster_latency import Smooth as Smooth
     from .cluster_latency import Wait as Wait
     from .cluster_latency import load_profile as load_profile
     from .cluster_simulator import Operation as Operation
@@ -52,8 +51,6 @@ if TYPE_CHECKING:
     from .lag_scaling import scale_on_lag as scale_on_lag
     from .load_balancing import Dispatch as Dispatch
     from .load_balancing import DispatchQueue as DispatchQueue
-    from .load_balancing import choices_queue_tail as choices_queue_tail
-    from .load_balancing import choices_tail as choices_tail
     from .load_balancing import dispatch as dispatch
     from .load_balancing import dispatch_queue as dispatch_queue
     from .load_curve import LoadCurve as LoadCurve
@@ -61,16 +58,12 @@ if TYPE_CHECKING:
     from .machines import MachineOffer as MachineOffer
     from .machines import cheapest_machines as cheapest_machines
     from .nodes_needed import MOST_TIMES as MOST_TIMES
-    from .nodes_needed import NodesCompared as NodesCompared
     from .nodes_needed import NodesNeeded as NodesNeeded
-    from .nodes_needed import fewest_enough as fewest_enough
     from .nodes_needed import nodes_for as nodes_for
     from .overload import Overload as Overload
     from .overload import overloaded as overloaded
     from .queues import MG1 as MG1
     from .queues import GGc as GGc
-    from .queues import OriginLoad as OriginLoad
-    from .queues import origin_load as origin_load
     from .scalability import USL as USL
     from .scalability import USLFit as USLFit
     from .scalability import fit_usl as fit_usl

@@ -27,8 +27,6 @@ MAX_JOBS = 10**9
 QUEUE_LEVELS = 4096
 """The number of distinct queue lengths that are tracked."""
 
-MAX_MEAN_LOAD = 1000
-"""Maximum mean load for `choices_tail`, which solves one equation per level."""
 
 SAMPLED_KEYS = 2**17
 """The number of keys sampled to check whether a placement overloads a node."""
@@ -285,9 +283,8 @@ def dispatch_queue(
     Examples
     --------
     >>> import numpy as np
-    >>> from scalemodel.capacity import choices_queue_tail
     >>> two = dispatch_queue("choices", 200, 0.9, seeds=10)
-    >>> bool(np.allclose(two.tail[:4], choices_queue_tail(0.9)[:4], atol=0.02))
+    >>> bool(np.allclose(two.tail[:4], [1, 0.9, 0.9**3, 0.9**7], atol=0.02))
     True
 
     References
@@ -320,60 +317,6 @@ def dispatch_queue(
         service_rate=sum(topology.weights),
         tails=tails[:, : longest_queue + 2],
     )
-
-
-def choices_tail(mean_load: float, d: int = 2) -> Floats:
-    """Return the share of nodes with at least 0, 1, 2, … jobs after ``mean_load * n`` jobs by `d` choices, n large.
-
-    This is the limit for many nodes: ``ds_k/dt = s_(k-1)^d - s_k^d``, from an empty system until t equals the mean
-    load. One choice gives the tail of a Poisson distribution.
-
-    Examples
-    --------
-    >>> choices_tail(1.0)[:4].round(4)
-    array([1.    , 0.7616, 0.2295, 0.0089])
-
-    References
-    ----------
-    Mitzenmacher, "The power of two choices in randomized load balancing", PhD thesis, Berkeley 1996, chapter 3.
-    """
-    from scipy.integrate import solve_ivp
-
-    if not (np.isfinite(mean_load) and 0 < mean_load <= MAX_MEAN_LOAD):
-        raise InputError(f"mean_load must be above 0 and at most {MAX_MEAN_LOAD} (got {mean_load})")
-    d = whole(d, "d", 1, 64)
-    levels = int(mean_load + 12 * np.sqrt(mean_load) + 24)
-
-    def derivative(_: float, tail: Floats) -> Floats:
-        return np.append(1.0, tail[:-1] ** d) - tail**d
-
-    solution = solve_ivp(derivative, (0.0, mean_load), np.zeros(levels), "DOP853", rtol=1e-10, atol=1e-14)
-    return np.append(1.0, np.clip(solution.y[:, -1], 0.0, 1.0))
-
-
-def choices_queue_tail(utilisation: float, d: int = 2) -> Floats:
-    """Return the share of nodes with at least 0, 1, 2, … jobs in a queue by `d` choices, for many nodes.
-
-    ``utilisation^((d^k - 1)/(d - 1))``, and ``utilisation^k`` for one choice, down to 1e-15.
-
-    Examples
-    --------
-    >>> choices_queue_tail(0.9)[:4].round(4)
-    array([1.    , 0.9   , 0.729 , 0.4783])
-
-    References
-    ----------
-    Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS 2001, section 2.3.
-    Vvedenskaya, Dobrushin and Karpelevich, "Queueing system with selection of the shortest of two queues" (1996).
-    """
-    utilisation = share(utilisation, "utilisation", ends=False)
-    d = whole(d, "d", 1, 64)
-    tail = [1.0]
-    exponent = 0
-    while tail[-1] >= 1e-15:
-        exponent = exponent * d + 1
-        tail.append(utilisation**exponent)
-    return np.array(tail[:-1])
 
 
 @dataclass(frozen=True)

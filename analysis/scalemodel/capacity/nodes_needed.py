@@ -1,19 +1,15 @@
-"""The number of nodes that a load needs, found by evaluating clusters of different sizes.
-
-`NodesCompared` shows the nodes and the cost of several options side by side.
-"""
+"""The number of nodes that a load needs, found by evaluating clusters of different sizes."""
 
 import math
 from bisect import bisect_left
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
 from .._base import check as _check
 from .._base.lazy import Axes, pd
-from .._base.mapping import FrozenMapping
-from ..display import PALETTE, Shown, axes, format_count, format_time
+from ..display import Shown, format_count, format_time
 from ..errors import InputError
 from ..latency.data import LatencyLike, latency_of
 from ..workload import Workload
@@ -243,81 +239,3 @@ def _quorums(consistency: Any, replicas: int) -> tuple[int, int]:
         return replicas_by_level[consistency.lower()], replicas_by_level[consistency.lower()]
     reads, writes = consistency if isinstance(consistency, tuple | list) else (consistency, consistency)
     return _check.whole(reads, "reads", 1, replicas), _check.whole(writes, "writes", 1, replicas)
-
-
-@dataclass(frozen=True, eq=False, repr=False)
-class NodesCompared(Shown):
-    """The nodes needed by each of several options for the same load.
-
-    Parameters
-    ----------
-    ways : mapping of str to NodesNeeded
-        The result of `nodes_for` for each option, by name.
-    price : float, optional
-        The price of one node for any period. The table then shows costs for that period.
-
-    Examples
-    --------
-    >>> from scalemodel.capacity import nodes_for
-    >>> from scalemodel.workload import Workload, Zipf
-    >>> orders = Workload(100_000, read_fraction=0.7, popularity=Zipf(400_000_000, 0.99))
-    >>> points = {"even shares": float("inf"), "16 random points": 16}
-    >>> ways = {name: nodes_for(orders, capacity=15_000, zones=3, tokens=each) for name, each in points.items()}
-    >>> print(NodesCompared(ways).title)
-    Nodes needed: 36 (even shares), 42 (16 random points)
-    """
-
-    ways: Mapping[str, NodesNeeded]
-    price: float | None = None
-
-    def __post_init__(self) -> None:
-        if not self.ways:
-            raise InputError("there is nothing to compare: give at least one named result of nodes_for")
-        object.__setattr__(self, "ways", FrozenMapping(self.ways))
-        if self.price is not None:
-            _check.number(self.price, "price", hint=", the cost of one node")
-
-    def first_within(self, nodes: int) -> str | None:
-        """Return the name of the first option that needs at most the given number of nodes, or None."""
-        return next((name for name, option in self.ways.items() if option.nodes and option.nodes <= nodes), None)
-
-    @property
-    def title(self) -> str:
-        """The numbers in one line."""
-        if not any(option.nodes for option in self.ways.values()):
-            return f"None of the {len(self.ways)} options is feasible at any node count: split the hottest keys"
-        count_texts = {
-            name: f"{option.nodes:,}" if option.nodes else "infeasible" for name, option in self.ways.items()
-        }
-        return "Nodes needed: " + ", ".join(f"{count_text} ({name})" for name, count_text in count_texts.items())
-
-    def to_frame(self) -> "pd.DataFrame":
-        """Return one row per option. Costs have the same currency and period as the price."""
-        nodes = pd.array([option.nodes for option in self.ways.values()], dtype="Int64")
-        balanced_nodes = [option.even for option in self.ways.values()]
-        frame = pd.DataFrame({"way": self.ways.keys(), "nodes": nodes, "if_equally_busy": balanced_nodes})
-        if self.price is not None:
-            frame["cost"] = frame["nodes"] * self.price
-        return frame
-
-    def plot(self, ax: "Axes | None" = None) -> "Axes":
-        """Plot the nodes that each option needs, and how many of them are due to imbalance."""
-        ax = axes(ax, height=1.8 + 0.45 * len(self.ways))
-        names = list(self.ways)
-        options = self.ways.values()
-        balanced_nodes = [min(option.nodes or 0, option.even) for option in options]
-        ax.barh(names, balanced_nodes, color=PALETTE[0], label="with perfect balance")
-        imbalance_nodes = [
-            (option.nodes or 0) - balanced for option, balanced in zip(options, balanced_nodes, strict=True)
-        ]
-        ax.barh(names, imbalance_nodes, left=balanced_nodes, color=PALETTE[1], label="added for imbalance")
-        for name, option in self.ways.items():
-            text = f"{option.nodes:,}" if option.nodes else "infeasible at any node count"
-            ax.annotate(text, (option.nodes or 0, name), (4, 0), textcoords="offset points", va="center")
-        ax.invert_yaxis()
-        ax.margins(x=0.1)
-        ax.legend(loc="upper center", bbox_to_anchor=(0.4, -0.28), ncols=2)
-        first_cluster = next(iter(options)).loaded
-        failure_text = f" with one {first_cluster.lost} down" if first_cluster.lost else ""
-        ax.set(xlabel="nodes", title=f"Nodes for {format_count(first_cluster.rate)} requests/s{failure_text}")
-        return ax

@@ -1,7 +1,4 @@
-"""Queues: waiting times at a given load, and the behaviour under overload.
-
-`origin_load` models the queue at a store behind a cache.
-"""
+"""Queues: waiting times at a given load, and the behaviour under overload."""
 
 import math
 from abc import abstractmethod
@@ -12,7 +9,7 @@ from .._base import check as _check
 from .._base.lazy import Axes, pd
 from ..display import Shown, format_count, format_share, format_time
 from ..errors import InputError
-from ..latency import Constant, Exponential, Gamma, Latency, Mixture
+from ..latency import Latency
 from ..latency.data import LatencyLike, latency_of
 from .waiting import burst_stretch, waiting_distribution
 
@@ -254,133 +251,3 @@ class MG1(GGc):
     def __init__(self, arrival_rate: float, service: LatencyLike) -> None:
         service = latency_of(service, "service")
         super().__init__(arrival_rate, service)
-
-
-@dataclass(frozen=True)
-class OriginLoad(Shown):
-    """The load that misses put on the store behind a cache (the origin), and the queue there.
-
-    Attributes
-    ----------
-    rate, miss_ratio : float
-        Requests per second at the cache, and the share that reaches the origin.
-    capacity : float
-        Requests per second that the origin can serve.
-    service_time : float
-        The mean service time at the origin in seconds, without queueing.
-    cv2 : float
-        Squared coefficient of variation of the service time.
-    """
-
-    rate: float
-    miss_ratio: float
-    capacity: float
-    service_time: float
-    cv2: float
-
-    @property
-    def origin_rate(self) -> float:
-        """Requests per second at the origin."""
-        return self.rate * self.miss_ratio
-
-    @property
-    def utilisation(self) -> float:
-        """The utilisation of the origin. At 1 or more, it is overloaded."""
-        return self.origin_rate / self.capacity
-
-    @cached_property
-    def _queue(self) -> GGc:
-        """The queue at the origin, whose number of servers is capacity × service time."""
-        shape = math.inf if self.cv2 == 0 else 1 / self.cv2
-        general_service = Constant(self.service_time) if shape == math.inf else Gamma(shape, self.service_time)
-        service = Exponential(self.service_time) if shape == 1 else general_service
-        return GGc(self.origin_rate, service, self.capacity * self.service_time)
-
-    @property
-    def mean_wait(self) -> float:
-        """Mean seconds in the queue, ``inf`` where overloaded."""
-        return self._queue.mean_wait if self.origin_rate else 0.0
-
-    @property
-    def waiting_share(self) -> float:
-        """Share of the requests at the origin that have to wait."""
-        return self.wait.sf(0.0)
-
-    @property
-    def wait(self) -> Latency:
-        """The wait in the queue, as in `GGc`.
-
-        Raises
-        ------
-        InputError
-            If the origin is overloaded.
-        """
-        if self.utilisation >= 1:
-            load_text = f"the origin gets {self.origin_rate:g} requests/s and can serve {self.capacity:g}"
-            raise InputError(
-                f"{load_text}, so its queue grows without bound: lower the miss ratio or raise the capacity"
-            )
-        return self._queue.waiting if self.origin_rate else Constant(0.0)
-
-    def read_latency(self, hit: LatencyLike, service: LatencyLike) -> Latency:
-        """Return the latency of all reads. A miss adds the origin's wait and service time to the cache lookup.
-
-        Examples
-        --------
-        >>> from scalemodel.latency import Constant, Exponential
-        >>> reads = origin_load(0.05, 10_000, 1000, 0.004).read_latency(Constant(0.001), Exponential(0.004))
-        >>> round(reads.mean(), 6), round(reads.quantile(0.99), 4)
-        (0.001217, 0.008)
-        """
-        hit = latency_of(hit, "hit")
-        service = latency_of(service, "service")
-        return Mixture([hit, hit + (self.wait + service)], weights=[1 - self.miss_ratio, self.miss_ratio])
-
-    @property
-    def knee(self) -> float:
-        """The miss ratio at which the origin is overloaded."""
-        return self.capacity / self.rate
-
-    @property
-    def title(self) -> str:
-        """The verdict in one line."""
-        load_text = f"{format_count(self.origin_rate)} requests/s, utilisation {format_share(self.utilisation)}"
-        return f"Origin: {load_text}; overloaded above a miss ratio of {format_share(self.knee)}"
-
-    def to_frame(self) -> "pd.DataFrame":
-        """Return a table of one row."""
-        p99 = self.wait.quantile(0.99) if self.utilisation < 1 else math.inf
-        row = {"origin_rate": self.origin_rate, "utilisation": self.utilisation, "mean_wait_ms": 1e3 * self.mean_wait}
-        return pd.DataFrame([row | {"p99_wait_ms": 1e3 * p99, "knee_miss_ratio": self.knee}])
-
-
-def origin_load(miss_ratio: float, rate: float, capacity: float, service_time: float, cv2: float = 1.0) -> OriginLoad:
-    """Return the load on the store behind a cache, and how long misses queue there.
-
-    Parameters
-    ----------
-    miss_ratio : float
-        The share of requests that miss the cache.
-    rate : float
-        Requests per second at the cache.
-    capacity : float
-        Requests per second that the origin can serve.
-    service_time : float
-        The mean service time at the origin in seconds. Capacity × service time is its number of servers.
-    cv2 : float
-        Squared coefficient of variation of the service time: 1 is exponential.
-
-    Examples
-    --------
-    Losing two percentage points of hit ratio doubles the load:
-
-    >>> [origin_load(miss, 100_000, 2500, 0.001).utilisation for miss in (0.01, 0.02)]
-    [0.4, 0.8]
-    """
-    return OriginLoad(
-        rate=_check.positive(rate, "rate", " of requests per second"),
-        miss_ratio=_check.share(miss_ratio, "miss_ratio"),
-        capacity=_check.positive(capacity, "capacity", " of requests per second"),
-        service_time=_check.duration(service_time, "service_time", may_be_zero=False),
-        cv2=_check.number(cv2, "cv2"),
-    )

@@ -36,11 +36,9 @@ if TYPE_CHECKING:
     from .loaded import Loaded as Loaded
     from .loaded import together as together
     from .placing import groups as groups
-    from .placing import overlapping as overlapping
     from .placing import ranges as ranges
     from .responses import ClusterLatency as ClusterLatency
     from .responses import latency as latency
-    from .responses import sample as sample
     from .tables import Cluster as Cluster
     from .tables import HotKey as HotKey
     from .tables import Limit as Limit

@@ -42,8 +42,6 @@ if TYPE_CHECKING:
     from .leader_based import Raft as Raft
     from .leader_search import Placements as Placements
     from .leader_search import place_replicas as place_replicas
-    from .leaderless import ABD as ABD
-    from .leaderless import Atlas as Atlas
     from .leaderless import EPaxos as EPaxos
     from .leaderless import FastPaxos as FastPaxos
     from .primary_backup import Aurora as Aurora

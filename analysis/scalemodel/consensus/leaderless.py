@@ -1,6 +1,5 @@
 """Protocols in which any replica, or the client itself, may coordinate a write."""
 
-from abc import abstractmethod
 from dataclasses import dataclass, field
 from typing import ClassVar
 
@@ -13,68 +12,11 @@ from .protocols import Protocol
 
 
 @dataclass(frozen=True)
-class Coordinated(Protocol):
-    """A protocol in which the replica nearest to the client coordinates, in one round unless commands conflict.
-
-    If too few replicas are up for a fast quorum, every command takes two rounds.
-    """
-
-    conflict_rate: float = 0.0
-
-    reads: ClassVar[tuple[str, ...]] = ("log", "stale")
-
-    def __post_init__(self) -> None:
-        super().__post_init__()
-        _check.share(self.conflict_rate, "the conflict rate")
-
-    @property
-    @abstractmethod
-    def fast_quorum(self) -> int:
-        """Replicas, the coordinator among them, that must agree for a commit in one round."""
-
-    @property
-    def slow_quorum(self) -> int:
-        """Replicas that must accept in a second round: a majority, unless the protocol needs fewer."""
-        return self.n // 2 + 1
-
-    @property
-    def slow_rate(self) -> float:
-        """The share of commands that need a second round."""
-        return self.conflict_rate
-
-    def path_latency(self, client: str, slow: bool = False) -> Latency:
-        """Return the latency of a command that commits in one round, or in two.
-
-        If too few replicas are up for a fast quorum, the first of two rounds waits for a majority.
-        """
-        coordinator = self.deployment.nearest(client)
-        acks = [self.deployment.between(coordinator, replica).stored for replica in self.deployment.up]
-        operation = f"commits of {self.name}"
-        first_quorum = self.n // 2 + 1 if slow and len(acks) < self.fast_quorum else self.fast_quorum
-        latency = self.deployment.reach(client, coordinator).both_ways + wait_for(first_quorum, acks, operation)
-        return latency + wait_for(self.slow_quorum, acks, operation) if slow else latency
-
-    def _commit(self, client: str) -> Latency:
-        return _fast_or_slow(self, client, self.fast_quorum, self.slow_rate)
-
-    def _read(self, client: str, read: str) -> Latency:
-        return self._nearest_round_trip(client) if read == "stale" else self._commit(client)
-
-    @property
-    def messages_per_commit(self) -> float:
-        """Request and reply, a round with all other replicas, the commit sent to them, and second rounds."""
-        return 2 + (3 + 2 * self.slow_rate) * (self.n - 1)
-
-
-def epaxos_quorum(n: int) -> int:
-    """Return the fast quorum of `EPaxos` for `n` replicas."""
-    f = n // 2
-    return max(f + (f + 1) // 2, 1)
-
-
-@dataclass(frozen=True)
-class EPaxos(Coordinated):
+class EPaxos(Protocol):
     """Egalitarian Paxos: any replica commits a command in one round, unless it conflicts with a concurrent one.
+
+    The replica nearest to the client coordinates. If too few replicas are up for a fast quorum, every command takes
+    two rounds.
 
     Reads: ``"log"`` as a command, ``"stale"`` at the nearest replica.
 
@@ -98,67 +40,48 @@ class EPaxos(Coordinated):
     Ousterhout, "EPaxos revisited", NSDI 2021: what conflicts do to the tail.
     """
 
-    @property
-    def fast_quorum(self) -> int:
-        """``f + floor((f + 1) / 2)``, with f half of the replicas, rounded down."""
-        return epaxos_quorum(self.n)
+    conflict_rate: float = 0.0
 
-
-@dataclass(frozen=True)
-class Atlas(Coordinated):
-    """Atlas: quorums sized by the failures to tolerate, and one round even with conflicts if f = 1.
-
-    Reads: ``"log"`` as a command, ``"stale"`` at the nearest replica.
-
-    Parameters
-    ----------
-    conflict_rate : float
-        The share of commands with a dependency that fewer than `f` of the quorum report. They take a second round,
-        which never happens if f is 1.
-    f : int
-        Failures to tolerate, from 1 to a minority.
-
-    Examples
-    --------
-    >>> from scalemodel.consensus import Deployment
-    >>> from scalemodel.topology import RoundTrips
-    >>> trips = RoundTrips({("us", "eu"): 0.08, ("us", "asia"): 0.15, ("eu", "asia"): 0.22}, within=0.001)
-    >>> atlas = Atlas(Deployment(trips), conflict_rate=0.5, f=1)
-    >>> atlas.fast_quorum, round(atlas.commit_latency("eu").mean(), 6)
-    (2, 0.081)
-
-    References
-    ----------
-    Enes et al., "State-machine replication for planet-scale systems", EuroSys 2020.
-    """
-
-    f: int = 1
+    reads: ClassVar[tuple[str, ...]] = ("log", "stale")
 
     def __post_init__(self) -> None:
         super().__post_init__()
-        if self.n < 3:
-            raise InputError(f"Atlas needs at least 3 replicas (got {self.n})")
-        object.__setattr__(self, "f", _check.whole(self.f, f"f (for {self.n} replicas)", 1, (self.n - 1) // 2))
-
-    @property
-    def resilience(self) -> int:
-        """The failures to tolerate."""
-        return self.f
+        _check.share(self.conflict_rate, "the conflict rate")
 
     @property
     def fast_quorum(self) -> int:
-        """``floor(n / 2) + f``."""
-        return self.n // 2 + self.f
+        """Replicas, the coordinator among them, that must agree for a commit in one round."""
+        return epaxos_quorum(self.n)
+
+    def path_latency(self, client: str, slow: bool = False) -> Latency:
+        """Return the latency of a command that commits in one round, or in two.
+
+        If too few replicas are up for a fast quorum, the first of two rounds waits for a majority.
+        """
+        coordinator = self.deployment.nearest(client)
+        acks = [self.deployment.between(coordinator, replica).stored for replica in self.deployment.up]
+        operation = f"commits of {self.name}"
+        majority = self.n // 2 + 1
+        first_quorum = majority if slow and len(acks) < self.fast_quorum else self.fast_quorum
+        latency = self.deployment.reach(client, coordinator).both_ways + wait_for(first_quorum, acks, operation)
+        return latency + wait_for(majority, acks, operation) if slow else latency
+
+    def _commit(self, client: str) -> Latency:
+        return _fast_or_slow(self, client, self.fast_quorum, self.conflict_rate)
+
+    def _read(self, client: str, read: str) -> Latency:
+        return self._nearest_round_trip(client) if read == "stale" else self._commit(client)
 
     @property
-    def slow_quorum(self) -> int:
-        """``f + 1``."""
-        return self.f + 1
+    def messages_per_commit(self) -> float:
+        """Request and reply, a round with all other replicas, the commit sent to them, and second rounds."""
+        return 2 + (3 + 2 * self.conflict_rate) * (self.n - 1)
 
-    @property
-    def slow_rate(self) -> float:
-        """The share of commands that need a second round: none if f is 1."""
-        return 0.0 if self.f == 1 else self.conflict_rate
+
+def epaxos_quorum(n: int) -> int:
+    """Return the fast quorum of `EPaxos` for `n` replicas."""
+    f = n // 2
+    return max(f + (f + 1) // 2, 1)
 
 
 @dataclass(frozen=True)
@@ -247,7 +170,7 @@ class FastPaxos(Led):
         return votes + self.conflict_rate * (2 * (self.n - 1) + 1)
 
 
-def _fast_or_slow(protocol: Coordinated | FastPaxos, client: str, fast_quorum: int, slow_rate: float) -> Latency:
+def _fast_or_slow(protocol: EPaxos | FastPaxos, client: str, fast_quorum: int, slow_rate: float) -> Latency:
     """Return the mixture of the fast and slow paths. Without a live fast quorum, every command takes the slow path."""
     if len(protocol.deployment.up) < fast_quorum or slow_rate == 1:
         return protocol.path_latency(client, slow=True)
@@ -255,59 +178,3 @@ def _fast_or_slow(protocol: Coordinated | FastPaxos, client: str, fast_quorum: i
         return protocol.path_latency(client)
     paths = [protocol.path_latency(client, slow) for slow in (False, True)]
     return Mixture(paths, [1 - slow_rate, slow_rate])
-
-
-@dataclass(frozen=True)
-class ABD(Protocol):
-    """The shared register of Attiya, Bar-Noy and Dolev: linearisable reads and writes without consensus.
-
-    The client contacts all replicas directly. A write queries a majority for the newest version and then stores a newer
-    one. A single writer already knows the version and skips the first round. A read queries a majority and writes the
-    newest version back.
-
-    Reads: ``"atomic"`` with the write-back; ``"regular"`` without it, one round.
-
-    Parameters
-    ----------
-    single_writer : bool
-        Whether only one client ever writes.
-
-    Examples
-    --------
-    >>> from scalemodel.consensus import Deployment
-    >>> from scalemodel.topology import RoundTrips
-    >>> trips = RoundTrips({("us", "eu"): 0.08, ("us", "asia"): 0.15, ("eu", "asia"): 0.22}, within=0.001)
-    >>> register = ABD(Deployment(trips))
-    >>> register.commit_latency("eu").mean(), register.read_latency("eu", "regular").mean()
-    (0.16, 0.08)
-
-    References
-    ----------
-    Attiya, Bar-Noy, Dolev, "Sharing memory robustly in message-passing systems", JACM 42 (1995); Lynch and
-    Shvartsman (FTCS 1997) for several writers.
-    """
-
-    single_writer: bool = False
-
-    reads: ClassVar[tuple[str, ...]] = ("atomic", "regular")
-
-    def _commit(self, client: str) -> Latency:
-        return (
-            self._store_round(client) if self.single_writer else self._query_round(client) + self._store_round(client)
-        )
-
-    def _read(self, client: str, read: str) -> Latency:
-        return self._query_round(client) + self._store_round(client) if read == "atomic" else self._query_round(client)
-
-    def _query_round(self, client: str) -> Latency:
-        replies = [self.deployment.reach(client, replica).both_ways for replica in self.deployment.up]
-        return wait_for(self.n // 2 + 1, replies, "reads of ABD")
-
-    def _store_round(self, client: str) -> Latency:
-        acks = [self.deployment.reach(client, replica).stored for replica in self.deployment.up]
-        return wait_for(self.n // 2 + 1, acks, "commits of ABD")
-
-    @property
-    def messages_per_commit(self) -> float:
-        """One or two rounds with all replicas."""
-        return 2.0 * self.n * (1 if self.single_writer else 2)

@@ -17,7 +17,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from .._base.arrays import Floats
-from .._base.check import array_of, broadcast, share, shares, whole
+from .._base.check import array_of, broadcast, share, whole
 from .._base.labels import in_order_of
 from .._base.lazy import scipy
 from ..errors import InputError
@@ -50,34 +50,6 @@ def ownership_cv(nodes: int, vnodes: int) -> float:
     """
     n, k = _checked_sizes(nodes, vnodes)
     return float(np.sqrt((n - 1) / (n * k + 1)))
-
-
-def share_quantile(p: ArrayLike, nodes: int, vnodes: int) -> Floats:
-    """Return quantiles of one node's share divided by the mean. The share follows Beta(k, (n - 1) k).
-
-    Parameters
-    ----------
-    p : float or array of float
-        Probabilities from 0 to 1.
-    nodes : int
-        Number of nodes on the ring, all with the same weight.
-    vnodes : int
-        Number of virtual nodes (random points on the ring) per node.
-
-    Returns
-    -------
-    float64 array
-        For each probability, a multiple of the mean share. It has the shape of `p`. The quantiles are those of any one
-        node; see `peak_to_mean_quantile` for the busiest node.
-
-    Examples
-    --------
-    >>> share_quantile([0.005, 0.995], 1000, 100).round(2)
-    array([0.76, 1.28])
-    """
-    n, k = _checked_sizes(nodes, vnodes)
-    p = shares(p, "p")
-    return n * scipy.stats.beta.ppf(p, k, (n - 1) * k) if n > 1 else np.ones(p.shape)
 
 
 @overload

@@ -22,7 +22,6 @@ if TYPE_CHECKING:
     from .best_systems import pareto as pareto
     from .best_systems import search as search
     from .builders import aurora_quorums as aurora_quorums
-    from .builders import crumbling_wall as crumbling_wall
     from .builders import grid as grid
     from .builders import hierarchical as hierarchical
     from .builders import paths as paths

@@ -94,41 +94,6 @@ def grid(nodes: Nodes, rows: int) -> Expression:
     return choose(1, [_all_of(node_list[start : start + width]) for start in range(0, len(node_list), width)])
 
 
-def crumbling_wall(rows: Sequence[Iterable[Node | str]]) -> Expression:
-    """Return a crumbling wall: a quorum is a full row and one node from every row below it.
-
-    Parameters
-    ----------
-    rows : list of lists of str or Node
-        The rows from top to bottom. Their lengths can differ. A node can be in only one row.
-
-    Returns
-    -------
-    Expression
-        Quorums that all intersect each other, so they can serve as both `reads` and `writes` of a `QuorumSystem`.
-
-    References
-    ----------
-    Peleg and Wool, "Crumbling walls: a class of practical and efficient quorum systems", Distributed Computing 10,
-    1997.
-
-    Examples
-    --------
-    >>> print(crumbling_wall([["a", "b"], ["c", "d", "e"]]))
-    a * b * (c + d + e) + c * d * e
-    """
-    if isinstance(rows, str) or not isinstance(rows, Sequence) or not rows:
-        raise InputTypeError(f"rows must be a non-empty list of lists of nodes (got {rows!r})")
-    node_rows = [nodes_of(row) for row in rows]
-    nodes_of([node for row in node_rows for node in row])  # checks that names are unique
-    wall = _all_of(node_rows[-1])
-    one_per_lower_row: Expression = choose(1, node_rows[-1])
-    for row in reversed(node_rows[:-1]):
-        wall = _all_of(row) * one_per_lower_row + wall
-        one_per_lower_row = choose(1, row) * one_per_lower_row
-    return wall
-
-
 def hierarchical(groups: Sequence[Any]) -> Expression:
     """Return a hierarchical quorum: a majority of groups, each decided by a majority of its members, to any depth.
 

@@ -5,8 +5,8 @@
 - Object sizes in bytes (`ObjectSize`): `ConstantSize`, `LogNormalSize` and `EmpiricalSize`.
 - Requests per second over time (`Load`): `ConstantLoad`, `DiurnalLoad`, `SpikeLoad`, `EmpiricalLoad`, and their sums
   (`SumLoad`) and multiples (`ScaledLoad`).
-- Sequences of requests (`Trace`): recorded (`Trace.read`) or generated (`irm_trace`, `loop_trace`, `scan_trace`,
-  `mixed_trace`, `synthetic_trace`). `count_keys` counts the keys of a trace without loading it into memory.
+- Sequences of requests (`Trace`): recorded (`Trace.read`) or generated (`irm_trace`, `synthetic_trace`).
+  `count_keys` counts the keys of a trace without loading it into memory.
 
 >>> from scalemodel.workload import Workload, Zipf
 >>> workload = Workload(50_000, read_fraction=0.9, popularity=Zipf(10**7, 0.99), object_size=1000)
@@ -39,9 +39,6 @@ if TYPE_CHECKING:
     from .sizes import ObjectSize as ObjectSize
     from .streaming import count_keys as count_keys
     from .synthetic import irm_trace as irm_trace
-    from .synthetic import loop_trace as loop_trace
-    from .synthetic import mixed_trace as mixed_trace
-    from .synthetic import scan_trace as scan_trace
     from .synthetic import synthetic_trace as synthetic_trace
     from .trace import Trace as Trace
     from .trace import TraceDescription as TraceDescription

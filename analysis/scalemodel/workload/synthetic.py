@@ -1,14 +1,10 @@
-"""Generated traces: samples from a popularity distribution, scans, loops, mixtures and anonymised real traces."""
-
-from collections.abc import Sequence
+"""Generated traces: samples from a popularity distribution, and anonymised real traces."""
 
 import numpy as np
 
 from .. import streams
 from .._base import check as _check
 from .._base.arrays import Ints
-from .._base.labels import in_order_of
-from ..errors import InputError
 from ._kernels.numbering import NEVER
 from .popularity import PopularityLike, as_popularity
 from .sizes import ConstantSize, ObjectSize
@@ -92,106 +88,6 @@ def _apply_churn(keys: Ints, n: int, generator: np.random.Generator, churn: floa
         (latest_change >= 0) & (ranks[order][latest_change] == keys) if change_count else np.zeros(len(keys), bool)
     )
     return np.where(has_changed, n + order[latest_change] if change_count else 0, keys)
-
-
-def loop_trace(objects: int, requests: int) -> Trace:
-    """Generate a trace that cycles through all objects in order, which is the worst case for LRU.
-
-    Parameters
-    ----------
-    objects : int
-        Length of the loop. An LRU cache of fewer objects never hits.
-    requests : int
-        Length of the trace. The last round of the loop can be incomplete.
-
-    Returns
-    -------
-    Trace
-        Its keys count from 0 to ``objects - 1``, and then start again. It has no sizes or timestamps.
-
-    Examples
-    --------
-    >>> loop_trace(3, 7).ids
-    array([0, 1, 2, 0, 1, 2, 0], dtype=int32)
-    """
-    objects = _check.whole(objects, "objects", 1, MAX_TRACE_REQUESTS)
-    return Trace(np.arange(_check.whole(requests, "requests", 1, MAX_TRACE_REQUESTS)) % objects)
-
-
-def scan_trace(requests: int) -> Trace:
-    """Generate a trace in which every request is for a new object, so that every request misses.
-
-    Parameters
-    ----------
-    requests : int
-        Length of the trace, which is also its number of objects.
-
-    Returns
-    -------
-    Trace
-        Its keys count from 0 to ``requests - 1``. It has no sizes or timestamps.
-
-    Examples
-    --------
-    >>> scan_trace(4).ids.tolist()
-    [0, 1, 2, 3]
-    """
-    return loop_trace(requests, requests)
-
-
-def mixed_trace(traces: Sequence[TraceLike], shares: Sequence[float], seed: int = 0) -> Trace:
-    """Interleave traces at random, keeping their objects distinct and their order, until one trace runs out.
-
-    Parameters
-    ----------
-    traces : sequence of Trace, Series of keys or DataFrame
-        The traces to interleave. Either all or none of them must have object sizes.
-    shares : sequence of float
-        Fraction of requests taken from each trace. The values are scaled to sum to 1.
-    seed : int
-        Seed of the random draws. The same seed gives the same trace.
-
-    Returns
-    -------
-    Trace
-        Its keys are new numbers, so a key that two traces share becomes two objects. It keeps the sizes, but no
-        timestamps, writes or TTLs.
-
-    Examples
-    --------
-    >>> from scalemodel.workload import Zipf
-    >>> mixed_trace([irm_trace(Zipf(100, 1.0), 9000), scan_trace(1000)], [0.9, 0.1]).requests > 9000
-    True
-    """
-    parts = [as_trace(trace, "each trace") for trace in traces]
-    weights = _check.amounts(in_order_of(traces, shares, "shares"), "shares")
-    if len(weights) != len(parts) or not len(parts):
-        raise InputError(f"shares must have one value per trace (got {len(parts)} traces and {len(weights)} shares)")
-    if any((trace.sizes is None) != (parts[0].sizes is None) for trace in parts):
-        raise InputError("either all traces or none of them must have object sizes")
-    weights = weights / weights.sum()
-    total_requests = sum(trace.requests for trace in parts)
-    source_trace = np.searchsorted(
-        np.cumsum(weights)[:-1],
-        streams.stream(seed, _STREAM_SPACING * _ORDER_STREAM).random(total_requests),
-        side="right",
-    )
-    end = total_requests
-    for trace_index, trace in enumerate(parts):
-        positions = np.flatnonzero(source_trace == trace_index)
-        if len(positions) > trace.requests:
-            end = min(end, int(positions[trace.requests]))
-    source_trace = source_trace[:end]
-    keys = np.empty(end, np.int64)
-    sizes = np.empty(end, np.int64)
-    key_offset = 0
-    for trace_index, trace in enumerate(parts):
-        positions = np.flatnonzero(source_trace == trace_index)
-        keys[positions] = key_offset + trace.ids[: len(positions)]
-        if trace.sizes is not None:
-            sizes[positions] = trace.sizes[: len(positions)]
-        key_offset += trace.objects
-    return Trace(keys, sizes if parts[0].sizes is not None else None)
 
 
 def synthetic_trace(trace: TraceLike, seed: int = 0) -> Trace:

@@ -2,7 +2,7 @@
 
 A page has an example, and a section for each task that ends with a table of names. In the repository, each name
 links to its source. On the site, it links to the task's page of docstrings.
-A public name that no task lists, such as a result class, joins the task of a name from the same file.
+Every public function has a row. A class that no task lists, such as a result, joins the task of a name from its file.
 """
 
 import inspect
@@ -30,19 +30,6 @@ FURTHER_READING = re.compile(r"^See the (?:.+\n)+", re.MULTILINE)
 
 ROW = re.compile(r"^\| \[?`([\w.]+)`\S* \| ?(.*?) ?\|$", re.MULTILINE)
 """A name and its purpose. That of a class or function is generated, and that of a constant is written in the page."""
-
-UNDOCUMENTED = {
-    f"{subject}.{name}"
-    for subject, names in {
-        "display": "MAX_TITLE_WIDTH MOST_ROWS",
-        "failures": "Chance FAILOVERS_PER_YEAR LIKELY_UP USUAL_NODE USUAL_ZONE",
-        "hashing": "Integers KEY_TYPES_MESSAGE KeyBytes Keys MAX_KEYS_WITHOUT_ARROW",
-        "streams": "CHUNK MAX_DRAWS",
-        "sweep": "Combine Grid MAX_SEEDS Row TASKS",
-    }.items()
-    for name in names.split()
-}
-"""Limits, texts and type aliases that are public only because ``import *`` has always given them."""
 
 
 @dataclass
@@ -95,9 +82,9 @@ def read_tasks(texts: dict[Path, str]) -> dict[Path, list[Task]]:
     names = [f"{subject}.{name}" for subject in subjects for name in getattr(_subject(subject), "__all__", ())]
     # A subject can export a name of another one, which is then documented where it is defined.
     for name in sorted(names, key=lambda name: not _file_of(name).startswith(f"scalemodel.{name.partition('.')[0]}.")):
-        if name in UNDOCUMENTED or id(_original(name)) in documented:
+        if id(_original(name)) in documented:
             continue
-        if _file_of(name) not in task_by_file:
+        if inspect.isfunction(_original(name)) or _file_of(name) not in task_by_file:
             raise LookupError(f"the public name {name} is in no task; list it on its page in docs/api/")
         task_by_file[_file_of(name)].other_names.append(name)
         documented.add(id(_original(name)))

@@ -13,7 +13,7 @@ from ..._planner.checks import Check, Target, holds, without_cost
 from ..._planner.interface import CapacityModel, Change, Knob, LostGuarantee, Remedy, SizeMove
 from ..._planner.moves import CONNECTION_SETTINGS, HEDGE, NODES, QUOTA, UNEVEN_ZONES, VOLUME, Move, MoveChoice
 from ..._planner.sizing import least_value, turn_back
-from ...capacity import fewest_enough
+from ...capacity.nodes_needed import fewest_enough
 from ...errors import InputError
 from ...workload import Workload
 from .checks.measurements import MeasuredCluster

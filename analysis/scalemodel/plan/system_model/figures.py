@@ -6,7 +6,7 @@ from functools import partial
 
 from ..._planner.checks import COST, Check, Target, checks
 from ..._planner.situations import Situation
-from ...capacity import fewest_enough
+from ...capacity.nodes_needed import fewest_enough
 from ...display import format_share, format_time
 from ...services.components import System
 from ...services.saturation import full_at

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 
 from ..._base.array_cache import array_cache
-from ...capacity import Smooth
+from ...capacity.cluster_latency import Smooth
 from ...latency import Histogram, Latency
 from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries
 from ...services.passed_keys import MissedCaches

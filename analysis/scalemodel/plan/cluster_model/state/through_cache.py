@@ -7,7 +7,7 @@ from functools import cached_property
 import numpy as np
 
 from ...._base.arrays import Floats
-from ....capacity import Smooth
+from ....capacity.cluster_latency import Smooth
 from ....cluster import ClusterLatency
 from ....latency import Latency
 
