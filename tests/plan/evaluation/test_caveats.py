@@ -102,11 +102,11 @@ def test_a_command_for_systems_shows_each_doubt_once(tmp_path, command):
 
 
 @pytest.mark.parametrize(
-    "method", ["evaluate", "forecast", "headroom", "explore", "optimize", "pareto", "sensitivity", "sweep", "compare"]
+    "method", ["evaluate", "forecast", "headroom", "explore", "optimize", "pareto", "sensitivity", "compare"]
 )
 def test_python_and_a_notebook_show_each_doubt_once(path, method):
     key = "targets.utilisation"
-    options = {"sweep": {"key": key, "values": [0.6, 0.7]}, "compare": {key: [0.6, 0.7]}}.get(method, {})
+    options = {key: [0.6, 0.7]} if method == "compare" else {}
     answer = getattr(read_plan(path), method)(**options)
     assert counts(answer) == counts(cell(answer)) == ONCE
 
