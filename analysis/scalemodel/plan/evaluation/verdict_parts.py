@@ -4,7 +4,7 @@ from copy import copy
 from typing import Any
 
 from ..._base.terminal import table_text
-from ..forecasting.step_wording import key_steps, left_out, shown_step_columns
+from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend
 from .decision import Decision
 from .display import wording
@@ -78,6 +78,6 @@ def step_lines(decision: Decision[Any], options: Options) -> list[str]:
     if (outlook := decision.schedule) is None:
         return []
     with_costs = not has_changes(options)  # which has the same sizes at today's load
-    columns = shown_step_columns(outlook, key_steps(outlook), with_costs=with_costs)
+    columns = shown_step_columns(outlook, summary_steps(outlook), with_costs=with_costs)
     table = table_text(columns.items())
     return [table, *filter(None, [left_out(outlook)])]

@@ -83,19 +83,22 @@ class Calendar:
         if self.start is None:
             months_left = row - 0.5 - lead_time / MONTH
             months = max(math.floor(months_left + 0.5), 0)
-            return Deadline(f"+{months}", "now" if months_left < 0 else self.by(months), months_left < 0)
+            has_passed = months_left < 0
+            return Deadline(f"+{months}", "now" if has_passed else self.by(months), has_passed, is_due=has_passed)
         day = first_day(self.first + row) - datetime.timedelta(days=math.ceil(lead_time / days - 1e-9))
-        return Deadline(day.isoformat(), "now" if day <= self.start else f"by {day}", day < self.start, day)
+        is_due = day <= self.start
+        return Deadline(day.isoformat(), "now" if is_due else f"by {day}", day < self.start, day, is_due)
 
 
 @dataclass(frozen=True)
 class Deadline:
-    """The last day for an order: for programs, for a sentence, and whether it is in the past."""
+    """The last day for an order: for programs, for a sentence, and whether it is past. Today it `is_due` too."""
 
     key: str
     text: str
     passed: bool
     day: datetime.date | None = None
+    is_due: bool = False
 
     @property
     def date(self) -> "pd.Timestamp":

@@ -120,7 +120,9 @@ def _draw_load(outlook: Outlook, ax: "Axes") -> None:
             )
     if outlook.timeline.lead_time and outlook.steps:
         order_months = [
-            max(step.month - outlook.lead_months, 0) for step in key_steps(outlook) if not isinstance(step, ScaleDown)
+            max(step.month - outlook.lead_months, 0)
+            for step in key_steps(outlook, outlook.table.steps)
+            if not isinstance(step, ScaleDown)
         ]
         ax.plot(
             order_months,
@@ -159,7 +161,7 @@ def _label_sizes(outlook: Outlook, ax: "Axes", limits: Floats) -> None:
     trend = outlook.timeline.load
     first_alignment = "right" if trend is not None and trend.past_peaks[-6:].max() < limits[0] else "left"
     months = []
-    for month in (0, *(step.month for step in key_steps(outlook))):
+    for month in (0, *(step.month for step in key_steps(outlook, outlook.table.steps))):
         if month < len(sizes) and limits[month] > last_labelled_limit + MIN_LABEL_DISTANCE * highest_limit:
             last_labelled_limit = limits[month]
             months.append(month)

@@ -1,5 +1,7 @@
 """The steps of a forecast: its orders, and the return to a smaller design after an event."""
 
+from collections.abc import Sequence
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from ..._planner.fix import Fix
@@ -49,3 +51,17 @@ class Step(NamedTuple):
 
 class ScaleDown(Step):
     """A step that gives back the capacity of a past event."""
+
+
+class JointOrder(Step):
+    """Several steps that are all due today, as one order. It is needed by the month of the first."""
+
+
+def as_orders(steps: Sequence[Step]) -> list[Step]:
+    """Return some steps with the first ones joined, if these are all due today."""
+    due_steps = list(takewhile(lambda step: step.order.is_due and not isinstance(step, ScaleDown), steps))
+    if len(due_steps) < 2:
+        return list(steps)
+    first, last = due_steps[0], due_steps[-1]
+    joint_step = first._replace(size=last.size, added=sum(step.added for step in due_steps), cost=last.cost)
+    return [JointOrder(*joint_step), *steps[len(due_steps) :]]

@@ -101,7 +101,7 @@ def verdict_actions(verdict: Verdict[Any], remaining: Verdict[Any]) -> Iterator[
         subject = "history" if decision.timeline.readings else "peak"
         yield _warning(Urgency.INPUT, f"Check the {'samples' if warning in contradictions else subject}.", warning)
     if decision.advice_has_dates and verdict.outlook is not None:
-        step = verdict.outlook.steps[0]
+        step = verdict.outlook.orders[0]
         cause = step_wording.reason(verdict.outlook, step)
         yield Action(Urgency.TARGETS, f"{step_wording.order(step)}.", cause and f"Reason: {cause}.", "forecast")
     elif not _needs_no_change(verdict):

@@ -77,7 +77,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         figures = _date_figures(outlook) | figures | _yearly_cost_figure(outlook)
         if outlook.steps:
             with_costs = not has_changes(decision.options)  # which has the same sizes at today's load
-            steps = step_wording.shown_step_columns(outlook, step_wording.key_steps(outlook), with_costs=with_costs)
+            steps = step_wording.shown_step_columns(outlook, step_wording.summary_steps(outlook), with_costs=with_costs)
         assumptions += as_notes(_forecast_assumptions(outlook), "assumed")
         chart = draw(outlook, "", height=3.3)
         caption = "Monthly peak load and planned capacity"
@@ -177,7 +177,7 @@ def _cost_note(decision: Decision[Any]) -> str:
 def _date_figures(outlook: Outlook) -> dict[str, str]:
     figures = {"Capacity runs out": wording.run_out_date(outlook)}
     if outlook.steps:
-        figures["First order"] = f"{step_wording.order_subject(outlook.steps[0])} {outlook.steps[0].order.text}"
+        figures["First order"] = f"{step_wording.order_subject(outlook.orders[0])} {outlook.orders[0].order.text}"
     return figures
 
 
