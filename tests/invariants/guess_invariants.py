@@ -218,17 +218,18 @@ def _is_estimate(sentence):
     return bool(re.search(r"(This|The advice) assumes ", sentence))
 
 
-def check_passes_an_estimate(answers):
-    """36. `check` passes a plan that passes at the defaults, and names a key only for a guess that decides."""
+def check_passes_only_a_confirmed_plan(answers):
+    """36. `check` passes a plan that holds at each adverse end, and names a key only for a guess that decides."""
     evaluation = answers.evaluation
     if answers.plan.uncertain:
         return
     result = CliRunner().invoke(main, ["check", str(answers.path)], catch_exceptions=False)
     text = " ".join(result.output.split())
     estimates = answers.json["estimates"]
-    if result.exit_code != (not evaluation.holds):
+    is_decided = any(row["decides"] == "verdict" for row in estimates)
+    if result.exit_code != (not evaluation.holds or is_decided):
         yield f"check ends with status {result.exit_code}"
-    if ("(an estimate)" in text) != any(row["decides"] == "verdict" for row in estimates):
+    if ("NOT CONFIRMED (state" in text) != (evaluation.holds and is_decided):
         yield f"check is marked wrongly for {estimates}"
     if bool(re.search(r" assumes .*(Measure|Look up) [^(]*\([a-z]+\.", text)) != bool(estimates):
         yield f"check does not name the keys of {estimates}: {text}"
@@ -246,5 +247,5 @@ GUESS_INVARIANTS = {
     33: no_size_means_no_bytes,
     34: an_observed_cpu_carries_over,
     35: a_question_names_its_guess,
-    36: check_passes_an_estimate,
+    36: check_passes_only_a_confirmed_plan,
 }

@@ -2,7 +2,6 @@
 
 import math
 
-import numpy as np
 import pandas as pd
 import pytest
 from click.testing import CliRunner
@@ -229,14 +228,6 @@ def test_a_component_with_a_low_peak_is_named():
     plan = SystemPlan.of({"requests": {"get": {"rate": 1_000, "service": "web"}}, "services": {"web": web}})
     assert says(plan.evaluate().verdict, snapshot("load of web is {} requests/s, but {} were observed"), "1k", "3k")
     assert not plan.replace(peak=3).evaluate().file_warnings
-
-
-def test_the_verdict_says_that_daily_means_hide_the_peak():
-    hours = pd.date_range("2025-01-01", periods=200 * 24, freq="h")
-    traffic = pd.Series(1_000 * (1 + 0.5 * np.sin(hours.hour / 24 * 2 * np.pi)), hours, name="rps")
-    plan = Plan.of(workload={"history": traffic}, cluster={"nodes": 3, "capacity": 5_000})
-    assert not plan.evaluate().file_warnings
-    assert says(plan.replace(history=traffic.resample("D").mean()).evaluate().verdict, snapshot("hide the daily peak"))
 
 
 # ---- ingest

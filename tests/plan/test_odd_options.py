@@ -43,13 +43,6 @@ def test_a_budget_above_one_and_a_text_as_a_flag_warn():
         assert plan.compare(sized="no", nodes=[9, 12]).to_frame()["nodes"].tolist() == [9, 12]
 
 
-def test_the_warning_of_an_evaluation_advises_what_works():
-    plan = Plan.of(**CLUSTER).replace(nodes=3)
-    with pytest.warns(UserWarning, match="always true") as caught:
-        assert plan.evaluate()
-    assert eval(str(caught[0].message).rpartition("test ")[2], {"plan": plan}) is False
-
-
 def test_a_missing_value_of_pandas_is_like_nan():
     plan = Plan.of(**CLUSTER)
     with pytest.raises(InputError, match=r"cluster\.nodes must be a finite number"):

@@ -31,7 +31,7 @@ def test_completion_shows_the_taught_names_and_the_others_still_work():
     assert public_names(evaluation) == {
         *("holds", "verdict", "headroom", "cost", "availability", "runs_out", "months", "recommended", "options"),
         *("checks", "resources", "explain", "plot", "plot_samples", "to_frame", "to_dict"),
-        *("full_text", "files_read", "file_warnings"),
+        *("confirmed", "full_text", "files_read", "file_warnings"),
     }
     assert {question.method for question in QUESTIONS.values()} < public_names(plan)
     assert "explore" in public_names(plan) & public_names(shared_plan(SYSTEM))

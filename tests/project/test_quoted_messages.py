@@ -131,5 +131,5 @@ def test_two_steps_pass_where_one_fails():
     first = review(nodes(9, 9), cpu)
     second = review({"{ nodes = 9": "{ nodes = 6", ", nodes = 9": ", nodes = 6"}, cpu | nodes(9, 9))
     assert first.endswith("1 passed")
-    assert second.endswith("1 passed")
+    assert second.endswith("1 not confirmed")
     assert re.search(r'"(As written[^"]+)"', page("guides/ci.md"))[1] in first

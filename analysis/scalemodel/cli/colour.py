@@ -8,8 +8,9 @@ import click
 _COLOURS = {
     "red": r"✗|^FAIL(?=:)|(?<=: )(?:FAIL|ERROR)(?=$| \(an estimate\)$)"
     r"|(?<=: )misses its targets|an order is overdue(?=,)",
-    "green": r"✓|^PASS(?=:)|(?<=: )PASS(?=$| \(an estimate\)$)|(?<=: )meets its targets",
-    "yellow": r"^!(?= )|(?:^|(?<=^- )|(?<=^  ))(?:Warning|Risk)\b",
+    "green": r"✓|^PASS(?=:)|(?<=: )PASS$|(?<=: )meets its targets",
+    "yellow": r"^!(?= )|(?:^|(?<=^- )|(?<=^  ))(?:Warning|Risk)\b"
+    r"|^NOT CONFIRMED(?=:)|(?<=: )(?:NOT CONFIRMED|not confirmed)(?= \(state)",
     "cyan": r"^> \S+(?: \S+)*",  # the label of the recommended option
 }
 

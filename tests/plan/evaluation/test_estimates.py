@@ -177,7 +177,7 @@ def test_searches_comparisons_and_forecasts_report_the_estimate():
     comparison = plan.compare(rate=[1000, 40_000])
     assert says(comparison.reasons[-1], snapshot('With three times the default CPU time, "rate {}" fails.'), "40,000")
     assert comparison.to_dict()["estimates"] == [{"default": "cpu", "components": [], "decides": "verdict"}]
-    assert plan.optimize().best.title.endswith("(an estimate)")
+    assert plan.optimize().best.title.endswith("not confirmed (state cluster.cpu)")
     forecast = plan.replace(growth="10%").forecast()
     assert ends_with(
         forecast.reasons[0],

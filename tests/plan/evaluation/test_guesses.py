@@ -263,13 +263,14 @@ def test_a_difference_between_two_default_latencies_is_no_gain():
     assert "p99" not in comparison.reasons[0]
 
 
-def test_check_passes_an_estimate_and_says_so(tmp_path):
+def test_check_does_not_confirm_a_pass_that_a_guess_reverses(tmp_path):
     path = tmp_path / "plan.toml"
     text = 'system = "postgresql"\nworkload.rate = 40_000\ncluster = { nodes = 3, machine = "r6i.2xlarge"%s }\n'
-    for speed, outcome, estimates in (("", "PASS (an estimate)", ["cpu"]), (", capacity = 60_000", "PASS", [])):
+    cases = ("", "NOT CONFIRMED (state cluster.cpu)", ["cpu"]), (", capacity = 60_000", "PASS", [])
+    for speed, outcome, estimates in cases:
         path.write_text(text % speed, encoding="utf-8")
         result = CliRunner().invoke(main, ["check", str(path)])
-        assert (result.exit_code, result.output.splitlines()[0]) == (0, f"{path}: {outcome}")
+        assert (result.exit_code, result.output.splitlines()[0]) == (len(estimates), f"{path}: {outcome}")
         assert ("Measure the CPU time per request" in one_line(result.output)) == bool(estimates)
         review = json.loads(CliRunner().invoke(main, ["check", "--output-format", "json", str(path)]).stdout)[0]
         assert [row["default"] for row in review["estimates"]] == estimates

@@ -179,13 +179,6 @@ def test_an_autoscaled_service_has_the_nodes_of_its_peak():
     assert cpu_of_component(plan, "web") == pytest.approx(0.5, rel=0.01)
 
 
-@pytest.mark.parametrize(("rate", "share"), [(8000, "67%"), (4000, "33%")])
-def test_a_reading_far_below_the_peak_draws_a_warning(rate, share):
-    assert f"only {share}" in observed(rate, 0.4).evaluate().file_warnings[0]
-    system = Plan.of(**SYSTEM).replace(**{"web.observed.rate": rate, "db.observed.rate": rate})
-    assert f"of db and web was observed at only {share}" in system.evaluate().file_warnings[0]
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("command", ["check", "forecast", "optimize", "compare --vary nodes=3,4"])
 def test_commands_warn_once_of_a_quiet_reading(tmp_path, command):

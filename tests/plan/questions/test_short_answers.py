@@ -43,7 +43,7 @@ def test_an_essential_finding_keeps_its_details_through_pickle():
 
 @pytest.mark.parametrize("question", ["quorum-systems", "headroom"])
 def test_the_full_text_and_the_json_lose_nothing(question):
-    answer = shared_plan(DEFAULT_CPU).ask(question)
+    answer = shared_plan(DEFAULT_CPU).replace(**{"cluster.cpu": None}).ask(question)
     assert any(reason not in one_line(answer) for reason in answer.reasons)
     assert all(reason in one_line(answer.full_text()) for reason in answer.reasons)
     assert answer.to_dict()["reasons"] == list(answer.reasons)
@@ -79,7 +79,7 @@ def test_a_headline_says_if_its_design_fails_within_the_range_of_a_guess(seed):
     plan = cassandra(round(10 ** generator.uniform(3.5, 5)), nodes=generator.choice([3, 6, 12]))
     evaluation = plan.evaluate()
     if with_dearer_cpu(plan).replace(**evaluation.recommended.change).evaluate().missed:
-        remark = "may not be enough" if evaluation.missed else "(an estimate"
+        remark = "may not be enough" if evaluation.missed else "not confirmed"
         assert remark in evaluation.title
         assert remark in str(evaluation).splitlines()[-1 if evaluation.missed else 0]
     for answer in filter(

@@ -95,13 +95,13 @@ def test_a_warning_whose_figures_move_is_shown_again():
     assert "33% of the keys lose their quorum" in changed("text")
 
 
-def test_a_guess_is_explained_once_although_its_figures_move():
+def test_a_guess_that_reverses_a_pass_is_explained_although_the_base_has_it():
     set_base(GUESSED.replace("nodes = 12", "nodes = 6"))
     change(("nodes = 12", "nodes = 9"), text=GUESSED)
     assert ESTIMATE in shown("text")
     text = changed("text")
-    assert "PASS (an estimate)" in text
-    assert ESTIMATE not in text
+    assert "NOT CONFIRMED (state cluster.cpu)" in text
+    assert text.count(ESTIMATE) == 1
     assert json.loads(changed("json"))[0]["estimates"]
 
 
@@ -127,7 +127,7 @@ def test_a_plan_stays_out_of_date_although_its_base_is_too():
     assert "out of date" in changed("text")
 
 
-def test_the_reading_of_a_history_and_its_warning_are_shown_by_the_change_that_adds_them():
+def test_the_reading_of_a_history_is_shown_by_the_change_that_adds_it():
     days = [f"{date(2026, 1, 1) + timedelta(days=day)},1000\n" for day in range(100)]
     for folder in (Path(), PLAN.parent):
         (folder / "load.csv").write_text("".join(["date,requests/s\n", *days]), encoding="utf-8")
@@ -135,7 +135,7 @@ def test_the_reading_of_a_history_and_its_warning_are_shown_by_the_change_that_a
     change(("nodes = 6", "nodes = 9"), text=with_history)
     evaluation = read_plan(PLAN).evaluate()
     caveats = [*evaluation.files_read, *evaluation.file_warnings]
-    assert len(caveats) == 2
+    assert len(caveats) == 1
     assert set(caveats) <= set(json.loads(changed("json"))[0]["notes"])
     set_base(with_history)
     assert [caveat for caveat in caveats if caveat in changed("text")] == []

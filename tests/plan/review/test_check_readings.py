@@ -299,7 +299,7 @@ def test_an_index_without_its_reading_has_both_the_shards_and_the_cpu_of_the_bas
     old = INDEX.replace('disk = "900 GB"', "").replace("0.8,", '0.8, data = "20 GB",').replace("60%", "90%")
     review = gate.review(old, old.partition("[observed]")[0].replace("= 12", "= 6"))
     true = read_plan(gate.base).replace(nodes=6).evaluate()
-    assert (review["passed"], review["headroom"]) == (True, pytest.approx(true.headroom))
+    assert (review["holds"], review["problems"], review["headroom"]) == (True, [], pytest.approx(true.headroom))
 
 
 def test_a_new_reading_is_calibrated_with_the_data_of_the_old_disk(gate):

@@ -200,11 +200,12 @@ def test_a_review_names_a_lost_guarantee(tmp_path, text, change, loss):
     path.write_text(text, encoding="utf-8")
     command = ["check", str(path), "--base", str(path), "--set", change, "--output-format", "json"]
     result = CliRunner().invoke(main, command)
-    assert result.exit_code == int(change.endswith(("writes=1", "min_in_sync=1"))), result.output
-    if result.exit_code:  # the failure states the loss, so the warning comes only once that is allowed
+    [review] = json.loads(result.stdout)
+    assert (review["holds"], bool(review["problems"])) == (True, change.endswith(("writes=1", "min_in_sync=1")))
+    if review["problems"]:  # the failure states the loss, so the warning comes only once that is allowed
         assert "acknowledged writes" in result.stdout
         result = CliRunner().invoke(main, [*command, "--allow-weaker-targets"])
-        assert result.exit_code == 0
+        assert json.loads(result.stdout)[0]["problems"] == []
     assert loss in result.stdout if loss else "weakens" not in result.stdout
 
 

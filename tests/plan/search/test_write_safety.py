@@ -87,13 +87,14 @@ def test_a_review_treats_lost_writes_as_a_weakened_target(tmp_path, text, change
     assert result.exit_code == 1
     [target] = json.loads(result.stdout)[0]["base"]["targets"]
     assert (target["name"], target["weaker"]) == ("acknowledged writes", True)
-    assert review(tmp_path, text, change, "--allow-weaker-targets").exit_code == 0
+    [allowed] = json.loads(review(tmp_path, text, change, "--allow-weaker-targets", "--output-format", "json").stdout)
+    assert (allowed["holds"], allowed["problems"]) == (True, [])
 
 
 def test_three_replicas_instead_of_five_are_a_warning_on_github(tmp_path):
     text = LOYALTY.replace("zones = 3", "zones = 5") + "placement.replicas = 5"
     result = review(tmp_path, text, "replicas=3", "--output-format", "github")
-    assert result.exit_code == 0
+    assert all("::Not confirmed" in line for line in result.stdout.splitlines() if line.startswith("::error"))
     assert [line.split()[0] for line in result.stdout.splitlines() if "::Warning" in line] == ["::warning"]
     assert not any("Warning" in line for line in result.stdout.splitlines() if line.startswith("::notice"))
 

@@ -57,6 +57,8 @@ def summary_text(decision: Decision[Any], *, has_targets: bool, uses_medians: bo
         clauses = ["the lead time is missed" if decision.lead_time_breach else "too few scenarios meet the targets"]
         condition = "with a short history, " if decision.outlook and short_trend(decision.outlook) else ""
     clauses += advice_remarks(decision.estimates)
+    if decision.unconfirmed:
+        return f"NOT CONFIRMED: with the assumed values, {'; '.join(clauses)}."
     return f"{'PASS' if decision.holds else 'FAIL'}: {condition}{'; '.join(clauses)}."
 
 

@@ -112,6 +112,7 @@ def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
     return {
         "title": verdict.title,
         "holds": verdict.holds,
+        "confirmed": verdict.confirmed,
         "summary": first_page._replace(chart=chart),
         "odds": without_keys(odds),
         "actions": actions,

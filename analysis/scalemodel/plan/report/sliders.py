@@ -134,7 +134,7 @@ def interactive(plan: BaseDescription) -> "ipywidgets.VBox":
             timers.pop().cancel()
         try:
             evaluation = evaluation_at(*(slider.index for slider in sliders))
-            title = f'<p><b style="color:{evaluation.colour}">{html_text(evaluation._outcome)}</b><br>…</p>'
+            title = f'<p><b style="color:{evaluation.colour}">{html_text(evaluation._headline([]))}</b><br>…</p>'
             output.value = _figures(evaluation, "…") + title + html_of(evaluation.rows)
         except InputError as error:  # such as more zones than nodes
             output.value = f"<p>{html_text(str(error))}</p>"

@@ -9,6 +9,13 @@ from ..._base.terminal import wrap
 from ..._io.files import toml_text
 from ..._io.toml import printable
 from ...errors import InputError
+from ..evaluation.estimates.estimate_wording import (
+    confirmation_text,
+    keys_to_state,
+    state_clause,
+    unconfirmed_sentence,
+    verdict_remarks,
+)
 from ..file.inputs.differences import current_name, flattened
 from ..values.note import WARNING_KINDS, last_line, of_kind, texts_of
 from ..values.text import joined
@@ -28,11 +35,13 @@ _PAIR = re.compile(rf"\s*({_KEY})\s*=")
 
 def summary(reviews: Sequence[Review]) -> str:
     """Count the plans: "1 failed, 5 passed"."""
-    unreadable_count = sum(bool(review.error) for review in reviews)
-    failed_count = sum(not review.passed for review in reviews) - unreadable_count
-    deleted_count = sum(review.deleted for review in reviews)
-    passed_count = len(reviews) - unreadable_count - failed_count - deleted_count
-    counts = {"unreadable": unreadable_count, "failed": failed_count, "passed": passed_count, "deleted": deleted_count}
+    counts = {
+        "unreadable": sum(bool(review.error) for review in reviews),
+        "failed": sum(review.failed and not review.error for review in reviews),
+        "not confirmed": sum(bool(review.unconfirmed) for review in reviews),
+        "passed": sum(review.passed and not review.deleted for review in reviews),
+        "deleted": sum(review.deleted for review in reviews),
+    }
     return ", ".join(f"{count} {outcome}" for outcome, count in counts.items() if count)
 
 
@@ -46,15 +55,19 @@ def _outcome(review: Review) -> str:
         return "ERROR"
     if review.deleted:
         return "DELETED"
-    is_estimate = not review.problems and any(estimate.decides == "verdict" for estimate in review.estimates)
-    return joined("PASS" if review.passed else "FAIL", "(an estimate)" if is_estimate else "")
+    if review.unconfirmed:
+        return f"NOT CONFIRMED ({state_clause(review.unconfirmed)})"
+    if review.passed:
+        return "PASS"
+    return "FAIL (an estimate)" if not review.problems and verdict_remarks(review.estimates) else "FAIL"
 
 
 def _paragraphs(review: Review) -> list[str]:
     """Return the reasons to fail before the verdict, which may say that all targets are met."""
     problems = [problem.text for problem in review.problems]
+    confirmation = confirmation_text(review.unconfirmed)
     hints = dict.fromkeys(problem.hint for problem in review.problems)
-    return list(filter(None, [*problems, *hints, *texts_of(review.paragraphs), review.error]))
+    return list(filter(None, [*problems, *hints, *texts_of(review.paragraphs), confirmation, review.error]))
 
 
 def as_text(review: Review) -> str:
@@ -68,7 +81,7 @@ def as_text(review: Review) -> str:
 
 def as_markdown(review: Review) -> str:
     """Write a review for a comment or a job summary."""
-    blocks = [f"### {_outcome(review)}: {markdown_text(str(review.path))}"]
+    blocks = [f"### {markdown_text(_outcome(review))}: {markdown_text(str(review.path))}"]
     if review.differences:
         rows = [f"| {' | '.join(map(markdown_text, changed[:3]))} |" for changed in review.differences]
         blocks.append("\n".join(["| | old | new |", "|---|---|---|", *rows]))
@@ -116,10 +129,14 @@ def _annotations(review: Review) -> Iterator[str]:
     notes = [note for note in review.all_notes if note not in review.all_warnings]
     if change and (unchecked := last_line(of_kind(review.assumptions, "unchecked"))):
         notes.append(unchecked)
-    if details := [*change, *([verdict] if review.holds else []), *notes]:
+    if details := [*change, *([verdict] if review.holds and not review.unconfirmed else []), *notes]:
         yield annotation("notice", "\n".join(details), line)
     if not review.holds:
         yield annotation("error", verdict, line_of(review.path, review.keys))
+    if review.unconfirmed:
+        text = joined(unconfirmed_sentence(review.unconfirmed), verdict, confirmation_text(review.unconfirmed))
+        tables = [key.rpartition(".")[0] for key in keys_to_state(review.unconfirmed)]
+        yield annotation("error", text, line_of(review.path, tables))
     for problem in review.problems:
         yield annotation("error", str(problem), line_of(review.path, problem.keys))
     if review.all_warnings:

@@ -47,6 +47,7 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
         if evaluation.scenarios is None:
             review.paragraphs[:0] = as_notes([f"{scenarios.title}.", "With the median of each input:"])
+    review.reversing_guesses = decision.unconfirmed
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
     shows_cost = decision.recommended_fix is not None or evaluation.search.over_budget is not None

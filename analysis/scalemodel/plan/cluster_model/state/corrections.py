@@ -172,6 +172,13 @@ def caps_of(state: State, measured_keys: Collection[str]) -> tuple[Correction, .
     )
 
 
+def capped_uses(state: State, caps: Collection[Correction]) -> dict[str, float]:
+    """Return what the busiest node uses of each disk resource under a cap that lowers it."""
+    factors = {cap.resource: cap.amount for cap in caps if cap.amount < 1 and cap.resource != "cpu"}
+    demands = {OBSERVED_KEYS.get(name): demand for name, demand in _demands(state).items()} if factors else {}
+    return {key: factor * state.busiest_use(demands[key] or ResourceDemand()) for key, factor in factors.items()}
+
+
 def _ceilings_in_failures(
     state: State, guessed: Collection[str], measured: Collection[str]
 ) -> Iterator[tuple[str, float]]:

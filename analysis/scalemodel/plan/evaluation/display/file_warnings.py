@@ -4,38 +4,26 @@ import re
 from collections.abc import Sequence
 
 from ...._planner.checks import Target
-from ....display import format_count, format_share, format_time
-from ....units import days
+from ....display import format_count, format_time
 from ...cluster_model.state.corrections import LATENCY_KEYS
 from ...cluster_model.wording.calibration_notes import CalibratedComponent
 from ...file.tables.timeline import Timeline
-from ...values.text import listed
 
 MAX_OBSERVED_OVER_PLANNED = 1.25
 """The factor by which an observed rate may exceed every planned load without a warning."""
-
-MIN_OBSERVED_OVER_PEAK = 0.7
-"""The share of today's peak below which an observed CPU draws a warning."""
 
 
 def file_warnings(
     timeline: Timeline,
     highest_rates: Sequence[tuple[CalibratedComponent, float]],
-    peak_share: float,
     targets: Sequence[Target],
 ) -> list[str]:
     """Return the warnings about a plan's histories, and about observations that do not fit its peak.
 
-    `highest_rates` has the highest planned load of each observed component, of which today's peak is `peak_share`.
+    `highest_rates` has the highest planned load of each observed component.
     """
     warnings = [warning for reading in timeline.readings for warning in reading.warnings]
     warnings += filter(None, [timeline.size_warning])
-    history = timeline.load.history if timeline.load else None
-    if history is not None and history.step >= days and not history.of_peaks and history.burst is None:
-        warnings.append(
-            "Warning: the history has averages of a day or more, which hide the daily peak. Use hourly samples, or set "
-            "workload.history.burst to the peak over the mean."
-        )
     for component, planned_rate in highest_rates:
         warnings += [value.warning for value in component.sampled.values() if value.warning]
         warnings += [
@@ -50,19 +38,6 @@ def file_warnings(
                 f"Warning: the highest planned load{component.of_name} is {format_count(planned_rate)} requests/s, but "
                 f"{format_count(rate)} were observed. Unless that was a load test, plan for a higher peak."
             )
-    quiet_shares = {
-        component.name: component.calibration.design.rate / (peak_share * rate)
-        for component, rate in highest_rates
-        if component.calibration.of("cpu")
-        and component.calibration.design.rate < MIN_OBSERVED_OVER_PEAK * peak_share * rate
-    }
-    if quiet_shares:
-        names = listed(list(quiet_shares))
-        shares = listed(list(dict.fromkeys(map(format_share, quiet_shares.values()))))
-        warnings.append(
-            f"Warning: the CPU{names and f' of {names}'} was observed at only {shares} of the planned peak, so the "
-            "CPU at peak can be far off. Observe at a higher load."
-        )
     return warnings
 
 

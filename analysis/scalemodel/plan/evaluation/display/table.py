@@ -17,6 +17,8 @@ WARNING_MARK = "!"
 COLOURS = {MISSED_MARK: "#b3470e", MET_MARK: "#0b6e4f", "": "#666"}
 """Text colours for missed, met and unjudged values."""
 
+UNCONFIRMED_COLOUR = "#8a6100"
+
 FILL_COLOURS = {MISSED_MARK: "#f9dccb", MET_MARK: "#cfe6f5", "": "#ececec"}
 """Background colours. A cell is filled by the used share of its limit."""
 

@@ -6,6 +6,7 @@ from functools import partial
 
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.sizes import min_valid_size
+from ...cluster_model.state.assumed_values import assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation, store_variations, with_speed
 from .observed_speed import (
@@ -16,6 +17,8 @@ from .observed_speed import (
     peak_cpu,
     peak_operations,
     slowdown,
+    stated_slowdown,
+    stated_times_variation,
 )
 from .tail_variations import cluster_tails
 
@@ -28,9 +31,13 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
     node = cluster.design.node
     if node.calibration is None or node.calibration.of("cpu") is None:
         return variations
-    is_other_family = node.calibration.on_other_family(node.machine)
-    family = family_variation(_on_other_family, is_in_use=is_other_family)
-    return [family, lower_load_variation(_at_lower_load), higher_load_variation(_at_higher_load), *variations]
+    if node.cpu is not None:
+        speeds = [stated_times_variation(_with_stated_times)]
+    else:
+        family = family_variation(_on_other_family, is_in_use=node.calibration.on_other_family(node.machine))
+        speeds = [family, lower_load_variation(_at_lower_load), higher_load_variation(_at_higher_load)]
+    settlement = assumed_cpu(cluster.design)
+    return [*(replace(speed, settlement=settlement) for speed in speeds), *variations]
 
 
 def _cluster_end(end: End[Model]) -> End[ClusterModel]:
@@ -52,6 +59,10 @@ def _on_other_family(cluster: ClusterModel, speed: float) -> ClusterModel:
     if node.calibration is None or not node.calibration.may_have_speed(node.machine, speed):
         return cluster
     return replace(cluster, model=with_speed(cluster.model, speed))
+
+
+def _with_stated_times(cluster: ClusterModel) -> ClusterModel:
+    return _slowed(cluster, stated_slowdown(cluster))
 
 
 def _at_lower_load(cluster: ClusterModel) -> ClusterModel:

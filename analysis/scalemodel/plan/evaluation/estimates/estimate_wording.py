@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from ...._io.toml import key as toml_key
+from ...._io.toml import toml
 from ...cluster_model.state.uncertain_defaults import Variation
 from ...values.guesses import GUESSES
 from ...values.note import Note, assumed
@@ -16,8 +18,43 @@ MAX_GUESSES_NAMED = 2
 
 
 def verdict_remarks(estimates: Sequence[Estimate]) -> list[str]:
-    """Return the remark that a guess can reverse the verdict, if one can."""
-    return ["an estimate"] if any(estimate.decides == "verdict" for estimate in estimates) else []
+    """Return the remark that a guess can reverse a failure, if one can."""
+    may_pass = any(estimate.decides == "verdict" and not estimate.is_shortfall for estimate in estimates)
+    return ["an estimate"] if may_pass else []
+
+
+def keys_to_state(unconfirmed: Sequence[Estimate]) -> dict[str, Any]:
+    """Return the keys that confirm a pass, each with its assumed value."""
+    return {key: value for estimate in unconfirmed for key, value in estimate.settlement.values.items()}
+
+
+def state_clause(unconfirmed: Sequence[Estimate]) -> str:
+    """Write what the first line of a verdict that is not confirmed asks for."""
+    keys = list(keys_to_state(unconfirmed))
+    if len(keys) > MAX_NAMES_LISTED + 1:
+        keys[MAX_NAMES_LISTED:] = [counted(len(keys) - MAX_NAMES_LISTED, "other key")]
+    return f"state {listed(keys)}"
+
+
+def unconfirmed_sentence(unconfirmed: Sequence[Estimate]) -> str:
+    """Write the sentence with which a verdict that is not confirmed begins. It is empty for any other."""
+    return f"Not confirmed: {state_clause(unconfirmed)}." if unconfirmed else ""
+
+
+def confirmation_text(unconfirmed: Sequence[Estimate]) -> str:
+    """Say how to confirm a pass, with each key and its assumed value. The text is empty if no guess reverses it."""
+    values = keys_to_state(unconfirmed)
+    if not values:
+        return ""
+    lines = [
+        f"`{'.'.join(map(toml_key, key.split('.')))} = {toml(value, grouped=isinstance(value, int))}`"
+        for key, value in values.items()
+        if value is not None
+    ]
+    readings = dict.fromkeys(key for estimate in unconfirmed for key in estimate.settlement.replaces)
+    place = f" in place of {listed(readings)}" if readings else ""
+    assumed_values = f"The assumed {'value is' if len(lines) == 1 else 'values are'} {listed(lines)}." if lines else ""
+    return joined(f"To confirm the pass, state {listed(values)}{place}.", assumed_values)
 
 
 def advice_remarks(estimates: Sequence[Estimate]) -> list[str]:
@@ -29,7 +66,9 @@ def advice_remarks(estimates: Sequence[Estimate]) -> list[str]:
 def title_suffix(estimates: Sequence[Estimate]) -> str:
     """Write the words that follow the verdict in a title, or an empty text."""
     remarks = [*verdict_remarks(estimates), *advice_remarks(estimates)]
-    return f"({'; '.join(remarks) or 'the advice is an estimate'})" if estimates else ""
+    if remarks:
+        return f"({'; '.join(remarks)})"
+    return "(the advice is an estimate)" if any(estimate.decides != "verdict" for estimate in estimates) else ""
 
 
 def shortfall_clause(estimate: Estimate) -> str:

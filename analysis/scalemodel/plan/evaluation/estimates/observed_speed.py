@@ -54,6 +54,34 @@ def higher_load_variation(slowed: Callable[[M], M]) -> Variation[M]:
     return Variation("cpu", None, end, subject="the CPU time at a higher load", premise=SAME_CPU_TIME)
 
 
+def stated_times_variation(slowed: Callable[[M], M]) -> Variation[M]:
+    """Return the variation of a store with stated CPU times, given the function that applies `stated_slowdown`."""
+    return Variation(
+        "cpu",
+        None,
+        End("the CPU times that the plan states", slowed),
+        subject="the CPU time of the planned nodes",
+        premise="that the observed CPU, which is below the stated CPU times, holds for the planned nodes and load",
+    )
+
+
+def stated_slowdown(cluster: MeasuredCluster) -> float:
+    """Return the stated CPU times as a multiple of the observed ones, if they are higher and the reading may not apply.
+
+    Stated times settle what a reading leaves open, so they take the place of the adverse ends.
+    """
+    node = cluster.design.node
+    calibration = node.calibration
+    if calibration is None or calibration.factor("cpu") >= 1:
+        return 1.0
+    is_open = (
+        calibration.on_other_family(node.machine)
+        or slowdown(calibration, peak_operations(cluster)) > 1
+        or busy_slowdown(calibration, peak_cpu(cluster)) > 1
+    )
+    return 1 / calibration.factor("cpu") if is_open else 1.0
+
+
 def peak_cpu(cluster: MeasuredCluster) -> float:
     """Return the CPU utilisation of the busiest node, in the hardest situation to which targets apply."""
     return max(state.cpu.utilisation.median for _, state in cluster.binding_states)

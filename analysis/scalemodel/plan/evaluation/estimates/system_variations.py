@@ -14,6 +14,8 @@ from ....stores.queues import Brokers
 from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.clients import DEFAULT_ATTEMPTS, DEFAULT_TIMEOUT
+from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from ...cluster_model.state.assumed_values import assumed_capacity, assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import (
     CHEAPER_CPU,
@@ -37,7 +39,14 @@ from ...file.inputs.stated_hits import memory_in_nodes
 from ...system_model.model import SystemModel
 from ...system_model.sizes import file_key, store_key
 from ...system_model.store_component import StoreRules, store_cluster
-from ...values.guesses import DOWNTIME_UNCERTAINTY, FAMILY_SPEED_RANGE, GUESSES, downtime_variation, failover_variation
+from ...values.guesses import (
+    DOWNTIME_UNCERTAINTY,
+    FAMILY_SPEED_RANGE,
+    GUESSES,
+    Settlement,
+    downtime_variation,
+    failover_variation,
+)
 from .observed_speed import (
     busy_slowdown,
     family_variation,
@@ -46,6 +55,8 @@ from .observed_speed import (
     peak_cpu,
     peak_operations,
     slowdown,
+    stated_slowdown,
+    stated_times_variation,
 )
 from .tail_variations import component_tails, store_tails
 
@@ -106,7 +117,10 @@ def _routing_variations(system: System, stated: Stated) -> Iterator[Variation[Sy
     if keys := {name: file_key(system.parts[name], "routing") for name in names}:
         end = End("random routing", partial(_varied, dict.fromkeys(keys, _routed_at_random)))
         has_timeouts = any(math.isfinite(part.timeout) for part in system.parts.values())
-        yield Variation("routing", None, end, components=keys, affects_timeouts=has_timeouts)
+        settlements = {name: Settlement({key: system.parts[name].routing}) for name, key in keys.items()}
+        yield Variation(
+            "routing", None, end, components=keys, affects_timeouts=has_timeouts, component_settlements=settlements
+        )
 
 
 def _routed_at_random(part: Part) -> Part:
@@ -139,6 +153,7 @@ def _together(variations: Mapping[str, Variation[Part]]) -> Variation[SystemMode
         value="; ".join(values),
         warning=" ".join(warnings),
         component_premises={name: variation.premise_for() for name, variation in variations.items()},
+        component_settlements={name: variation.settlement_for() for name, variation in variations.items()},
     )
 
 
@@ -172,7 +187,8 @@ def _part_variations(part: Part, stated: Stated) -> Iterator[Variation[Part]]:
         for variation in (*store_variations(model, values), *store_tails(model, values)):
             if variation.name != "clients":  # the callers of a store have the attempts
                 keys = ", ".join(_system_key(part, key) for key in variation.key.split(", "))
-                yield variation.mapped(partial(_store_end, part), key=keys)
+                settlement = variation.settlement and variation.settlement.renamed(partial(_system_key, part))
+                yield variation.mapped(partial(_store_end, part), key=keys, settlement=settlement)
         return
     if stated(f"{part.kind}s")[part.name].get("latency") is not None:
         yield from component_tails(part, file_key(part, "latency"))
@@ -180,7 +196,7 @@ def _part_variations(part: Part, stated: Stated) -> Iterator[Variation[Part]]:
         faster = End(CHEAPER_CPU, partial(_faster, CPU_UNCERTAINTY))
         slower = End(DEARER_CPU, partial(_faster, 1 / CPU_UNCERTAINTY))
         key = file_key(part, "capacity" if part.kind == "queue" else "observed.cpu")
-        yield Variation("cpu", faster, slower, _speed_text(part), key=key)
+        yield Variation("cpu", faster, slower, _speed_text(part), key=key, settlement=_assumed_speed(part))
     if not isinstance(rules, QueueRules):
         return
     if rules.takeover and stated("risks.failovers_per_year") is None:
@@ -188,7 +204,9 @@ def _part_variations(part: Part, stated: Stated) -> Iterator[Variation[Part]]:
     if hasattr(rules.queue, "message") and stated("queues")[part.name].get("message") is None:
         key = file_key(part, "message")
         small, large = size_ends(lambda size: {key: size})
-        yield Variation("object_size", small, large, "on average", key=key)
+        yield Variation(
+            "object_size", small, large, "on average", key=key, settlement=Settlement({key: DEFAULT_OBJECT_BYTES})
+        )
 
 
 def _hit_variations(part: Part, component: CalibratedComponent | None) -> Iterator[Variation[Part]]:
@@ -204,7 +222,9 @@ def _hit_variations(part: Part, component: CalibratedComponent | None) -> Iterat
         return cache if hits == cache.hits else replace(cache, hits=hits)
 
     variation = band_variation(with_hits, observed, use_of(part))
-    yield replace(variation, key=file_key(part, "observed.hits"))
+    reading = file_key(part, "observed.hits")
+    settlement = Settlement({file_key(part, "hits"): f"{100 * part.hits:.4g}%"}, (reading,))
+    yield replace(variation, key=reading, settlement=settlement)
 
 
 def _system_key(part: Part, key: str) -> str:
@@ -215,6 +235,12 @@ def _system_key(part: Part, key: str) -> str:
 def _store_end(part: Part, end: End[Model]) -> End[Part]:
     keys = {_system_key(part, key): value for key, value in end.keys.items()}
     return End(end.label, end.vary and partial(_with_varied_store, end.vary), keys, end.value)
+
+
+def _assumed_speed(part: Part, *readings: str) -> Settlement:
+    if isinstance(part.rules, StoreRules):
+        return assumed_cpu(part.rules.design).renamed(partial(_system_key, part))
+    return assumed_capacity(file_key(part, "capacity"), part.node_rate, *readings)
 
 
 def _speed_text(part: Part) -> str:
@@ -231,15 +257,32 @@ def _with_failovers(part: Part, count: float) -> Part:
 
 def _observed_variations(system: System, observed: Sequence[CalibratedComponent]) -> Iterator[Variation[SystemModel]]:
     """Yield what the observed CPU of some components leaves open."""
-    components = [component for component in observed if component.calibration.of("cpu")]
+    measured = [component for component in observed if component.calibration.of("cpu")]
+    keys = {component.name: f"{component.observed_table}.cpu" for component in measured}
+    settlements = {name: _assumed_speed(system.parts[name], key) for name, key in keys.items()}
+    if stated_keys := {name: key for name, key in keys.items() if _has_stated_times(system.parts[name])}:
+        with_times = [component for component in measured if component.name in stated_keys]
+        variation = stated_times_variation(partial(_slowed, _stated_slowdown, with_times))
+        yield replace(variation, components=stated_keys, component_settlements=settlements)
+    components = [component for component in measured if component.name not in stated_keys]
     if not components:
         return
-    keys = {component.name: f"{component.observed_table}.cpu" for component in components}
+    keys = {component.name: keys[component.name] for component in components}
     moved_keys = {name: keys[name] for name in _of_other_family(components, system, max(FAMILY_SPEED_RANGE))}
     family = family_variation(partial(_on_other_family, components), is_in_use=bool(moved_keys))
-    yield replace(family, components=moved_keys | keys)
-    yield replace(lower_load_variation(partial(_slowed, _slowdown, components)), components=keys)
-    yield replace(higher_load_variation(partial(_slowed, _busy_slowdown, components)), components=keys)
+    lower_load = lower_load_variation(partial(_slowed, _slowdown, components))
+    higher_load = higher_load_variation(partial(_slowed, _busy_slowdown, components))
+    yield replace(family, components=moved_keys | keys, component_settlements=settlements)
+    yield replace(lower_load, components=keys, component_settlements=settlements)
+    yield replace(higher_load, components=keys, component_settlements=settlements)
+
+
+def _has_stated_times(part: Part) -> bool:
+    return isinstance(part.rules, StoreRules) and part.rules.design.node.cpu is not None
+
+
+def _stated_slowdown(model: SystemModel, name: str, calibration: Calibration) -> float:
+    return stated_slowdown(store_cluster(model.system, name))
 
 
 def _of_other_family(components: Sequence[CalibratedComponent], system: System, speed: float) -> Iterator[str]:

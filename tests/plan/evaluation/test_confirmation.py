@@ -1,0 +1,216 @@
+"""A pass is confirmed only if no guess reverses it, and stating the named keys confirms it."""
+
+import json
+import random
+import re
+import tomllib
+
+import numpy as np
+import pandas as pd
+import pytest
+from click.testing import CliRunner
+from paths import ROOT
+
+from scalemodel import Plan, read_plan
+from scalemodel.cli import main
+from scalemodel.plan import SystemPlan
+
+ON_A_VOLUME = """\
+system = "postgresql"
+workload = { rate = 6000, read_fraction = 0.8, data = "1 TB" }
+targets = { utilisation = "70%" }
+cluster.nodes = 3
+cluster.machine = "r6i.4xlarge"
+"""
+
+QUIET_READING = """\
+system = "mysql"
+workload = { rate = 450_000, read_fraction = 1 }
+placement = { replicas = 1 }
+observed = { rate = 101_993, nodes = 1, vcpu = 80, replicas = 1, cpu = "13%" }
+targets = { utilisation = "70%" }
+cluster.nodes = 1
+cluster.vcpu = 80
+cluster.max_connections = 1_000
+"""
+
+OTHER_FAMILY = """\
+system = "postgresql"
+workload = { rate = 20_000, read_fraction = 0.8 }
+observed = { rate = 20_000, nodes = 3, machine = "r6i.2xlarge", cpu = "60%" }
+targets = { utilisation = "70%" }
+cluster.nodes = 3
+cluster.machine = "r7g.2xlarge"
+"""
+
+OTHER_WRITE_LEVEL = """\
+system = "cassandra"
+workload = { rate = 5_000, read_fraction = 0.5 }
+cluster = { nodes = 6, zones = 3, machine = "i4i.2xlarge" }
+consistency = { reads = "ONE", writes = "ALL" }
+observed = { rate = 5_000, nodes = 6, machine = "i4i.2xlarge", cpu = "20%", write_p99 = "40.7 ms", consistency.writes = "ONE" }
+targets = { write_p99 = "100 ms" }
+"""  # noqa: E501
+
+
+def check(path, *arguments):
+    return CliRunner().invoke(main, ["check", str(path), *arguments], catch_exceptions=False)
+
+
+def written(folder, text):
+    path = folder / "plan.toml"
+    path.write_text(text, encoding="utf-8")
+    return path
+
+
+@pytest.mark.parametrize(
+    ("text", "key"), [(ON_A_VOLUME, "cluster.iops"), (QUIET_READING, "cluster.cpu"), (OTHER_FAMILY, "cluster.cpu")]
+)
+def test_pasting_the_assumed_value_into_the_file_confirms_the_plan(tmp_path, text, key):
+    path = written(tmp_path, text)
+    result = check(path)
+    assert (result.exit_code, result.output.splitlines()[0]) == (1, f"{path}: NOT CONFIRMED (state {key})")
+    assert result.output.endswith("1 not confirmed\n")
+    headroom = read_plan(path).evaluate().headroom
+    (line,) = re.findall(r"`(\S+ = [^`]+)`", " ".join(result.output.split()))
+    result = check(written(tmp_path, f"{text}{line}\n"))
+    assert (result.exit_code, result.output.splitlines()[0]) == (0, f"{path}: PASS")
+    assert read_plan(path).evaluate().headroom == pytest.approx(headroom, abs=0.02)
+
+
+def test_every_form_of_the_verdict_begins_with_the_key(tmp_path):
+    path = written(tmp_path, ON_A_VOLUME)
+    plan = read_plan(path)
+    verdict = plan.evaluate()
+    assert (verdict.holds, verdict.confirmed, bool(verdict)) == (True, False, False)
+    outputs = [check(path, "--output-format", form).output for form in ("text", "markdown", "github")]
+    for text in (str(verdict), verdict._repr_html_(), verdict.title, verdict.to_dict()["verdict"], *outputs):
+        first_line = re.sub(r"^::notice.*\n", "", text).splitlines()[0]
+        assert re.search(r"not confirmed.{1,3}state cluster\.iops", first_line, re.IGNORECASE), text
+    assert str(verdict).splitlines()[-1].startswith("NOT CONFIRMED")
+    (review,) = json.loads(check(path, "--output-format", "json").stdout)
+    assert (review["holds"], review["confirmed"], review["passed"]) == (True, False, False)
+    assert review["keys_to_state"] == verdict.to_dict()["keys_to_state"] == {"cluster.iops": 20_000}
+
+
+def test_a_verdict_is_true_only_for_a_confirmed_pass():
+    plan = Plan.of(**tomllib.loads(ON_A_VOLUME))
+    assert plan.replace(iops=20_000).evaluate()
+    failure = plan.replace(iops=3_000).evaluate()
+    assert (bool(failure), failure.holds, failure.to_dict()["keys_to_state"]) == (False, False, {})
+
+
+def test_stated_cpu_times_that_fail_on_another_family_confirm_nothing(tmp_path):
+    text = f'{OTHER_FAMILY}cluster.cpu = {{ read = "500 us", write = "900 us" }}\n'
+    assert not read_plan(written(tmp_path, text)).evaluate()
+    assert read_plan(written(tmp_path, text.replace("r7g", "r6i"))).evaluate()
+
+
+def test_a_write_latency_at_another_level_is_not_confirmed():
+    plan = Plan.of(**tomllib.loads(OTHER_WRITE_LEVEL))
+    keys = plan.evaluate().to_dict()["keys_to_state"]
+    assert "latency.write" in keys
+    assert plan.replace(**keys).evaluate()
+
+
+def test_the_memory_settles_the_page_cache():
+    plan = read_plan(ROOT / "tests/data/corpus/mongodb_sharded.toml")
+    keys = plan.evaluate().to_dict()["keys_to_state"]
+    assert list(keys) == ["cluster.memory"]
+    assert plan.replace(**keys).evaluate()
+
+
+def test_daily_means_do_not_confirm_what_their_hourly_samples_fail():
+    hours = pd.date_range("2025-01-01", periods=200 * 24, freq="h")
+    traffic = pd.Series(20_000 * (1 + 0.75 * np.sin(hours.hour / 24 * 2 * np.pi)), hours, name="rps")
+    hourly = Plan.of(
+        workload={"history": traffic},
+        cluster={"nodes": 6, "capacity": 7_000},
+        placement={"replicas": 1, "scheme": "jump"},
+        targets={"utilisation": 0.7},
+    )
+    assert not hourly.evaluate().holds
+    daily = hourly.replace(history=traffic.resample("D").mean())
+    assert daily.evaluate().to_dict()["keys_to_state"] == {"workload.history.burst": 1}
+    assert daily.replace(**{"workload.history.burst": 1}).evaluate()
+    assert not daily.replace(**{"workload.history.burst": 1.75}).evaluate().holds
+    assert daily.replace(nodes=12).evaluate()
+
+
+def test_a_guess_that_makes_an_order_overdue_is_not_confirmed():
+    plan = Plan.of(
+        system="postgresql",
+        workload={"rate": 14_000, "read_fraction": 0.8, "growth": "100%"},
+        cluster={"nodes": 3, "machine": "r6i.2xlarge"},
+        targets={"utilisation": 0.7, "lead_time": "9 months"},
+    )
+    cpu = next(default.value for default in plan.assumed if default.key == "cluster.cpu")
+    slow = plan.replace(**{"cluster.cpu": {name: 3 * seconds for name, seconds in cpu.items()}}).evaluate()
+    assert (slow.missed, slow.holds) == ((), False)
+    assert (plan.evaluate().holds, plan.evaluate().confirmed) == (True, False)
+
+
+def test_a_system_names_the_key_of_its_component():
+    plan = SystemPlan.of(
+        {
+            "requests": {"get": {"rate": 5_000, "service": "web"}},
+            "services": {
+                "web": {
+                    "nodes": 6,
+                    "latency": "1 ms",
+                    "routing": "least",
+                    "observed": {"rate": 1_000, "nodes": 6, "cpu": "12%"},
+                }
+            },
+            "targets": {"utilisation": "70%"},
+        }
+    )
+    keys = plan.evaluate().to_dict()["keys_to_state"]
+    assert keys == {"services.web.capacity": pytest.approx(1_000 / 6 / 0.12, rel=1e-4)}
+    assert plan.replace(**keys).evaluate()
+
+
+def adverse_ends(plan):
+    """Yield the keys at the adverse end of each guess, as the manual's table has them."""
+    defaults = {default.key: default.value for default in plan.assumed}
+    if "cluster.cpu" in defaults:
+        yield {"cluster.cpu": {name: 3 * seconds for name, seconds in defaults["cluster.cpu"].items()}}
+    if "latency.read" in defaults:
+        keys = [key for key in ("latency.read", "latency.write") if key in defaults]
+        yield {key: {name: 3 * seconds for name, seconds in defaults[key].items()} for key in keys}
+    if plan.design.node.on_volume and plan.value("cluster.iops") is None:
+        yield {"cluster.iops": 3_000}
+    if plan.value("cluster.memory") is None:
+        yield {"cluster.memory": plan.design.node.usable_memory / 2}
+    if plan.value("workload.alpha") is None:
+        yield {"workload.alpha": 0.99}
+
+
+def generated_plan(seed):
+    generator = random.Random(seed)
+    system, nodes = generator.choice([("postgresql", 3), ("mysql", 3), ("cassandra", 6), ("mongodb", 3)])
+    return Plan.of(
+        system=system,
+        workload={
+            "rate": round(10 ** generator.uniform(3, 4.4)),
+            "read_fraction": generator.choice([0.5, 0.9]),
+            "objects": generator.choice([10**7, 10**8]),
+            "object_bytes": "1 kB",
+        },
+        cluster={"nodes": nodes, "zones": 3, "machine": generator.choice(["r6i.2xlarge", "i4i.2xlarge"])},
+        targets={"utilisation": 0.7, "read_p99": generator.choice(["5 ms", "30 ms"])},
+    )
+
+
+@pytest.mark.slow(after=6)
+@pytest.mark.parametrize("seed", range(24))
+def test_a_confirmed_pass_holds_at_each_adverse_end_and_the_named_keys_confirm_any_other(seed):
+    plan = generated_plan(seed)
+    verdict = plan.evaluate()
+    if verdict.confirmed:
+        assert [end for end in adverse_ends(plan) if not plan.replace(**end).evaluate().holds] == []
+    elif verdict.holds:
+        assert not all(plan.replace(**end).evaluate().holds for end in adverse_ends(plan))
+        assert plan.replace(**verdict.to_dict()["keys_to_state"]).evaluate()
+    else:
+        assert not verdict
