@@ -1,19 +1,41 @@
 """Miss ratio curves from a popularity distribution, without a trace."""
 
 from collections.abc import Callable, Iterable
-from functools import partial
+from functools import cached_property, partial
 
 import numpy as np
 
 from .._base import check as _check
+from .._base.arrays import Ints
 from ..errors import InputTypeError
 from ..workload import ConstantSize, ObjectSize, Popularity
-from ..workload.popularity import PopularityLike, as_popularity
+from ..workload.popularity import Empirical, PopularityLike, as_popularity
 from .che_model import che
 from .curve import MissRatioCurve
 from .replay import By, cache_sizes
 
 SIZES_PER_DOUBLING = 4
+
+BIN_WIDTH = 1 / 512
+"""The relative width of a bin of request rates, and its largest share of the requests.
+
+The error of a miss ratio is below an eighth of their product. LFU needs both limits, because it keeps part of a bin.
+"""
+
+
+class _BinnedRates(Empirical):
+    """Measured rates whose groups are logarithmic bins, so that each size of a curve costs no pass over all objects."""
+
+    @cached_property
+    def _bin_edges(self) -> Ints:
+        with np.errstate(divide="ignore"):  # objects without requests get a bin of their own
+            rate_bins = np.floor(np.log(self.counts) / BIN_WIDTH)
+        share_bins = np.floor(self._head_shares[1:] / BIN_WIDTH)
+        starts_bin = (rate_bins[1:] != rate_bins[:-1]) | (share_bins[1:] != share_bins[:-1])
+        return np.concatenate([[0], np.flatnonzero(starts_bin) + 1, [self.n]])
+
+    def _edges(self, exact: int, per_decade: int) -> Ints:
+        return self._bin_edges
 
 
 def che_curve(
@@ -31,7 +53,8 @@ def che_curve(
     ----------
     popularity : Popularity, Trace, Series of keys, Series of counts or DataFrame
         A distribution such as ``Zipf(10**6, 0.9)``, the key of each request, or the ``value_counts()`` of those keys.
-        For a log, `miss_ratio_curve` is more accurate.
+        Counts within 0.2% of each other are averaged, which changes a miss ratio by less than 0.000001. For a log,
+        `miss_ratio_curve` is more accurate.
     policy : str
         Eviction policy: "lru", "fifo", "random", "lfu", "qlru" or "klru", as for `che`.
     object_size : ObjectSize or float, optional
@@ -55,6 +78,8 @@ def che_curve(
     if _check.is_column(policy):
         raise InputTypeError("policy must be a name: for several sizes, call che_curve(popularity, sizes=sizes)")
     popularity = as_popularity(popularity)
+    if isinstance(popularity, Empirical):
+        popularity = _BinnedRates(popularity.counts)
     size_per_object = 1.0
     if object_size is not None:
         size_per_object = (object_size if isinstance(object_size, ObjectSize) else ConstantSize(object_size)).mean()

@@ -10,6 +10,7 @@ from .._base.lazy import Axes, pd
 from ..display import PALETTE, Shown, axes, format_share
 from .placement import Placement
 from .ring_failures import ownership_after_failures
+from .sampled_failures import sampled_ownership_after_failures
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -152,6 +153,8 @@ def disk_use(
     disk = _check.positive(disk, "disk", " of bytes")
     nodes = placement.nodes
     after = ownership_after_failures(placement, replicas, spread)
+    if after is None:
+        after = sampled_ownership_after_failures(placement, replicas, spread)
     if after is None:
         after = np.zeros((len(nodes), len(nodes)))
         for i, failed_node in enumerate(nodes):

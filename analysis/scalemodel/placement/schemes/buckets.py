@@ -88,6 +88,10 @@ class Buckets(Placement):
             )
         return super()._without_node(node)
 
+    @property
+    def _seed_changes_ownership(self) -> bool:
+        return False
+
     def _exact_ownership(self, replicas: int, domains: Ints, spread: str | None) -> Floats | None:
         return None if replicas > 1 and spread else np.full(self.size, 1 / self.size)
 

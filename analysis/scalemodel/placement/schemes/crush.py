@@ -279,6 +279,10 @@ class Crush(Placement):
         """The input to the rule for each placement group."""
         return kernels.hash_pairs(np.arange(self.pg_num or 1, dtype=np.uint32), np.uint32(self.seed % 2**32))
 
+    @property
+    def _seed_changes_ownership(self) -> bool:
+        return self.pg_num is not None
+
     def _slot_count(self) -> int | None:
         return self.pg_num and 2 ** (self.pg_num - 1).bit_length()
 

@@ -100,6 +100,10 @@ class StatefulBuckets(Placement):
         nodes[list(self.buckets)] = np.arange(len(self.buckets))
         return nodes
 
+    @property
+    def _seed_changes_ownership(self) -> bool:
+        return False
+
     def _exact_ownership(self, replicas: int, domains: Ints, spread: str | None) -> Floats | None:
         return None if replicas > 1 and spread else np.full(len(self.nodes), 1 / len(self.nodes))
 
