@@ -119,3 +119,14 @@ def test_a_design_does_not_depend_on_the_designs_before_it():
     designs = np.array([rng.integers(1, replicas + 1), replicas, rng.integers(1, 6, 100)])
     alone = [spread_unavailability(*design, 0.1, 0.01) for design in designs.T.tolist()]
     np.testing.assert_allclose(spread_unavailability(*designs, 0.1, 0.01), alone, rtol=1e-13)
+
+
+@pytest.mark.parametrize(("designs", "max_replicas"), [(40_000, 3), (3_000, 24)])
+def test_a_design_has_the_same_result_among_others_as_alone(designs, max_replicas):
+    """Few layouts fill their queues and several blocks. Many layouts take each other's queues."""
+    generator = np.random.default_rng(0)
+    replicas, zones = generator.integers(1, max_replicas + 1, (2, designs))
+    columns = [generator.integers(1, replicas + 1), replicas, zones, *generator.uniform(0, 0.3, (3, designs))]
+    together = spread_unavailability(*columns)
+    for index in [*range(0, designs, designs // 150), designs - 1]:
+        assert together[index] == spread_unavailability(*(column[index].item() for column in columns))

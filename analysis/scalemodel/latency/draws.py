@@ -5,7 +5,7 @@ import numpy as np
 from .._base.array_cache import array_cache
 from .._base.arrays import Bools, Floats
 from ._kernels.draws import CELLS, FINE, FINER, LOWEST
-from .base import Latency
+from .base import MAX_SEARCHED_QUANTILES, Latency
 from .data import Discrete
 from .sums import Affine
 
@@ -56,21 +56,19 @@ def _quickly_invertible(distribution: Latency) -> Latency:
 
 def _parabolas(distribution: Latency, starts: Floats, width: float, has_many_knots: bool) -> tuple[Floats, Bools]:
     """Return parabolas through the quantiles at the ends and the middle of each cell, and the inaccurate cells."""
-
-    def quantile(position: float) -> Floats:
-        share = np.clip(starts + width * position, 2.0**-60, 1 - 2.0**-53)
-        return np.minimum(distribution._quantile(share, 1 - share), 1e300)
-
-    left = quantile(0.0)
-    middle = quantile(0.5)
-    right = quantile(1.0)
+    positions = np.array([0.0, 0.2, 0.5, 0.8, 1.0])
+    shares = np.clip(starts + width * positions[:, None], 2.0**-60, 1 - 2.0**-53).ravel()
+    # A search takes as many steps for few quantiles as for many.
+    batch_size = max(len(starts), MAX_SEARCHED_QUANTILES)
+    batches = np.split(shares, range(batch_size, len(shares), batch_size))
+    quantiles = np.concatenate([distribution._quantile(batch, 1 - batch) for batch in batches])
+    left, early, middle, late, right = np.minimum(quantiles, 1e300).reshape(len(positions), -1)
     curvature = 2 * (left + right) - 4 * middle
     slope = right - left - curvature
     inaccurate = np.zeros(len(starts), np.bool_)
-    for position in (0.2, 0.8):
-        inaccurate |= np.abs(
-            left + position * (slope + position * curvature) - quantile(position)
-        ) > _MAX_RELATIVE_ERROR * np.maximum(middle, _MIN_TIME)
+    for position, quantile in ((positions[1], early), (positions[3], late)):
+        error = np.abs(left + position * (slope + position * curvature) - quantile)
+        inaccurate |= error > _MAX_RELATIVE_ERROR * np.maximum(middle, _MIN_TIME)
     rows = np.column_stack(
         [left, np.where(inaccurate, right - left, slope), np.where(inaccurate, 0.0, curvature), np.zeros(len(starts))]
     )
