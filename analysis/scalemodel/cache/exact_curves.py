@@ -75,17 +75,17 @@ def curve_of_reads(
     distances = distances_of(trace, by, expires=keeps_logged_ttls(options.get("ttl")))
     is_counted = reads.copy()
     is_counted[: warmup_length(warmup, trace.requests)] = False
-    if not (read_count := int(is_counted.sum())):
+    if not (read_count := int(np.count_nonzero(is_counted))):
         raise InputError(f"warmup must end before the last read of the log (got {warmup!r})")
     can_hit = is_counted & (distances > 0)
-    certain_misses = read_count - int(can_hit.sum())
+    certain_misses = read_count - int(np.count_nonzero(can_hit))
     curve_sizes = default_sizes(trace, policy, by, options) if sizes is None else sizes
     policy_name = find_policy(policy)[0].name
     is_plain_lru = policy_name == "lru" and not options
     has_stack = is_plain_lru and (by == "objects" or curve_sizes[0] >= trace._largest_sizes.max())
     misses_at = None
     if has_stack:
-        hit_distances = np.sort(distances[can_hit])
+        hit_distances = np.sort(distances.compress(can_hit))
         if sizes is None:
             steps = np.sort(np.append(curve_sizes, hit_distances[hit_distances > curve_sizes[0]]), kind="stable")
             curve_sizes = steps[np.diff(steps, prepend=-1) > 0]
