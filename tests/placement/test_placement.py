@@ -134,6 +134,14 @@ def test_a_key_is_looked_up_alike_in_every_batch_and_every_form(scheme):
     assert np.array_equal(placement.lookup(range(50)), placement.lookup(np.arange(50)))
 
 
+@each_scheme
+def test_a_single_key_goes_where_it_goes_in_a_list(scheme):
+    placement = scheme.make(10, seed=3)
+    for key in [*USERS[:20], "", "größe", "x" * 200, b"\xff\0", np.str_("a"), 7, -1, 2**64 - 1, np.int32(-5)]:
+        (index,) = placement.lookup([key])
+        assert (placement.lookup(key), placement.get_node(key)) == (index, placement.nodes[index])
+
+
 @pytest.mark.slow(after=24)
 @those(lambda row: row.one_hash)
 @pytest.mark.parametrize("keys", [USERS, range(50)], ids=["text", "numbers"])

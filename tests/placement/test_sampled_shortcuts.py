@@ -94,7 +94,9 @@ def test_a_key_space_that_no_seed_changes_is_sampled_once(placed_keys):
 def test_each_seed_has_the_balance_of_its_own_placement(scheme):
     placement = scheme(Topology.grid(7, zones=3))
     over_seeds = balance_over_seeds(placement, replicas=2, spread="zone", seeds=3)
-    assert over_seeds.cv.tolist() == [balance(placement.with_seed(seed), None, 2, spread="zone").cv for seed in range(3)]
+    assert over_seeds.cv.tolist() == [
+        balance(placement.with_seed(seed), None, 2, spread="zone").cv for seed in range(3)
+    ]
 
 
 @settings(max_examples=15)

@@ -3,6 +3,7 @@
 import math
 from dataclasses import dataclass
 from functools import cached_property
+from hashlib import md5
 from typing import Any, Literal
 
 import numpy as np
@@ -12,7 +13,7 @@ from ..._kernels.hashing import md5_digests
 from ...errors import InputError
 from ...hashing import hash_keys, key_bytes
 from ...topology import Nodes, Weights
-from ..placement import Placement, Positions, single_precision
+from ..placement import Placement, Positions, bytes_of_key, single_precision
 from ._kernels import hashes
 from .ring import MAX_POINTS, Index, PointRing, build_index
 
@@ -137,6 +138,12 @@ class Ketama(PointRing):
         if self.mode == "default":
             return hashes.one_at_a_time_keys(*key_bytes(keys)) << HALF_BITS
         return hash_keys(keys, "md5") << HALF_BITS
+
+    def _hashes_of_one(self, key: Any) -> Any:
+        if self.mode == "default":
+            return super()._hashes_of_one(key)
+        digest = md5(bytes_of_key(key), usedforsecurity=False).digest()
+        return np.array([int.from_bytes(digest[:4], "little") << 32], np.uint64)
 
     def _hashes_like(self, other: Placement) -> bool:
         same_hash = isinstance(other, Ketama) and (self.mode == "default") == (other.mode == "default")
