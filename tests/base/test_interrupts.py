@@ -11,7 +11,9 @@ from scalemodel._base import jit as _jit
 from scalemodel._base import progress as _progress
 from scalemodel.cache import simulate
 from scalemodel.placement import Rendezvous
+from scalemodel.placement.schemes.ring import build_index
 from scalemodel.quorum import Node, reliability
+from scalemodel.streams import random_keys
 
 ITEMS = 5_000_000
 CALLS = {
@@ -61,3 +63,23 @@ def test_chunks_of_cases_give_the_unavailability_of_a_majority(monkeypatch):
     p = np.linspace(0, 1, 23)
     down, _ = reliability.tails(a * b + b * c + a * c, dict.fromkeys(nodes, p), dict.fromkeys(nodes, 1 - p))
     assert down == pytest.approx(3 * p**2 - 2 * p**3)
+
+
+@pytest.mark.skipif(not hasattr(signal, "setitimer"), reason="needs a timer that sends a signal")
+def test_ctrl_c_in_a_kernel_that_returns_arrays_is_no_system_error():
+    arguments = random_keys(200_000), np.array([200_000])
+    build_index(*arguments)
+
+    def sort_until_interrupted():
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0.01)
+        while True:
+            build_index(*arguments)
+
+    previous = signal.signal(signal.SIGVTALRM, signal.default_int_handler)
+    try:
+        for _ in range(5):
+            with pytest.raises(KeyboardInterrupt):
+                sort_until_interrupted()
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, previous)
