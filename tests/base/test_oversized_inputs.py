@@ -51,6 +51,18 @@ def test_a_billion_seeds_are_refused(tmp_path):
         capacity.simulate(1, capacity.Station(Exponential(0.01)), seeds=range(10**12))
 
 
+def test_a_simulation_that_cannot_finish_is_refused(tmp_path):
+    path = str(write_plans(tmp_path) / "store.toml")
+    result = CliRunner().invoke(main, ["simulate", path, "--duration", "1000 years"])
+    assert result.exit_code == 2
+    assert "but the limit is 1e+11: shorten the duration to" in result.stderr
+    station = capacity.Station(Exponential(1e-4))
+    with pytest.raises(InputError, match=r"would make 3e\+13 calls.* to 3 years or less$"):
+        capacity.simulate(1000, station, duration=3e10)
+    with pytest.raises(InputError, match=r"would make 2e\+11 calls.* to 13 h or less, or use fewer seeds"):
+        capacity.simulate(1000, [station, station], duration=1e5, seeds=1000)
+
+
 @pytest.mark.parametrize("votes", ["x", "f(1)", "{[]: 1}"])
 def test_votes_must_be_numbers(votes):
     with pytest.raises(InputError, match="votes must be numbers"):

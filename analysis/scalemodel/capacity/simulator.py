@@ -34,7 +34,8 @@ def simulate(
         from an empty system), or recorded arrival times in seconds.
     stations : Station or sequence of Station
     duration : float, optional
-        Seconds. The default is a million requests on average, one period of a periodic load, or the whole trace.
+        Seconds. The default is a million requests on average, one period of a periodic load, or the whole trace. All
+        runs together can make up to 10^11 calls, where a request makes one call at each station.
     timeout : float
         Seconds after which a client gives up.
     abandon : bool

@@ -47,6 +47,11 @@ class SystemRun:
         """The requests and queues whose latencies are counted."""
         return self.tables.groups
 
+    @property
+    def call_rate(self) -> float:
+        """The calls per second that all components get."""
+        return float(self.tables.rates.sum())
+
     def __call__(self, seed: int) -> tuple[Tally, Floats]:
         """Return the counts per time slice, and each component's jobs per second, busy workers and held threads."""
         max_new_jobs = self.tables.max_new_jobs
