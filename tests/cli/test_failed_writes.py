@@ -109,3 +109,13 @@ def test_a_stored_sweep_resumes_after_a_failed_write(room):
         sweep(double, {"x": range(1, 4)}, None, store="store", block=3)
     assert set(contents(Path("store"))) <= {"manifest.json"}
     assert list(sweep(double, {"x": range(1, 4)}, None, store="store")["double"]) == [2, 4, 6]
+
+
+@pytest.mark.parametrize("arguments", [("report", "-o", "absent/r.html"), ("forecast", "--plot", "absent/f.png")])
+def test_a_missing_folder_is_refused_before_the_work(monkeypatch, arguments):
+    monkeypatch.setattr(page, "page", lambda plan, ask: pytest.fail("the page was made"))
+    before = contents(Path())
+    result = run(*arguments, "store.toml")
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert arguments[-1] in result.stderr.replace("\\", "/")
+    assert contents(Path()) == before

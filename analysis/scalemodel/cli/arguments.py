@@ -60,7 +60,18 @@ class _PlanFile(click.Path):
         return path
 
 
+class _OutputFile(click.Path):
+    """A file that a command writes when its work is done, and that is checked before the work begins."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        from .._io.files import check_writable
+
+        path: Any = super().convert(value, param, ctx)
+        check_writable(path)
+        return path
+
+
 plan_file = click.argument("path", type=_PlanFile(path_type=Path), metavar="PLAN.toml")
 plan_files = click.argument("paths", nargs=-1, required=True, type=_PlanFile(path_type=Path), metavar="PLAN.toml...")
 as_json_flag = click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-plot_option = partial(click.option, "--plot", "picture", type=click.Path(dir_okay=False, path_type=Path))
+plot_option = partial(click.option, "--plot", "picture", type=_OutputFile(dir_okay=False, path_type=Path))
