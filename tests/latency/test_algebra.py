@@ -13,9 +13,12 @@ from scalemodel.latency import (
     Constant,
     Empirical,
     Exponential,
+    KthOf,
     LogNormal,
     Mixture,
     Pareto,
+    Retried,
+    Sum,
     Uniform,
     correlated,
     fastest,
@@ -176,3 +179,13 @@ def test_a_fit_finds_the_law_it_was_drawn_from(law):
     found = fit(law.sample(20_000, seed=5))
     assert found.quantile(0.5) == pytest.approx(law.quantile(0.5), rel=0.03)
     assert found.quantile(0.99) == pytest.approx(law.quantile(0.99), rel=0.1)
+
+
+def test_compound_latencies_take_lists():
+    fast = Exponential(0.001)
+    slow = Exponential(0.002)
+    # The sum of two exponential times with rates 2r and r exceeds t with probability 2 exp(-rt) - exp(-2rt).
+    assert Sum([fast, slow]).quantile(0.75) == pytest.approx(0.002 * -np.log(1 - np.sqrt(0.75)))
+    assert hash(Sum([fast, slow])) == hash(Sum((fast, slow)))
+    assert hash(KthOf(1, [fast, slow], [1, 2])) == hash(KthOf(1, (fast, slow), (1, 2)))
+    assert hash(Retried(fast, 0.01, [0.1])) == hash(Retried(fast, 0.01, (0.1,)))
