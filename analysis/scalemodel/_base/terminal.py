@@ -25,6 +25,11 @@ _UNBREAKABLE_SPACE = re.compile(r"(?<=\d) (?=(?:[KMGT]iB|[kMGT]?B|[nµm]?s|min|h
 
 _NO_BREAK_SPACE = "\N{NARROW NO-BREAK SPACE}"
 
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x08\n-\x1f\x7f-\x9f]")
+
+_WORKFLOW_COMMAND = re.compile(r"^\s*(?=::[A-Za-z].*::)")
+"""The start of a line that GitHub Actions would obey."""
+
 _ASCII_SYMBOLS = {"✓": "+", "✗": "x", "≤ ": "<=", "≥ ": ">=", "×": "x", "µ": "u"}
 _ASCII_SYMBOLS |= {"█": "#", "▸": ">", "–": "-", "−": "-", "…": ".", "·": ".", "÷": "/"}
 """Substitutes of the same width, so that tables stay aligned."""
@@ -41,6 +46,23 @@ def _substitute(error: UnicodeError) -> tuple[str, int]:
     return error.object[error.start].encode("ascii", "backslashreplace").decode(), error.start + 1
 
 
+def escaped(line: str) -> str:
+    r"""Escape what a terminal or a CI log would take for a command. Names in a plan can hold any character.
+
+    Examples
+    --------
+    >>> print(escaped("Sale\a\n"), escaped("::error::Sale"))
+    Sale\x07\n \::error::Sale
+    """
+    line = _CONTROL_CHARACTER.sub(lambda match: repr(match[0])[1:-1], line)
+    return _WORKFLOW_COMMAND.sub(r"\g<0>\\", line)
+
+
+def escaped_lines(text: str) -> str:
+    """Escape each line of a text."""
+    return "\n".join(map(escaped, text.split("\n")))
+
+
 def printable(text_of: Callable[..., str]) -> Callable[..., str]:
     """Make the text of a function safe to print: a console that would reject a character writes a substitute."""
 
@@ -54,7 +76,7 @@ def printable(text_of: Callable[..., str]) -> Callable[..., str]:
         ):
             codecs.register_error(_SUBSTITUTE, _substitute)
             console.reconfigure(errors=_SUBSTITUTE)
-        return text_of(*arguments)
+        return escaped_lines(text_of(*arguments))
 
     return text_for_console
 
@@ -62,14 +84,14 @@ def printable(text_of: Callable[..., str]) -> Callable[..., str]:
 def wrap(text: str, first: str = "", others: str = "", *, break_words: bool = True) -> str:
     """Wrap a text to the terminal width, with a prefix for the first line and for the others. Links stay whole."""
     lines = textwrap.fill(
-        _UNBREAKABLE_SPACE.sub(_NO_BREAK_SPACE, text),
+        _UNBREAKABLE_SPACE.sub(_NO_BREAK_SPACE, escaped_lines(text)),
         WIDTH,
         initial_indent=first,
         subsequent_indent=others,
         break_long_words=break_words and "://" not in text,
         break_on_hyphens=False,
     )
-    return lines.replace(_NO_BREAK_SPACE, " ")
+    return escaped_lines(lines.replace(_NO_BREAK_SPACE, " "))
 
 
 def bullet(text: str) -> str:
@@ -79,9 +101,8 @@ def bullet(text: str) -> str:
 
 def wrap_cell(text: str, width: int, *, break_words: bool = True) -> list[str]:
     """Return the lines of a cell, with each number beside its unit. An empty cell has one line."""
-    lines = textwrap.wrap(
-        _UNBREAKABLE_SPACE.sub(_NO_BREAK_SPACE, text), width, break_long_words=break_words, break_on_hyphens=False
-    )
+    text = _UNBREAKABLE_SPACE.sub(_NO_BREAK_SPACE, escaped(text))
+    lines = textwrap.wrap(text, width, break_long_words=break_words, break_on_hyphens=False)
     return [line.replace(_NO_BREAK_SPACE, " ") for line in lines] or [""]
 
 
@@ -97,7 +118,9 @@ def table_text(columns: Iterable[tuple[object, Iterable[object]]]) -> str:
     situation  read p99 (ms)
     peak                 1.5
     """
-    labels, *other_columns = ([str(heading).strip(), *map(str, cells)] for heading, cells in columns)
+    labels, *other_columns = (
+        [escaped(str(cell)) for cell in (str(heading).strip(), *cells)] for heading, cells in columns
+    )
     single_block = [labels, *other_columns] if any(labels) else other_columns
     if _fits(single_block):
         return _block_text(single_block)
@@ -115,7 +138,7 @@ def table_text(columns: Iterable[tuple[object, Iterable[object]]]) -> str:
 
 def table_rows(columns: Sequence[Sequence[str]], max_unbroken: int = MAX_UNBROKEN_CELL) -> list[list[str]]:
     """Return the lines of each row of a table, the headings first. Return no rows if the table must be split."""
-    columns = columns if any(columns[0]) else columns[1:]
+    columns = [list(map(escaped, column)) for column in (columns if any(columns[0]) else columns[1:])]
     return _row_lines(columns, max_unbroken) if _fits(columns, max_unbroken) else []
 
 

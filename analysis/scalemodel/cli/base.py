@@ -14,6 +14,7 @@ from typing import Any, NoReturn
 import click
 
 from .._base.progress import Stage
+from .._base.terminal import escaped_lines
 from ..errors import BAD_INPUT, reason_of
 from .output import echo
 
@@ -94,7 +95,7 @@ def _print_problem(sentence: str) -> None:
     message = f"scalemodel: {sentence}"
     if sys.stderr.isatty():  # in a log, an error stays on one line
         message = fill(message, 80, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
-    echo(message, err=True)
+    echo(escaped_lines(message), err=True)
 
 
 command: Any = partial(click.command, cls=Command, context_settings=HELP_SETTINGS)

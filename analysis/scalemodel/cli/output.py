@@ -12,6 +12,7 @@ from typing import Any
 import click
 
 from .._base.progress import paused
+from .._base.terminal import escaped_lines
 from ..errors import InputError
 from .colour import coloured
 
@@ -24,7 +25,7 @@ def echo(text: str, *, nl: bool = True, err: bool = False) -> None:
 
 def echo_answer(text: str) -> None:
     """Print the text of an answer, in colour on a terminal."""
-    echo(coloured(text))
+    echo(coloured(escaped_lines(text)))
 
 
 @contextmanager
