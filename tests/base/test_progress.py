@@ -3,6 +3,7 @@
 import io
 import multiprocessing
 import pickle
+import re
 import sys
 import threading
 from operator import attrgetter, methodcaller
@@ -42,14 +43,26 @@ class Terminal(io.StringIO):
 
     @property
     def lines(self):
-        """What is visible after the carriage returns."""
-        lines = []
-        for written in self.getvalue().split("\n"):
-            line = ""
-            for part in written.split("\r"):
-                line = part + line[len(part) :]
-            lines.append(line.rstrip())
-        return lines
+        """What is visible after the control sequences, without the bar and without blank lines below the cursor."""
+        lines, row, column = [""], 0, 0
+        for part in re.findall(r"\x1b\[[\d;?]*\w|[\r\n]|[^\x1b\r\n]+", self.getvalue()):
+            if part == "\n":
+                row, column = row + 1, 0
+                lines.append("")
+            elif part in ("\r", "\x1b[1G"):
+                column = 0
+            elif part == "\x1b[1A":
+                row -= 1
+            elif part == "\x1b[2K":
+                lines[row] = ""
+            elif not part.startswith("\x1b"):
+                lines[row] = lines[row][:column] + part + lines[row][column + len(part) :]
+                column += len(part)
+        return [without_bar(line) for number, line in enumerate(lines) if line or number <= row]
+
+
+def without_bar(line):
+    return " ".join(re.sub("[━╸╺]", "", line).split())
 
 
 @pytest.fixture(autouse=True)
@@ -88,24 +101,49 @@ def test_a_line_appears_after_a_second_and_leaves_nothing(attach):
         assert terminal.getvalue() == ""
         stage.advance(3)
         draw_at(1.1)
-        assert terminal.lines == ["  0:01 [#######---] Reporting > Sizing 3/4"]
+        assert terminal.lines == ["0:00:01 Reporting > Sizing 3/4"]
     assert terminal.lines == [""]
 
 
-def test_the_remaining_time_leaves_out_a_slow_start():
-    stage = Stage("Computing", 100, done=40)
-    assert stage.text(0.0) == "Computing 40/100"
-    stage.advance(10)
-    assert stage.text(500.0) == "Computing 50/100"
-    stage.advance(10)
-    assert stage.text(520.0) == "Computing 60/100, 1:20 left"
+def test_the_remaining_time_leaves_out_a_slow_start(attach):
+    terminal = attach()
+    with Stage("Computing", 100, done=40) as stage:
+        draw_at(1.5)
+        stage.advance(10)
+        draw_at(500.5)
+        assert terminal.lines == ["0:08:20 Computing 50/100"]
+        stage.advance(10)
+        draw_at(520.5)
+        assert terminal.lines == ["0:08:40 Computing 60/100, 0:01:20 left"]
+
+
+def test_the_bar_shows_the_outermost_stage_that_has_advanced(attach, monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")  # the rest of the bar is then blank
+    terminal = attach()
+    with Stage("Outer", 10) as outer, Stage("Inner", 10, done=7):
+        draw_at(2)
+        assert terminal.getvalue().count("━") == 7
+        outer.advance(2)
+        draw_at(3)
+        assert terminal.getvalue().count("━") == 7 + 2
+
+
+def test_the_line_leaves_the_cursor_and_the_streams_alone(attach):
+    terminal, stdout = attach(), sys.stdout
+    with Stage("[red]Sizing[/] " + "x" * 200):
+        draw_at(2.5)
+        [line] = terminal.lines
+        assert line.startswith("0:00:02 [red]Sizing[/] xxx")
+        assert (sys.stdout, sys.stderr) == (stdout, terminal)
+        assert re.findall(r"\x1b\[\?25(.)", terminal.getvalue())[-1] == "h"
+        assert terminal.getvalue().endswith("\x1b[1G")
 
 
 def test_a_long_line_keeps_the_first_and_the_last_stage(attach):
     terminal = attach()
     with Stage("First"), Stage("x" * 80), Stage("Last"):
         draw_at(2.5)
-        assert terminal.lines == ["  0:02 First > Last"]
+        assert terminal.lines == ["0:00:02 First > Last"]
 
 
 @pytest.mark.parametrize("where", ["pipe", "CI", "dumb terminal", "worker process"])
@@ -133,7 +171,7 @@ def test_a_thread_joins_a_wait_and_starts_none(attach):
     assert terminal.getvalue() == ""
     with Stage():
         in_thread()
-        assert terminal.lines == ["  0:02 [#####-----] Simulating 1/2"]
+        assert terminal.lines == ["0:00:02 Simulating 1/2"]
 
 
 def test_an_error_ends_the_wait_with_its_unfinished_loops(attach):
@@ -152,7 +190,7 @@ def test_an_error_ends_the_wait_with_its_unfinished_loops(attach):
 
 def test_the_timer_draws_without_help_and_then_ends(attach, monkeypatch):
     terminal, drawn = attach(), threading.Event()
-    monkeypatch.setattr(terminal, "flush", drawn.set)
+    monkeypatch.setattr(terminal, "flush", lambda: "Sizing" in terminal.getvalue() and drawn.set())
     for name, value in {"DELAY_SECONDS": 0.0, "REFRESH_SECONDS": 0.001, "_timer": None}.items():
         monkeypatch.setattr(_progress, name, value)
     with Stage("Sizing"):
@@ -176,7 +214,7 @@ def test_the_output_of_a_command_is_not_mixed_with_progress(attach):
     terminal = attach()
     with pytest.raises(SystemExit):
         slow.invoke(click.Context(slow))
-    assert terminal.getvalue().count("Computing") == 2
+    assert all("Computing" in part for part in terminal.getvalue().split("result"))
     assert terminal.lines == ["result", "scalemodel: bad", ""]
 
 
@@ -272,8 +310,9 @@ def test_a_cell_has_one_output_which_ends_empty(monkeypatch, interactive):
         assert published == []
         return
     data, options = zip(*published, strict=True)
-    assert [output.get("text/plain") for output in data] == ["0:02 a < b", "0:02 Sizing", None]
-    assert (data[0]["text/html"], data[-1]) == ("<progress></progress> 0:02 a &lt; b", {})
+    assert [Terminal(output["text/plain"]).lines[0] for output in data[:2]] == ["0:00:02 a < b", "0:00:02 Sizing"]
+    assert "a &lt; b" in data[0]["text/html"]
+    assert data[2:] == ({},)
     assert [option["update"] for option in options] == [False, True, True]
     assert len({option["transient"]["display_id"] for option in options}) == 1
 

@@ -419,7 +419,7 @@ def test_the_progress_within_one_file_counts_its_requests(tmp_path, monkeypatch)
     add_run = file_sampler._add_run
 
     def note_progress(*arguments):
-        lines.append([stage.text(0) for stage in progress._stages if stage.shown and stage.label])
+        lines.append([stage.text() for stage in progress._stages if stage.shown and stage.label])
         add_run(*arguments)
 
     monkeypatch.setattr(file_sampler, "_add_run", note_progress)

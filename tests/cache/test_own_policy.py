@@ -184,7 +184,7 @@ def test_a_long_curve_stays_in_the_thread_that_ctrl_c_reaches_and_counts_its_req
     seen = set()
 
     def hit(self, key):
-        seen.add((threading.current_thread(), progress._stages[-1].text(0)))
+        seen.add((threading.current_thread(), progress._stages[-1].text()))
         if len(seen) == 2:
             raise KeyboardInterrupt
 

@@ -2,7 +2,8 @@
 
 Work is marked with `Stage`, `steps`, `staged` or `watched`, and these nest. The outermost stage of the main thread
 starts a wait. After `DELAY_SECONDS`, a background thread shows the open stages on a terminal or in a notebook, until
-the wait is over. Logs, pipes, worker processes and batch runs of notebooks get nothing.
+the wait is over. rich draws the line, and is imported only then. Logs, pipes, worker processes and batch runs of
+notebooks get nothing.
 """
 
 import os
@@ -12,6 +13,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence, Sized
 from contextlib import contextmanager, suppress
 from contextvars import copy_context
+from datetime import timedelta
 from functools import cache, cached_property, partialmethod, wraps
 from time import monotonic, sleep
 from types import FunctionType
@@ -20,7 +22,9 @@ from typing import Any, ParamSpec, Self, TextIO, TypeVar, cast
 from .callers import is_users_call
 
 BAR_WIDTH = 10
-MAX_WIDTH = 79
+
+MAX_TEXT_WIDTH = 58
+"""With the clock and the bar, a line fits 80 columns."""
 
 
 class Screen(ABC):
@@ -30,12 +34,48 @@ class Screen(ABC):
     """Whether calls that follow each other closely count as one wait, with one line."""
 
     def __init__(self) -> None:
-        self.started = self.silent_since = self.finished = monotonic()
+        self.started = self.silent_since = self.finished = self._now = monotonic()
         self.pauses = 0
+        self._counted: Stage | None = None
+
+    def draw(self, stages: Sequence["Stage"], now: float) -> None:
+        """Show the elapsed time, a bar for the outermost stage that has advanced, and the texts of the stages."""
+        counted_stages = [stage for stage in stages if stage.total]
+        counted = next((stage for stage in counted_stages if stage.done), next(iter(counted_stages), None))
+        self._now = now
+        if counted is not self._counted or not self._bar.tasks:
+            self._counted = counted
+            for task_id in self._bar.task_ids:
+                self._bar.remove_task(task_id)
+            self._bar.add_task("", total=counted.total if counted else None, completed=counted.done if counted else 0)
+        [task] = self._bar.tasks
+        self._bar.update(task.id, completed=counted.done if counted else 0)
+        remaining = f", {timedelta(seconds=task.time_remaining)} left" if task.time_remaining else ""
+        texts = list(dict.fromkeys(stage.text() + (remaining if stage is counted else "") for stage in stages))
+        while len(texts) > 2 and len(" > ".join(texts)) > MAX_TEXT_WIDTH:
+            del texts[1]
+        clock = timedelta(seconds=int(now - self.started))
+        self._bar.update(task.id, description=" > ".join(texts) or "Computing", clock=clock)
+        self.show(self._bar.make_tasks_table([task]))
+
+    @cached_property
+    def _bar(self) -> Any:
+        from rich.progress import BarColumn, Progress, TextColumn
+        from rich.table import Column
+
+        return Progress(
+            TextColumn("  {task.fields[clock]}"),  # a terminal echoes ^C into the indent
+            BarColumn(BAR_WIDTH, table_column=Column(no_wrap=True)),
+            TextColumn("{task.description}", markup=False, table_column=Column(no_wrap=True, ratio=1)),
+            expand=True,
+            speed_estimate_period=ESTIMATE_SECONDS,
+            get_time=lambda: self._now,
+            disable=True,  # in a notebook, its own display would leave a widget in the saved cell
+        )
 
     @abstractmethod
-    def draw(self, clock: str, share: float | None, texts: Sequence[str]) -> None:
-        """Show the elapsed time, the share that is done if it is known, and the stages from the outermost inwards."""
+    def show(self, line: Any) -> None:
+        """Replace the line."""
 
     @abstractmethod
     def erase(self) -> None:
@@ -43,37 +83,41 @@ class Screen(ABC):
 
 
 class Terminal(Screen):
-    """A line without escape sequences. The cursor stays at its start, so that a warning overwrites the line."""
+    """A line of a terminal. The cursor stays at its start, so that a warning overwrites the line."""
 
     def __init__(self, stream: TextIO) -> None:
         super().__init__()
         self._stream = stream
-        self._length = 0
+        self._live: Any = None
 
-    def draw(self, clock: str, share: float | None, texts: Sequence[str]) -> None:
-        width = MAX_WIDTH
+    def show(self, line: Any) -> None:
+        from rich.console import Console
+        from rich.control import Control
+        from rich.live import Live
+
         with suppress(OSError, ValueError, AttributeError):
-            descriptor = self._stream.fileno()
-            width = min(width, (os.get_terminal_size(descriptor).columns or 80) - 1)
-            if os.tcgetpgrp(descriptor) != os.getpgrp():  # a background job
+            if os.tcgetpgrp(self._stream.fileno()) != os.getpgrp():  # a background job
                 return
-        bar = "" if share is None else f"[{'#' * int(share * BAR_WIDTH):-<{BAR_WIDTH}}] "
-        # the terminal echoes ^C into the indent
-        prefix = f"  {clock} {bar}"
-        visible_texts = list(texts)
-        while len(visible_texts) > 2 and len(prefix + " > ".join(visible_texts)) > width:
-            del visible_texts[1]
-        self._write((prefix + " > ".join(visible_texts))[:width], width)
+        with suppress(OSError, ValueError):  # the terminal was closed
+            if self._live is None:
+                self._live = Live(
+                    console=Console(file=self._stream),
+                    auto_refresh=False,
+                    transient=True,
+                    redirect_stdout=False,
+                    redirect_stderr=False,
+                )
+                self._live.start()
+                self._live.console.show_cursor()  # Ctrl-C ends a command before it could restore the cursor
+            with self._live.console as console:  # in one write
+                self._live.update(line, refresh=True)
+                console.control(Control.move_to_column(0))
 
     def erase(self) -> None:
-        if self._length:
-            self._write("", self._length)
-
-    def _write(self, line: str, width: int) -> None:
-        with suppress(OSError, ValueError):  # the terminal was closed
-            self._stream.write(f"\r{line.ljust(min(self._length, width))}\r")
-            self._stream.flush()
-        self._length = len(line)
+        if self._live is not None:
+            with suppress(OSError, ValueError):
+                self._live.stop()
+            self._live = None
 
 
 class Cell(Screen):
@@ -91,12 +135,8 @@ class Cell(Screen):
         self._lock = threading.Lock()
         shell.events.register("post_execute", self._end)
 
-    def draw(self, clock: str, share: float | None, texts: Sequence[str]) -> None:
-        from html import escape
-
-        text = f"{clock} {' > '.join(texts)}"
-        value_attribute = "" if share is None else f' value="{share:.3f}"'
-        self._publish({"text/plain": text, "text/html": f"<progress{value_attribute}></progress> {escape(text)}"})
+    def show(self, line: Any) -> None:
+        self._publish(line._repr_mimebundle_(include=(), exclude=()))
 
     def erase(self) -> None:
         self._publish({})
@@ -168,8 +208,8 @@ DELAY_SECONDS = 1.0
 REFRESH_SECONDS = 0.2
 """Seconds between updates."""
 
-MIN_SECONDS_FOR_ESTIMATE = 10.0
-"""Seconds for which a stage must have advanced before its remaining time is shown."""
+ESTIMATE_SECONDS = 600.0
+"""The remaining time follows from the progress within this period."""
 
 _SPECIAL_METHODS = ("__init__", "__str__", "_repr_html_")
 
@@ -203,8 +243,7 @@ class Stage:
         self.total = total
         self.unit = unit
         self.shown = shown
-        self.done = self._initial_done = done
-        self._first_seen: tuple[float, float] | None = None  # time and count, after any compilation at the start
+        self.done = done
 
     def __enter__(self) -> Self:
         with _lock:
@@ -230,20 +269,12 @@ class Stage:
         """Count work that is done."""
         self.done += amount
 
-    def text(self, now: float) -> str:
-        """Return the label, the count and the remaining time."""
+    def text(self) -> str:
+        """Return the label and the count."""
         if not (self.total or self.done):
             return self.label
         count = f"{self.done:,.0f}/{self.total:,.0f}" if self.total else f"{self.done:,.0f}"
-        text = f"{self.label} {count} {self.unit}".strip()
-        if self.done == self._initial_done:
-            return text
-        self._first_seen = self._first_seen or (now, self.done)
-        elapsed = now - self._first_seen[0]
-        recent_progress = self.done - self._first_seen[1]
-        if self.total and recent_progress and self.done < self.total and elapsed >= MIN_SECONDS_FOR_ESTIMATE:
-            return f"{text}, {_stopwatch_text(elapsed * (self.total - self.done) / recent_progress)} left"
-        return text
+        return f"{self.label} {count} {self.unit}".strip()
 
 
 def steps(items: Iterable[T], label: str, total: int | None = None, *, shown: bool = True) -> Iterator[T]:
@@ -380,27 +411,7 @@ def draw(now: float) -> None:
     with _lock:
         if _screen is None or not _stages or _screen.pauses or now - _screen.silent_since < DELAY_SECONDS:
             return
-        stages = [stage for stage in _stages if stage.shown and stage.label]
-        texts = list(dict.fromkeys(stage.text(now) for stage in stages)) or ["Computing"]
-        shares = [min(stage.done / stage.total, 1.0) for stage in stages if stage.total]
-        share = next(filter(None, shares), 0.0) if shares else None
-        _screen.draw(_stopwatch_text(now - _screen.started), share, texts)
-
-
-def _stopwatch_text(seconds: float) -> str:
-    """Write a duration as a stopwatch does.
-
-    Examples
-    --------
-    >>> _stopwatch_text(7.9), _stopwatch_text(3725)
-    ('0:07', '1:02:05')
-    """
-    minutes, remaining_seconds = divmod(int(seconds), 60)
-    return (
-        f"{minutes}:{remaining_seconds:02}"
-        if minutes < 60
-        else f"{minutes // 60}:{minutes % 60:02}:{remaining_seconds:02}"
-    )
+        _screen.draw([stage for stage in _stages if stage.shown and stage.label], now)
 
 
 def _reset_in_child() -> None:
