@@ -82,6 +82,25 @@ def test_a_number_a_date_or_a_used_header_is_refused(saved, read, text):
         read(saved(text))
 
 
+LOG_LINE = '::1 - - [22/Dec/2026:09:00:0{} +0000] "GET / HTTP/1.1" 200 5 "-" "Müller/1.0" {}\n'
+REPORTS = {
+    "k6": "  http_req_duration...: avg=2ms min={} med=2ms max=4ms p(90)=3ms p(95)=3ms\n  http_reqs...: 100 10/s\n",
+    "vegeta": (
+        "Requests [total, rate, throughput] 100, 10, 10\nDuration [total, attack, wait] 10s, 10s, 2ms\n"
+        "Latencies [min, mean, 50, 99, max] {}, 2ms, 2ms, 3ms, 4ms\nSuccess [ratio] 100%\nStatus [code:count] 200:100\n"
+    ),
+    "log": LOG_LINE.format(1, "2ms") + LOG_LINE.format(2, "3ms") + LOG_LINE.format(3, "{}"),
+    "named in a log": LOG_LINE.format(1, "took=2ms") + LOG_LINE.format(2, "took={}"),
+}
+
+
+@pytest.mark.parametrize("report", REPORTS)
+def test_the_microseconds_of_a_report_are_refused(saved, report):
+    assert sm.measured.read(saved(REPORTS[report].format("150us"), "run.txt")).low.min() < 0.001
+    with pytest.raises(InputError, match=ADVICE):
+        sm.measured.read(saved(REPORTS[report].format("150µs"), "run.txt"))
+
+
 def test_a_quantity_of_a_plan_is_refused(saved):
     with pytest.raises(InputError, match=ADVICE):
         read_plan(saved(PLAN + '[targets]\nread_p99 = "900 µs"\n', "plan.toml"))

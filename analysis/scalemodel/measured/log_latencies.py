@@ -12,8 +12,8 @@ from .._base.check import NeedsOption, quoted
 from .._base.lazy import pa, pc
 from .tables import unit_of
 
-_DURATION = r"(?P<minutes>(?:\d+h)?\d+m)?(?P<value>\d+(?:\.\d+)?)(?: ?(?P<unit>(?:[mnuµμ]?s)\b))?"
-"""A number with an optional unit. Go writes a minute or more as 1m2.5s."""
+_DURATION = r"(?P<minutes>(?:\d+h)?\d+m)?(?P<value>\d+(?:\.\d+)?)(?: ?(?P<unit>(?:[mnuµμ]|\\x..)?s\b))?"
+"""A number with an optional unit. Go writes a minute or more as 1m2.5s. An escaped µ is matched to refuse it."""
 
 _NAMED = rf'.*\b(?:rt|request_time|reqtime|duration|took)[=:]"?{_DURATION}.*'
 _NAMED_UPSTREAM = rf'.*\bupstream_time[=:]"?{_DURATION}.*'
