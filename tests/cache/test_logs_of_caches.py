@@ -209,7 +209,7 @@ def test_a_warm_up_leaves_out_the_reads_among_its_rows():
         ("get set get delete get", ("reads", 3, 2)),
         ("get add get delete get", ("reads", 3, 2)),
         ("get SET get invalidate get", ("reads", 3, 2)),
-        ("GET POST GET DELETE GET", ("requests", 5, 1)),
+        ("GET POST GET DELETE GET", ("requests", 5, 3)),
         ("read write read write read", ("requests", 5, 1)),
         ("search add search", ("requests", 3, 1)),
         ("set set del", ("requests", 3, 1)),

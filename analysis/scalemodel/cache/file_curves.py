@@ -18,6 +18,8 @@ from ..workload.columns import Columns
 from ..workload.file_set import FileSet, file_set
 from ..workload.formats import STANDARD_INPUT
 from ..workload.operations import COUNTS, FOREIGN
+from ..workload.responses import MUST_MISS, SHOWS_HTTP, Uncacheable
+from ..workload.roles import ROLES
 from ..workload.trace import as_replayed, rows_of
 from .admission import as_admission
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
@@ -38,11 +40,12 @@ from .sampled_curves import (
 )
 from .sampled_files import with_files_note
 from .served import distances_of, keeps_logged_ttls, logged_rows
+from .uncacheable import with_uncacheable
 
 REPLAY_OPTIONS = ("admission", "ttl", "renew", "warmup", "window")
 """The options of `simulate` that are not those of a policy."""
 
-READER_ARGUMENTS = ("format", "key", "time", "size", "operation", "write", "order", "count", "dates", "decimal")
+READER_ARGUMENTS = ("format", *ROLES, "order", "count", "dates", "decimal")
 
 
 class _CannotSample(Exception):
@@ -73,6 +76,8 @@ class FileCurves:
         Of the whole trace, with the largest size of each object.
     sampled_bytes : int
         The sum of those sizes within the samples.
+    uncacheable : Uncacheable
+        The requests of an HTTP log that cannot hit. The samples lack them.
     """
 
     samples: Samples
@@ -81,6 +86,7 @@ class FileCurves:
     files_note: str
     object_sizes: ObjectSizes | None
     sampled_bytes: int
+    uncacheable: Uncacheable
 
     @property
     def trace(self) -> Trace:
@@ -128,7 +134,10 @@ class FileCurves:
         )
         trace = self.trace
         ignored = frozenset() if trace.operations is None else trace._ignored
-        return with_files_note(with_limits(curve, ignored, round(first_read_count)), self.files_note, trace.origin)
+        curve = with_limits(curve, ignored, round(first_read_count))
+        share_after_warmup = samples.counted / (self.requests - self.uncacheable.requests)
+        curve = with_uncacheable(curve, self.uncacheable, share_after_warmup)
+        return with_files_note(curve, self.files_note, trace.origin)
 
     def shared_sizes(self, policies: Sequence[PolicyLike]) -> Ints:
         """Return the default sizes, which are the same for all policies."""
@@ -229,7 +238,7 @@ def _check_before_reading(policies: Sequence[PolicyLike], settings: CurveSetting
     as_admission(settings.options.get("admission"))
     for policy in policies:
         for name in READER_ARGUMENTS:
-            if name in settings.options and name not in find_policy(policy)[0].options:
+            if name in settings.options and name not in (*REPLAY_OPTIONS, *find_policy(policy)[0].options):
                 raise InputError(f"{name} is an argument of the reader: pass read_options={{{name!r}: ...}}")
         policy_with(policy, {name: value for name, value in settings.options.items() if name not in REPLAY_OPTIONS})
 
@@ -253,9 +262,16 @@ def _gathered_samples(
     sample_count = design.sampling.sample_count
     parts: list[list[Columns]] = [[] for _ in range(sample_count)]
     warmups = np.zeros(sample_count, np.int64)
+    uncacheable = files.uncacheable()
     for block in files:
         indices = np.minimum(design.indices(block.keys), sample_count).astype(np.int64)  # the last is for no sample
+        if files.shows_http:
+            indices[block.responses & MUST_MISS > 0] = sample_count
         warmups += np.bincount(indices[: warmup.rows_of(block)], minlength=sample_count + 1)[:-1]
+        if files.shows_http:
+            block = block._replace(responses=block.responses | SHOWS_HTTP)
+        elif not files.origin.is_http:
+            block = block._replace(responses=None)
         block = block._replace(operations=block.operations % FOREIGN if is_cache_log else None, spans=None)
         block = block._replace(times=None, sizes=None, responses=None) if keys_only else block
         for sample_parts, rows in zip(parts, rows_by_sample(indices, sample_count + 1)[:-1], strict=True):
@@ -266,6 +282,7 @@ def _gathered_samples(
     if len(traces) < sample_count or sample_objects < MIN_SAMPLE_OBJECTS:
         raise _CannotSample(few_keys_text(sample_objects, design.sampling.rate))
     counted = files.totals.reads - warmup.reads if counts_reads else requests - warmup.requests
+    counted -= round(uncacheable.requests * counted / requests)
     if not counted:
         raise InputError(f"warmup must end before the last read of the log (got {settings.options['warmup']!r})")
     return FileCurves(
@@ -275,6 +292,7 @@ def _gathered_samples(
         files_note=files.note(),
         object_sizes=None if traces[0].sizes is None else files.totals.sizes.object_sizes(),
         sampled_bytes=sum(int(trace._largest_sizes.sum()) for trace in traces),
+        uncacheable=uncacheable,
     )
 
 

@@ -11,6 +11,7 @@ from .._base import check as _check
 from .._base.arrays import Ints
 from ..errors import InputError
 from ..workload import Trace
+from ..workload.responses import Uncacheable
 from .curve import MissRatioCurve, with_limits
 from .exact_curves import (
     LruSteps,
@@ -37,6 +38,7 @@ from .sampled_curves import (
     resolvable_sizes,
 )
 from .served import distances_of, has_logged_ttl, keeps_logged_ttls, logged_rows
+from .uncacheable import with_uncacheable
 
 Method = Literal["exact", "shards", "aet", "minisim"]
 
@@ -56,7 +58,10 @@ class CurveSettings(NamedTuple):
 def require_sizes(by: By, has_sizes: bool) -> None:
     """Refuse a curve in bytes of a trace without sizes."""
     if by == "bytes" and not has_sizes:
-        raise InputError("by='bytes' needs a trace with object sizes; add sizes, or use by='objects'")
+        raise InputError(
+            "a curve in bytes needs a trace with object sizes: name their field with --size (size= in Python), or "
+            "leave out --bytes (by='bytes')"
+        )
 
 
 def warn_of_unused_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
@@ -86,6 +91,8 @@ class LoadedCurves:
 
     def curve(self, policy: PolicyLike, sizes: Iterable[int] | None) -> MissRatioCurve:
         """Return the curve of a policy, by default at sizes up to the footprint."""
+        if (cacheable := self._of_cacheable) is not None:
+            return with_uncacheable(cacheable.curve(policy, sizes), self._uncacheable)
         trace = self.trace
         method, by, *_, seed, options = self.settings
         if method not in get_args(Method):
@@ -113,6 +120,8 @@ class LoadedCurves:
 
     def shared_sizes(self, policies: Sequence[PolicyLike]) -> Ints | None:
         """Return default sizes that all policies support, or None if each curve chooses its own."""
+        if self._of_cacheable is not None:
+            return self._of_cacheable.shared_sizes(policies)
         if self.settings.method != "exact" and self.trace._reads is None:
             return None
         all_sizes = (default_sizes(self.trace, policy, self.settings.by, {}) for policy in policies)
@@ -120,7 +129,9 @@ class LoadedCurves:
 
     def warn_of_samples(self, policy: PolicyLike, curve: MissRatioCurve, has_default_sizes: bool) -> None:
         """Warn if the samples cannot stand for the trace at the sizes of a curve."""
-        if curve.method == "minisim" and curve.by == "bytes" and self._samples is not None:
+        if self._of_cacheable is not None:
+            self._of_cacheable.warn_of_samples(policy, curve, has_default_sizes)
+        elif curve.method == "minisim" and curve.by == "bytes" and self._samples is not None:
             sizes_at = partial(self._sampled_sizes, policy) if has_default_sizes else lambda _: curve.sizes
             objects = ObjectSizes.of(self.trace.object_sizes)
             warn_of_large_objects(objects, self._samples.share, sizes_at, self.settings.options)
@@ -148,6 +159,21 @@ class LoadedCurves:
     @cached_property
     def _warmup(self) -> int:
         return warmup_length(self.settings.options.get("warmup", 0), self.trace.requests)
+
+    @cached_property
+    def _of_cacheable(self) -> "LoadedCurves | None":
+        """The curves of the requests that can hit, unless these are all."""
+        if (can_hit := self.trace._can_hit) is None:
+            return None
+        options = self.settings.options
+        if self._warmup:
+            options = options | {"warmup": int(can_hit[: self._warmup].sum())}
+        return replace(self, trace=self.trace._cacheable, settings=self.settings._replace(options=options))
+
+    @cached_property
+    def _uncacheable(self) -> Uncacheable:
+        assert self.trace._responses is not None
+        return Uncacheable(self.trace._responses[self._warmup :])
 
     @cached_property
     def _lru_steps(self) -> LruSteps:

@@ -24,12 +24,15 @@ class ReplayLimits(NamedTuple):
         How the files of the log were joined, if it has several.
     origin : Origin
         How a log was read, if no trace holds it.
+    uncacheable : int
+        The counted requests of an HTTP log that cannot hit.
     """
 
     ignored: frozenset[str] = frozenset()
     first_reads: int = 0
     files_note: str = ""
     origin: Origin = Origin()
+    uncacheable: int = 0
 
     def after(self, title: str) -> str:
         """Return a title, followed by what was ignored and by the note on the files."""

@@ -12,10 +12,12 @@ from ..workload.file_set import FileSet
 from ..workload.fills import is_cache_log
 from ..workload.numbering import Numbering
 from ..workload.origin import Origin
+from ..workload.responses import MUST_MISS, SHOWS_HTTP
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
 from .file_sampler import SampleDesign, SampledFiles, are_plain_reads, read_samples
 from .sampled_curves import MIN_SAMPLE_OBJECTS, Sampling, mean_with_band, resolvable_sizes, rows_by_sample
 from .streamed_stack import StreamedStack
+from .uncacheable import with_uncacheable
 
 
 class _CacheLog(Exception):
@@ -36,6 +38,8 @@ def sampled_lru_curve(
 def _refuse_cache_log(requests: Columns) -> None:
     """Spare the rest of the files, if a part of one is plainly from a cache."""
     if requests.operations is None or are_plain_reads(requests.operations):
+        return
+    if requests.responses is not None and (requests.responses & SHOWS_HTTP).any():
         return
     if is_cache_log(requests.keys.view(np.int64), requests.operations):
         raise _CacheLog
@@ -69,15 +73,17 @@ def _curve_of(design: SampleDesign, files: SampledFiles) -> MissRatioCurve | Non
     sampling = design.sampling
     samples = [_Sample() for _ in range(sampling.sample_count)]
     ignored: frozenset[str] = frozenset()
+    uncacheable = files.uncacheable()
     for block in files:
         ignored = block.ignored if is_from_cache else ignored
-        for sample, rows in zip(samples, rows_by_sample(design.indices(block.keys), len(samples)), strict=True):
-            sample.add(block.keys[rows])
+        keys = block.keys[block.responses & MUST_MISS == 0] if uncacheable.requests else block.keys
+        for sample, rows in zip(samples, rows_by_sample(design.indices(keys), len(samples)), strict=True):
+            sample.add(keys[rows])
     all_counts = [sample.distance_counts() for sample in samples]
     sampled_objects = np.array([counts[0] for counts in all_counts])
     if sampled_objects.mean() < MIN_SAMPLE_OBJECTS or not sampled_objects.all():
         return None
-    requests = files.requests
+    requests = files.requests - uncacheable.requests
     objects = min(sampled_objects.mean() / sampling.rate, requests)
     grid = np.unique(np.rint(np.geomspace(1, objects, GRID_POINTS)).astype(np.int64))
     sizes = resolvable_sizes(grid, 1.0, sampling.rate)
@@ -96,7 +102,7 @@ def _curve_of(design: SampleDesign, files: SampledFiles) -> MissRatioCurve | Non
         low=low,
         high=high,
     )
-    return with_files_note(with_limits(curve, ignored, 0), files.note(), files.merged.origin)
+    return with_files_note(with_uncacheable(with_limits(curve, ignored, 0), uncacheable), files.note(), files.origin)
 
 
 def with_files_note(curve: MissRatioCurve, note: str, origin: Origin) -> MissRatioCurve:

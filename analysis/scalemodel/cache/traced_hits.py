@@ -14,6 +14,7 @@ from .._base.same_time import just_under
 from .._base.server_memory import KEY_OVERHEAD, server_bytes
 from ..display import format_count
 from ..workload import ObjectSize, Trace, traced
+from ..workload.responses import Uncacheable
 from ..workload.traced import Recording, Traced
 from ._kernels import copies, stack
 from .che_model import CheResult, che
@@ -67,7 +68,9 @@ def replayed_hits(
             stale_share = 0.0
         else:
             is_write = _write_mask(trace, recording.read_fraction, read_fraction)
-            hit, stale_share = _replay_lru(trace, is_write, capacity, by_bytes, ttl * rate, writes)
+            hit, stale_share = _replay_lru(
+                trace, _replayed_rows(recording), is_write, capacity, by_bytes, ttl * rate, writes
+            )
             reads = _by_group(recording, ~is_write)
             hits = _by_group(recording, hit)
         expiring_model = expiring_lru(popularity, model_size, rate, read_fraction=read_fraction, ttl=ttl, writes=writes)
@@ -75,8 +78,11 @@ def replayed_hits(
     else:
         eviction, options = find_policy(policy)
         capacity = max(capacity, eviction.smallest(options, smallest_object(trace, "bytes" if by_bytes else "objects")))
-        requests = trace._with_columns(operations=None)  # a plan has its own warnings
-        hit = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit.astype(bool)
+        requests = trace._with_columns(operations=None, _responses=None)  # a plan has its own writes and warnings
+        hit = np.zeros(trace.requests, bool)
+        rows = _replayed_rows(recording)
+        requests = requests if recording.uncacheable_reads is None else requests.take(rows)
+        hit[rows] = simulate(requests, policy, capacity, "bytes" if by_bytes else "objects").hit
         is_read = ~_write_mask(trace, recording.read_fraction, read_fraction)
         reads = _by_group(recording, is_read)
         hits = _by_group(recording, hit & is_read)
@@ -123,6 +129,15 @@ def short_trace_warning(popularity: Traced, objects: float) -> str:
     )
 
 
+def _replayed_rows(recording: Recording) -> Bools | slice:
+    """Return the requests that reach the cache: the writes, and the reads that can hit."""
+    if (uncacheable_reads := recording.uncacheable_reads) is None:
+        return slice(None)
+    if uncacheable_reads.all():
+        Uncacheable(recording.trace._responses).check_some_can_hit()
+    return ~uncacheable_reads
+
+
 def _write_mask(trace: Trace, recorded_fraction: float | None, read_fraction: float) -> Bools:
     """Return which requests are writes, converting random requests until reads make up `read_fraction`."""
     is_write = np.zeros(trace.requests, bool) if trace.writes is None else trace.writes
@@ -163,24 +178,28 @@ def _lru_hits(recording: Recording, read_fraction: float, drops_on_write: bool) 
     trace = recording.trace
     is_write = _write_mask(trace, recording.read_fraction, read_fraction)
     reads = _by_group(recording, ~is_write)
-    distances = stack.read_distances(trace.ids, is_write, drops_on_write, trace.objects)
+    rows = _replayed_rows(recording)
+    ids = trace.ids[rows]
+    distances = stack.read_distances(ids, is_write[rows], drops_on_write, trace.objects)
     group_of = recording.groups[2].astype(np.uint16)  # more groups would take over 2**31 requests
-    return _LruHits(reads, *stack.sort_by_distance(distances, trace.ids, group_of))
+    return _LruHits(reads, *stack.sort_by_distance(distances, ids, group_of))
 
 
 def _replay_lru(
-    trace: Trace, is_write: Bools, capacity: int, by_bytes: bool, lifetime: float, strategy: str
+    trace: Trace, rows: Bools | slice, is_write: Bools, capacity: int, by_bytes: bool, lifetime: float, strategy: str
 ) -> tuple[Bools, float]:
     """Return which requests are reads that hit, and the share of stale hits. `lifetime` is a TTL in requests."""
     stores_on_write, drops_on_write, _ = strategy_of(strategy)
-    sizes = trace.sizes if by_bytes and trace.sizes is not None else np.ones(1, np.int64)
-    times = np.arange(trace.requests, dtype=np.float64)
+    sizes = trace.sizes[rows] if by_bytes and trace.sizes is not None else np.ones(1, np.int64)
+    times = np.arange(trace.requests, dtype=np.float64)[rows]
     event_counts = np.zeros(8, np.int64)
-    hit = np.zeros(trace.requests, bool)
+    replayed_hits = np.zeros(len(times), bool)
     copies.freshness(
-        trace.ids, sizes, is_write, times, trace.objects, capacity, just_under(lifetime, times), math.inf,
-        stores_on_write, drops_on_write, False, event_counts, np.zeros(2), hit,
+        trace.ids[rows], sizes, is_write[rows], times, trace.objects, capacity, just_under(lifetime, times), math.inf,
+        stores_on_write, drops_on_write, False, event_counts, np.zeros(2), replayed_hits,
     )  # fmt: skip
+    hit = np.zeros(trace.requests, bool)
+    hit[rows] = replayed_hits
     return hit, float(event_counts[2] / max(event_counts[1], 1))
 
 

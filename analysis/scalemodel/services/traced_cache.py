@@ -137,7 +137,9 @@ def _hits(trace: "Trace", cache: TracedCache) -> Bools:
     from ..cache.policies import find_policy
     from ..cache.replay import MAX_CACHE_SIZE, simulate, smallest_object
 
+    if trace._can_hit is not None and not trace._can_hit.any():
+        return np.zeros(trace.requests, bool)
     eviction, options = find_policy(cache.policy)
-    smallest_size = eviction.smallest(options, smallest_object(trace, cache.by))
+    smallest_size = eviction.smallest(options, smallest_object(trace._cacheable, cache.by))
     size = min(max(round(cache.size / cache.copies), smallest_size, 1), MAX_CACHE_SIZE)
     return simulate(trace, cache.policy, size, cache.by).hit.astype(bool)

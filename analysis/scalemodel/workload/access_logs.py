@@ -10,7 +10,7 @@ from . import logs
 from .columns import Columns
 from .field_lines import FieldTable
 from .origin import SITE_AND_PATH, Origin, Role
-from .response_sizes import response_kinds
+from .responses import response_kinds
 from .roles import RequestedFields
 from .text_source import Source, line_blocks
 
@@ -30,7 +30,9 @@ _ORIGIN = Origin(
         Role("size", ("bytes",)),
         Role("time", ("time",)),
         Role("operation", ("method",)),
-    )
+        Role("status", ("status",)),
+    ),
+    is_http=True,
 )
 
 
@@ -45,33 +47,40 @@ def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Colu
         entries = logs.parse_access(lines)
         if not len(entries.key):
             continue
-        keys = entries.key if "key" in named else _with_sites(entries.key, entries.prefix)
+        keys, sites = (entries.key, ()) if "key" in named else _with_sites(entries.key, entries.prefix)
+        origin = _ORIGIN.with_roles(Role("key", SITE_AND_PATH)) if sites else _ORIGIN
         part = Columns(
             keys=pd.Series(keys, dtype="str"),
             sizes=entries.size,
             times=entries.time,
             writes=logs.is_write(entries.verb),
             responses=response_kinds(entries.verb, entries.status),
-            origin=_ORIGIN if keys is entries.key else _ORIGIN.with_roles(Role("key", SITE_AND_PATH)),
+            origin=origin._replace(sites=sites if len(sites) > 1 else ()),
         )
         if named:
             request_lines = pc.ascii_trim_whitespace(logs.access_requests(lines))
             table = table or FieldTable(request_lines, named, lambda: map(logs.access_requests, line_blocks(source)))
             fields = table.requests(request_lines)
             part = part._replace(**fields.by_name(), origin=part.origin.with_roles(*fields.origin.roles))
+            if fields.responses is not None:
+                methods = table.texts(request_lines, "operation") if "operation" in named else entries.verb
+                statuses = table.texts(request_lines, "status") if "status" in named else entries.status
+                part = part._replace(responses=response_kinds(methods, statuses))
         yield part
 
 
-def _with_sites(paths: Any, prefixes: Any) -> Any:
-    """Put the site of each line before its path. A whole URL has one already."""
+def _with_sites(paths: Any, prefixes: Any) -> tuple[Any, tuple[str, ...]]:
+    """Put the site of each line before its path, and also return the sites. A whole URL has one already."""
     if pc.all(pc.match_substring_regex(prefixes, r"^\S+ - ")).as_py():
-        return paths
+        return paths, ()
     encoded = prefixes.dictionary_encode()  # a client sends many requests
     matches = pc.extract_regex(encoded.dictionary, _SITE)
     if matches.null_count == len(matches):
-        return paths
-    sites = pc.ascii_lower(pc.binary_join_element_wise(*matches.flatten(), "")).fill_null("").take(encoded.indices)
-    return pc.if_else(pc.starts_with(paths, "/"), pc.binary_join_element_wise(sites, paths, ""), paths)
+        return paths, ()
+    sites = pc.ascii_lower(pc.binary_join_element_wise(*matches.flatten(), ""))
+    sites_and_paths = pc.binary_join_element_wise(sites.fill_null("").take(encoded.indices), paths, "")
+    keys = pc.if_else(pc.starts_with(paths, "/"), sites_and_paths, paths)
+    return keys, tuple(sorted(sites.drop_null().unique().to_pylist()))
 
 
 def with_short_keys(names: Any, origin: Origin) -> tuple[Any, Origin]:
@@ -80,6 +89,7 @@ def with_short_keys(names: Any, origin: Origin) -> tuple[Any, Origin]:
         return names, origin
     keys = pa.array(names) if isinstance(names, np.ndarray) else names
     sites = pc.extract_regex(keys, r"^(?P<site>[\w.-]*)/").drop_null().flatten()[0].unique().to_pylist()
+    origin = origin._replace(sites=tuple(sorted(filter(None, sites))) if len(sites) > 1 else ())
     if len(sites) != 1:
         return names, origin
     origin = origin.with_roles(Role("key", ("path",)))._replace(example_key=origin.example_key.removeprefix(sites[0]))

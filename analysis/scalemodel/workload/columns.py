@@ -13,6 +13,7 @@ from .._base.mapping import without_none
 from ..errors import InputError, InputTypeError
 from .operations import FOREIGN, GET, SET, effect_of, ignored_among, side_of, without_namespaces
 from .origin import Origin
+from .responses import counted_as, kind_of_method
 
 
 class ReadAgain(Exception):
@@ -33,7 +34,7 @@ class Columns(NamedTuple):
     ttls: Any = None
     operations: Any = None
     responses: Any = None
-    """The kind of each response in an access log, whose sizes are only the bytes sent. See `whole_sizes`."""
+    """The `Kinds` of a log with methods or statuses. They apply only if the whole log `is_http_log`."""
     spans: Any = None
     """In a sample, how many requests of the whole trace each row stands for."""
     ignored: frozenset[str] = frozenset()
@@ -66,6 +67,7 @@ class Columns(NamedTuple):
         return self._replace(
             writes=is_write[codes] if self.writes is None else self.writes,
             operations=np.array([*map(effect_of, commands)], np.uint8)[codes],
+            responses=np.array([*map(kind_of_method, [*labels.to_pylist(), ""])], np.uint8)[codes],
             ignored=self.ignored | ignored_among(commands),
         )
 
@@ -75,9 +77,10 @@ class Columns(NamedTuple):
         operations = self.operations
         if operations is None and (writes := array_of(self.writes, "writes")).dtype.kind in "biuf":
             operations = np.where(writes, SET, GET).astype(np.uint8) | FOREIGN
+        responses = None if self.responses is None else counted_as(self.responses, count, self.writes)
         if operations is None or count == "requests":
-            return self._replace(operations=None)
-        return self._replace(operations=operations % FOREIGN if count == "reads" else operations)
+            return self._replace(operations=None, responses=responses)
+        return self._replace(operations=operations % FOREIGN if count == "reads" else operations, responses=responses)
 
 
 ROW_FIELDS = Columns._fields[:-2]

@@ -97,6 +97,11 @@ class FieldTable:
                 )
         return self._columns.requests(block)
 
+    def texts(self, lines: Any, role: str) -> Any:
+        """Return the field of a role in some lines."""
+        (name,) = self._fields_by_role[role]
+        return self._split(lines, [name])[name]
+
     def _split(self, lines: Any, names: list[str]) -> dict[str, Any]:
         """Return some fields of each line. Only a key keeps its brackets, and a name before an equals sign."""
         rows = pc.ascii_split_whitespace(lines, max_splits=max(map(int, names)))

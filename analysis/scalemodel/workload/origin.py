@@ -1,10 +1,11 @@
 """The record of how the file of a trace was read."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 MAX_SHOWN_LENGTH = 60
 MAX_SHOWN_FIELDS = 40
+MAX_SHOWN_SITES = 5
 
 SITE_AND_PATH = ("site", "path")
 """The fields of the key in an access log that names its sites."""
@@ -46,6 +47,9 @@ class Origin(NamedTuple):
     lacks_zone: bool = False
     database: str = ""
     """The Redis database whose keys keep their names."""
+    is_http: bool = False
+    sites: tuple[str, ...] = ()
+    """The sites with which the keys of an access log begin, if it has several."""
 
     def fields_of(self, role: str) -> tuple[str, ...]:
         """Return the fields of a role, such as "key". There are none if it was not read."""
@@ -58,11 +62,27 @@ class Origin(NamedTuple):
 
     @property
     def assumption(self) -> str:
-        """What the hits of an access log assume, because the log cannot show it. It is empty for other formats."""
-        if self.format != "access-log":
+        """What the hits of an HTTP log assume, because no log can show it. It is empty for other logs."""
+        if not self.is_http:
             return ""
         keys = "paths" if self.fields_of("key") == ("path",) else "keys"
         return f"every response can be stored, and equal {keys} are one object"
+
+    def http_advice(self, name_of: Callable[[str], str]) -> str:
+        """Return sentences on the sites and the status of an HTTP log. `name_of` spells the option of a role."""
+        sentences = []
+        if self.sites:
+            sites = listed(map(shown_name, self.sites), MAX_SHOWN_SITES)
+            sentences.append(
+                f"Each site has its own objects: {sites}. If these are servers of one site, name the field of the "
+                f"path with {name_of('key')}."
+            )
+        if self.is_http and not self.fields_of("status"):
+            sentences.append(
+                f"No status was read, so errors can hit, and a range or a 304 can look like a small object. Name its "
+                f"field with {name_of('status')}."
+            )
+        return " ".join(sentences)
 
     def to_dict(self) -> dict[str, Any]:
         """Return the record as ``mrc --json`` prints it."""
@@ -109,8 +129,8 @@ def shown_name(name: Any) -> str:
     return shortened(name) if str(name).isprintable() else shown(name)
 
 
-def listed(texts: Iterable[str]) -> str:
+def listed(texts: Iterable[str], limit: int = MAX_SHOWN_FIELDS) -> str:
     """Join the first of some texts with commas."""
     items = list(texts)
-    rest = f", and {len(items) - MAX_SHOWN_FIELDS:,} more" if len(items) > MAX_SHOWN_FIELDS else ""
-    return ", ".join(items[:MAX_SHOWN_FIELDS]) + rest
+    rest = f", and {len(items) - limit:,} more" if len(items) > limit else ""
+    return ", ".join(items[:limit]) + rest

@@ -8,7 +8,7 @@ from typing import Any
 from .._base.check import known, must_be, quoted
 from ..errors import InputError, InputTypeError
 
-ROLES = ("key", "size", "time", "write", "operation", "ttl")
+ROLES = ("key", "size", "time", "write", "operation", "status", "ttl")
 
 Fields = tuple[Any, ...]
 """The names of the fields of one role. A field without a name has its number as text, counted from "1"."""

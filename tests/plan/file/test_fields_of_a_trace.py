@@ -70,7 +70,7 @@ def test_a_plan_says_how_its_log_was_read_and_what_that_assumes(tmp_path, plan_w
     assert "read as access-log: key from path (guessed)" in notes_of(plan, "other")
     assert "A trace in 3 files is too short" in notes_of(plan, "doubt")
     plan = plan_with(table_for(tmp_path, "squid", 3) | {"ttl": 2})
-    assert "every response" not in notes_of(plan, "assumed")
+    assert "trace.status" in notes_of(plan, "assumed")
     assert "Fields left out: 3, 4, 8, 9, 10." in notes_of(plan, "other")
     assert "does not replay the TTLs" in notes_of(plan, "doubt")
 

@@ -187,9 +187,10 @@ def _trace(value: Any, key: str) -> HeldData:
     elif isinstance(value, Trace):
         requests = Columns(
             keys=value.names[value.ids],
-            sizes=value.sizes,
+            sizes=value.sizes if value._sent_sizes is None else value._sent_sizes,
             writes=value.writes,
             operations=value.operations,
+            responses=value._responses,
             origin=value.origin,
         )
     else:
@@ -207,6 +208,8 @@ def _trace_digest(trace: "Trace") -> str:
     digest = hashlib.sha256(ascii(trace.names.tolist()).encode())
     for column in (trace.ids, None if trace.sizes is None else np.maximum(trace.sizes, 1), trace.writes):
         digest.update(b"none" if column is None else column.data)
+    for http_column in (trace._responses, trace._sent_sizes):
+        digest.update(b"" if http_column is None else http_column.data)
     return digest.hexdigest()
 
 
@@ -215,7 +218,7 @@ def _with_named_columns(table: Mapping[str, Any], key: str) -> Any:
     from ....workload.roles import named_fields
     from ....workload.table_columns import frame_columns
 
-    role_names = ("key", "time", "size", "operation")
+    role_names = ("key", "time", "size", "operation", "status")
     for name in table:
         _check.known(name, ("file", "column", *role_names), f"key {_check.quoted(name)} for data in {key}")
     frame = table["file"]

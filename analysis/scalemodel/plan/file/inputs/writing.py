@@ -17,6 +17,7 @@ from ...._io.toml import key as toml_key
 from ...._io.toml import toml
 from ....errors import InputError
 from ....latency import Latency
+from ....workload.responses import methods_and_statuses
 from ....workload.traced import Recording
 from ...values.quantity import Quantiles
 from ..tables.latency import table_of_distribution
@@ -107,7 +108,14 @@ class PlanWriter:
             self._data[file] = data.content.decode()
         else:
             self._traces[file] = place, data.content
-            self._data[file] = data.content.trace.to_frame().to_csv(index=False, lineterminator="\n")
+            trace = data.content.trace
+            rows = trace.to_frame()
+            if trace._responses is not None:
+                sizes = {} if trace._sent_sizes is None else {"size_bytes": trace._sent_sizes}
+                rows = rows.assign(**sizes, **methods_and_statuses(trace._responses))
+            self._data[file] = rows.to_csv(index=False, lineterminator="\n")
+            if trace._responses is not None:
+                return {"file": file.name, "status": "status"}
         return file.name
 
 
