@@ -108,8 +108,7 @@ def test_evenly_paced_requests_give_a_capacity_above_their_rate(tmp_path):
     found = fit_plan(read(jmeter(tmp_path, rows)))
     assert found.capacity.estimate.low > 9.99
     assert "at least" in found.capacity.note
-    assert found.planned_capacity.value["p5"] == pytest.approx(found.capacity.estimate.value, rel=1e-3)
-    assert "estimated: the node handled 10 operations/s without saturating" in found.to_toml()
+    assert found.load.rate.value < found.planned_capacity.value < 10.5
 
 
 def test_the_short_history_of_locust_has_latencies_since_the_start(tmp_path):

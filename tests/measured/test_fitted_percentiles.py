@@ -77,7 +77,8 @@ def test_the_plan_of_a_log_has_its_percentiles(tmp_path, writer, seed, kind):
 def test_the_plan_of_a_report_has_its_percentiles(tmp_path, writer, seed, kind):
     test = simulated_test(seed, *kind)
     plan = fitted_plan(tmp_path, writer(test))
-    assert_percentiles(reads_at(plan, test.usual_rate), test, REPORTS[writer][1])
+    rate = min(test.usual_rate, plan.workload.load.mean())  # a report may round its rate down, and shows no more
+    assert_percentiles(reads_at(plan, rate), test, REPORTS[writer][1])
 
 
 @pytest.mark.slow

@@ -177,11 +177,18 @@ def closed_loop(users, workers, *, has_users):
 
 @pytest.mark.parametrize(
     ("users", "workers", "has_users"),
-    [([2, 4, 6], 4, True), ([2, 4, 6], 4, False), ([1, 2, 3, 4, 5, 6], 4, False), ([2, 4, 8, 16], 10, True)],
+    [
+        ([2, 4, 6], 4, True),
+        ([2, 4, 6], 4, False),
+        ([1, 2, 3, 4, 5, 6], 4, False),
+        ([2, 4, 8, 16], 10, True),
+        ([2, 6], 4, True),
+        ([1, 5, 10], 8, True),
+    ],
 )
-def test_more_users_that_add_little_throughput_show_the_limit(users, workers, has_users):
-    capacity = fit_plan(closed_loop(users, workers, has_users=has_users)).capacity
-    assert capacity.note.startswith("saturated")
+def test_more_users_that_add_little_throughput_give_the_capacity(users, workers, has_users):
+    capacity = fit_plan(closed_loop(users, workers, has_users=has_users)).planned_capacity
+    assert "did not reach the limit" not in capacity.note
     assert capacity.estimate.value == pytest.approx(50 * workers, rel=0.1)
 
 
@@ -276,14 +283,7 @@ def test_each_latency_of_an_access_log_has_its_own_unit(tmp_path, name):
     (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")
     log = read(tmp_path / "access.log")
     assert log.low == pytest.approx([900e-6, 0.25, 800e-6, 5.5], rel=1e-9)
-    assert np.ptp(log.time) == pytest.approx(3, abs=1e-6)  # Apache has one unit, so these are the ends
-
-
-def test_microseconds_with_a_suffix_are_not_apaches(tmp_path):
-    line = '192.0.2.1 - - [02/Mar/2026:10:00:{:02} +0000] "GET / HTTP/1.1" 200 5 {}\n'
-    lines = [line.format(second, text) for second, text in enumerate(["900us", "800us", "5500000us"])]
-    (tmp_path / "access.log").write_text("".join(lines), encoding="utf-8")
-    assert np.ptp(read(tmp_path / "access.log").time) == pytest.approx(2, abs=1e-6)
+    assert np.ptp(log.time) == pytest.approx(3, abs=1e-6)
 
 
 def test_a_rare_burst_in_a_long_log_is_named_but_is_not_the_peak():

@@ -49,7 +49,8 @@ def _are_starts(part: list[Rows]) -> bool:
     """Return whether the lines are in order only if their stamps are starts, or if that lowers the throughput.
 
     A line is written when its request ends. But the order alone is not enough, because a sorted log and that of a
-    single queue are in order either way.
+    single queue are in order either way. Failures count too: where timeouts end an overload, its successes alone are
+    always spread out if they are read as starts.
     """
     stamps, latency, ok = (np.concatenate([getattr(rows, name) for rows in part]) for name in ("time", "low", "ok"))
     if not latency[ok].any():
@@ -58,7 +59,7 @@ def _are_starts(part: list[Rows]) -> bool:
     if disorder_as_starts < MAX_DISORDER_RATIO * np.count_nonzero(np.diff(stamps) < 0):
         return True
     period = period_seconds(np.ptp(stamps) + 1, latency[ok], np.ones(ok.sum()))
-    as_ends, as_starts = (_most_within(ends[ok], period) for ends in (stamps, _response_seconds(stamps, latency)))
+    as_ends, as_starts = (_most_within(ends, period) for ends in (stamps, _response_seconds(stamps, latency)))
     return as_ends - as_starts > max(MIN_THROUGHPUT_DROP * as_ends, math.sqrt(as_ends))  # a small count varies more
 
 

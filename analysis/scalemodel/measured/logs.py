@@ -18,12 +18,10 @@ from ..workload import logs
 from .files import File
 from .log_latencies import latency_reader
 from .log_stamps import at_responses
-from .rows import MAX_LABELS, Rows
+from .rows import MAX_LABELS, OVERFLOW_KIND, Rows
 from .tables import success_mask, to_categorical
 
 EXAMPLE_LINES = 1000
-
-_OTHER_KINDS = 1
 
 
 def read_access(file: File, unit: float | str | None = None) -> Iterator[Rows]:
@@ -76,7 +74,7 @@ def _kinds_of(label: Any, numbers: dict[str, int]) -> Ints:
     for name in names:
         if len(numbers) < MAX_LABELS:
             numbers.setdefault(name, zlib.crc32(name.encode()) >> 1)
-    kinds = np.array([numbers.get(name, _OTHER_KINDS) for name in names], np.int32)
+    kinds = np.array([numbers.get(name, OVERFLOW_KIND) for name in names], np.int32)
     return kinds[patterns.indices.to_numpy()][label.indices.to_numpy()]
 
 

@@ -18,6 +18,9 @@ MAX_PERIOD_SECONDS = 300.0
 
 SLICES_PER_PERIOD = 50
 
+PARTS_PER_PERIOD = 5
+"""The mix is compared between parts of a period. Users in step have about the same mix in each whole period."""
+
 MIN_DEVIATIONS = 3.0
 """Standard deviations by which the count of a kind of request must differ from its share, to be more than chance."""
 
@@ -50,16 +53,19 @@ class SustainedPeriod(NamedTuple):
 def period_seconds(seconds: float, latency: Floats, count: Floats) -> float:
     """Return for how long a throughput must last, given the length of a log and the latencies of its successes.
 
-    A period under twice the p99 shows only when waiting responses were released.
-
     Examples
     --------
     >>> [period_seconds(seconds, np.array([8.0]), np.ones(1)) for seconds in (100, 1000, 86_400)]
     [16.0, 50.0, 300.0]
     """
+    return max(min(SUSTAINED_SHARE * seconds, MAX_PERIOD_SECONDS), shortest_period(latency, count))
+
+
+def shortest_period(latency: Floats, count: Floats) -> float:
+    """Return twice the p99. A shorter period shows only when waiting responses were released."""
     ranks = np.cumsum(np.bincount(np.abs(latency).view(np.int64) >> DROPPED_BITS, count))  # quicker than sorting
     p99 = float(np.int64(np.searchsorted(ranks, 0.99 * ranks[-1]) << DROPPED_BITS).view(np.float64))
-    return max(min(SUSTAINED_SHARE * seconds, MAX_PERIOD_SECONDS), 2 * p99)
+    return 2 * p99
 
 
 def best_period(successes: Successes, seconds: float, step: float, quiet_latencies: Floats) -> SustainedPeriod:
@@ -91,7 +97,8 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
     is_any = np.ones_like(is_even)
     halves = []
     for locating, measuring in ((is_even, ~is_even), (~is_even, is_even)) if width > 3 else ((is_any, is_any),):
-        first = int(np.argmax(np.round(_moving_sums(responses * locating, width) * shares, 6)))
+        located = np.interp(np.arange(len(responses)), np.flatnonzero(locating), responses[locating])
+        first = int(np.argmax(np.round(_moving_sums(located, width) * shares, 6)))
         slices = slice(first, first + width)
         halves.append(responses[slices][measuring[slices]] * shares[first] / slice_seconds)
     rates = np.concatenate(halves)
@@ -117,13 +124,23 @@ def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latenci
     needed_seconds = np.full(len(served), period)
     mix = np.bincount(successes.kind, successes.count) / successes.count.sum()
     may_lack = (mix < 1) & (mix * served.max() > MIN_DEVIATIONS**2)
+    part_edges = np.append(edges[: -1 : max(width // PARTS_PER_PERIOD, 1)], edges[-1])
+    responses_per_part = _per_slice(successes.end, successes.count, part_edges)
     for kind, rows in rows_by_kind(successes.kind, np.flatnonzero(may_lack)):
-        own = _served(successes.at(rows), edges, width)
-        lacking = mix[kind] * served - own
-        is_lacking = lacking > MIN_DEVIATIONS * np.sqrt(mix[kind] * served)
-        needed_seconds += is_lacking * lacking * min(quiet_latencies[kind], period / max(own.max(), 1))
+        requests = successes.at(rows)
+        if _varies(_per_slice(requests.end, requests.count, part_edges), mix[kind] * responses_per_part):
+            own = _served(requests, edges, width)
+            lacking = (mix[kind] * served - own).clip(min=0)
+            needed_seconds += lacking * min(quiet_latencies[kind], period / max(own.max(), 1))
     responses = _moving_sums(_per_slice(successes.end, successes.count, edges), width)
     return served / responses.clip(1e-9) * period / needed_seconds
+
+
+def _varies(counts: Floats, expected: Floats) -> bool:
+    """Return whether some counts differ from the expected ones by more than chance, by Pearson's chi-squared."""
+    counts, expected = counts[expected > 0], expected[expected > 0]
+    excess = (np.square(counts - expected) / expected).sum() - len(counts)
+    return bool(excess > MIN_DEVIATIONS * math.sqrt((2 + 1 / expected).sum()))  # the variance for Poisson counts
 
 
 def rows_by_kind(kind_of_row: Ints, kinds: Ints) -> Iterator[tuple[int, Ints]]:

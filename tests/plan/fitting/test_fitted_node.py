@@ -5,7 +5,6 @@ import math
 import numpy as np
 import pytest
 
-from scalemodel.capacity import MMc
 from scalemodel.measured import Measurement
 from scalemodel.measured.load import Estimate
 from scalemodel.plan import Plan, fit_plan
@@ -129,17 +128,13 @@ def test_the_next_test_has_the_load_of_a_node_at_the_horizon_with_a_zone_down(st
     assert answer.test.share == pytest.approx(800 / 1600, rel=0.01)
 
 
-def test_an_unsaturated_node_gets_the_lowest_capacity_without_a_noticeable_queue():
+def test_an_unsaturated_node_gets_the_load_that_it_served():
     latencies = -0.02 * np.log(even_shares(3000))
     node = fit_plan(Measurement(latencies, np.arange(3000) / 200, ok=np.arange(3000) % 200 > 0))
-    values = {fitted.key: fitted.estimate for fitted in node.known}
-    assert values["risks.errors"].value == 0.005
-    low, capacity, high = values["cluster.capacity"]
-    assert (low, high / capacity) == pytest.approx((200, capacity / 200), rel=0.05)
-    workers = next(n for n in range(5, 20) if MMc(200, 50, n).response.quantile(0.5) < 1.03 * 0.02 * math.log(2))
-    assert capacity == pytest.approx(50 * workers, rel=0.15)
-    idle_p50 = 0.02 * math.log(2) / (1 + 2 * 200 / (capacity - 200))
-    assert node._idle_percentiles(2)["read"]["p50"] == pytest.approx(idle_p50, rel=0.02)
+    assert node.tables["risks"]["errors"] == 0.005
+    assert node.tables["cluster"]["capacity"] == pytest.approx(200, rel=0.01)
+    assert node.tables["cluster"]["capacity_is_lower_bound"]
+    assert node._idle_percentiles(2)["read"]["p50"] == pytest.approx(0.02 * math.log(2) / 3, rel=0.02)
 
 
 def test_a_load_profile_is_a_day_of_eight_minutes_and_a_minute_for_each_event():

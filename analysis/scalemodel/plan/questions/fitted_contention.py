@@ -43,8 +43,10 @@ class MeasuredCurve(NamedTuple):
         """Return the sum of the squared logarithmic errors, so that each step has the same weight."""
         return float(np.square(np.log(predicted / self.p99s)).sum())
 
-    def error_of_node(self, capacity: float, idle_latency: Latency, contention: float) -> float:
-        """Return `squared_error` for the model of a node, including its queue."""
+    def error_of_node(self, capacity: float | None, idle_latency: Latency, contention: float) -> float:
+        """Return `squared_error` for the model of a node, including its queue. A lower bound, None, has no queue."""
+        if capacity is None:
+            return self.squared_error(idle_latency.quantile(0.99) * stretch(contention, self.utilisations))
         node = LoadCurve(capacity * idle_latency.mean(), idle_latency, contention=contention)
         return self.squared_error(node.quantile(0.99, self.utilisations))
 

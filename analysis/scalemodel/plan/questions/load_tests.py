@@ -22,6 +22,7 @@ from ..evaluation.display.wording import changes_text
 from ..evaluation.evaluate import evaluate
 from ..evaluation.options import Options
 from ..file.descriptions.cluster_description import ClusterDescription
+from ..file.inputs.lower_bound import BOUND_KEY, BOUND_REMOVALS, replacing_bound
 from ..values.note import Note
 from ..values.shape import Essential
 from ..values.text import joined
@@ -39,7 +40,9 @@ from .tables import NotApplicable, TitledTable
 
 def _measured_settings(node: FittedNode, plan: ClusterDescription) -> dict[str, Any]:
     """Return the settings that a load test has measured. A test with only one load cannot measure the contention."""
-    capacity = {"cluster.capacity": node.planned_capacity.estimate.value}
+    capacity = replacing_bound(plan._tables, {"cluster.capacity": node.planned_capacity.estimate.value})
+    if node.is_lower_bound:
+        capacity |= BOUND_REMOVALS | {"cluster.capacity": capacity["cluster.capacity"], BOUND_KEY: True}
     latencies = {f"latency.{name}": value for name, value in node.tables.get("latency", {}).items()}
     if node._contention is None:  # the plan's own contention then gives the latencies of an idle node
         contention = plan._varied(capacity | latencies).design.latency.contention
@@ -152,6 +155,10 @@ def _headline(tests: LoadTestAnalysis) -> str:
         rate = format_count(tests.next_test_rate)
         return f"Test {nodes} with up to {rate} requests/s, to match the load of the busiest node{tests.when}"
     decision = tests.measured_decision
+    if tests.measured_node.is_lower_bound and decision.rests_on_lower_bound:
+        return (
+            f"The test shows only a lower bound of the node capacity, which is too low to confirm the plan{tests.when}"
+        )
     if (fix := decision.recommended_fix) is not None:
         consequence = f"the cluster needs {changes_text(decision.words, fix)}"
     else:
@@ -179,10 +186,11 @@ def _findings(tests: LoadTestAnalysis) -> tuple[str, ...]:
         )
     low, value, high = tests.measured_node.planned_capacity.estimate
     interval = f" ({format_count(low)} to {format_count(high)})" if high > low else ""
+    least = "at least " if tests.measured_node.is_lower_bound else ""
     rate = format_count(tests.next_test_rate)
     next_step = f"Next, test at up to {rate} requests/s, to match the busiest node{tests.when}: `{export_command}`."
     return (
-        f"The measured node capacity is {format_count(value)} operations/s{interval}. "
+        f"The measured node capacity is {least}{format_count(value)} operations/s{interval}. "
         f"The plan assumes {planned_capacity}.",
         Essential(tests.at_horizon.finding),
         Essential(joined(sharing, next_step)),

@@ -1,0 +1,94 @@
+"""The capacity and the latencies are those of the whole test's mix of requests, and not those of one phase."""
+
+import heapq
+
+import numpy as np
+import pytest
+from staged_load_tests import arrivals, queued
+
+from scalemodel.measured import Measurement, read
+from scalemodel.plan import fit_plan
+
+
+def capacity(log):
+    return fit_plan(log).planned_capacity.estimate.value
+
+
+def served(rng, workers, *kinds):
+    """Return a log and its capacity. Each kind has a label, its mean work, and the times of its requests."""
+    times = np.concatenate([kind[2] for kind in kinds])
+    order = np.argsort(times)
+    labels, work = (
+        np.repeat([kind[field] for kind in kinds], [len(kind[2]) for kind in kinds])[order] for field in (0, 1)
+    )
+    latencies = queued(times[order], work * rng.gamma(6, 1 / 6, len(work)), workers)
+    return Measurement(latencies, times[order], label=labels), workers / work.mean()
+
+
+def scripted_users(users, rounds, *, are_in_step):
+    """One worker serves users who log in for 1 s, and open five pages of 50 ms: 4.8 requests/s."""
+    due = [(user / 1000, 0 if are_in_step else user) for user in range(users)]
+    free_time, rows = 0.0, []
+    for _ in range(6 * users * rounds):
+        time, place = due[0]
+        free_time = max(free_time, time) + (0.05 if place % 6 else 1)
+        heapq.heapreplace(due, (free_time, place + 1))
+        rows.append((free_time - time, time, f"GET /page{place % 6}"))
+    latencies, times, labels = zip(*rows, strict=True)
+    return Measurement(latencies, times, label=labels, concurrency=users)
+
+
+@pytest.mark.parametrize("are_in_step", [True, False])
+@pytest.mark.parametrize(("users", "rounds"), [(30, 3), (50, 6), (400, 2)])
+def test_users_who_repeat_a_script_show_the_capacity_for_all_of_it(users, rounds, are_in_step):
+    assert capacity(scripted_users(users, rounds, are_in_step=are_in_step)) == pytest.approx(4.8, rel=0.1)
+
+
+def test_responses_that_end_together_are_no_higher_throughput():
+    """100 users share a core, so all of their requests end every 10 s."""
+    times = np.repeat(10.0 * np.arange(8), 100) + np.tile(np.arange(100) / 1000, 8)
+    assert capacity(Measurement(np.full(800, 10.0), times)) == pytest.approx(10, rel=0.05)
+
+
+def test_a_stage_of_cheap_requests_is_not_the_capacity():
+    rng = np.random.default_rng(0)
+    cheap, costly = arrivals(rng, (40, 300), (120, 10)), arrivals(rng, (40, 1), (120, 35))
+    log, true_capacity = served(rng, 4, ("GET /home", 0.004, cheap), ("GET /search", 0.1, costly))
+    assert 0.7 < capacity(log) / true_capacity < 1  # the cheap stage had twice as many requests
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_steps_into_an_overload_show_the_limit_beside_health_checks(seed):
+    rng = np.random.default_rng(seed)
+    items = arrivals(rng, (40, 20), (40, 50), (40, 80), (40, 130))
+    log, _ = served(rng, 8, ("GET /ping", 0.002, np.arange(0, 160, 0.05)), ("GET /item", 0.08, items))
+    assert not fit_plan(log).is_lower_bound
+    assert capacity(log) == pytest.approx(100 * 150 / 130, rel=0.05)  # 100 items, and the pings between them
+
+
+@pytest.mark.parametrize("seed", range(3))
+@pytest.mark.parametrize("has_overlap", [True, False])
+def test_more_of_the_slow_requests_are_no_queue(seed, has_overlap):
+    rng = np.random.default_rng(seed)
+    pings = np.arange(0, 450 if has_overlap else 300, 0.05)
+    items = arrivals(rng, (300, 4 * has_overlap), (150, 60))
+    fitted = fit_plan(served(rng, 100, ("GET /ping", 0.002, pings), ("GET /item", 0.08, items))[0])
+    assert fitted.is_lower_bound
+    assert fitted.tables["latency"]["read"]["p99"] == pytest.approx(0.165, rel=0.15)
+
+
+def test_the_p99_has_the_slow_requests_that_the_quietest_stage_lacked():
+    rng = np.random.default_rng(0)
+    cheap, costly = arrivals(rng, (100, 50), (100, 50)), arrivals(rng, (100, 0.2), (100, 20))
+    log, _ = served(rng, 100, ("GET /home", 0.005, cheap), ("GET /search", 0.2, costly))
+    assert fit_plan(log).laws["read"].quantile([0.5, 0.99]) == pytest.approx(log.law.quantile([0.5, 0.99]), rel=0.2)
+
+
+def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(tmp_path):
+    requests = [("/item/1", 200), ("/item/b2?x=1", 200), ("/cart", 200), ("/item/1", 401)]
+    line = '192.0.2.1 - - [02/Mar/2026:10:00:00 +0000] "GET {} HTTP/1.1" {} 5 0.010\n'
+    (tmp_path / "access.log").write_text("".join(line.format(*request) for request in requests), encoding="utf-8")
+    log = read(tmp_path / "access.log")
+    assert log.kind[0] == log.kind[1]
+    assert len(set(log.kind)) == 3
+    assert set(log.labels) == {"GET /item/1", "GET /item/b2", "GET /cart"}

@@ -1,0 +1,81 @@
+"""A test that did not reach the limit gives a lower bound, which neither makes a queue nor orders nodes."""
+
+import numpy as np
+import pytest
+
+from scalemodel.errors import InputError
+from scalemodel.measured import Measurement
+from scalemodel.plan import Plan, fit_plan, read_plan
+
+TARGET = {"targets.utilisation": 0.7}
+
+
+@pytest.fixture(scope="module")
+def quiet_day():
+    """One request per second, and four for half an hour. The p99 is 128 ms."""
+    rng = np.random.default_rng(0)
+    times = np.append(rng.uniform(0, 86_400, 86_400), rng.uniform(40_000, 41_800, 5400))
+    return fit_plan(Measurement(rng.lognormal(np.log(0.04), 0.5, len(times)), times, label="GET /"))
+
+
+@pytest.fixture
+def opened(tmp_path):
+    def of_text(text):
+        (tmp_path / "plan.toml").write_text(text, encoding="utf-8")
+        return read_plan(tmp_path / "plan.toml")
+
+    return of_text
+
+
+def bounded(**changes):
+    cluster = {"nodes": 1, "capacity": 100, "capacity_is_lower_bound": True}
+    latency = {"read": {"p50": 0.04, "p99": 0.128}, "contention": 0.4}
+    return Plan.of(workload={"rate": 90}, cluster=cluster, placement={"replicas": 1}, latency=latency).with_values(
+        changes
+    )
+
+
+def test_the_bound_of_a_quiet_day_is_its_busy_half_hour(quiet_day):
+    assert quiet_day.tables["cluster"]["capacity"] == pytest.approx(4, rel=0.07)
+    assert quiet_day.tables["cluster"]["capacity_is_lower_bound"]
+
+
+@pytest.mark.parametrize(("p99", "holds"), [("135 ms", True), ("120 ms", False)])
+def test_the_plan_keeps_the_logged_latency_up_to_the_logged_peak(quiet_day, opened, p99, holds):
+    verdict = opened(quiet_day.to_toml()).with_values({"targets.read_p99": p99}).evaluate()
+    assert verdict.holds == holds
+    assert "scenarios" not in str(verdict)
+    assert "thousands" not in str(verdict)
+
+
+def test_a_failure_that_only_the_bound_causes_says_how_to_measure_more():
+    text = " ".join(str(bounded(**TARGET).evaluate()).split())
+    assert all(words in text for words in ("lower bound", "observed.cpu", "more load", "may not be needed"))
+
+
+def test_a_failure_that_no_faster_node_cures_does_not_blame_the_bound():
+    verdict = bounded(**{"targets.read_p99": "50 ms"}).evaluate()
+    assert not verdict.holds
+    assert "may not be needed" not in verdict.advice
+
+
+def test_one_cpu_reading_replaces_the_bound(quiet_day, opened):
+    text, observed = quiet_day.to_toml().split("# [observed]")
+    plan = opened(text + "[observed]" + observed.replace("\n# ", "\n").replace("?%", "5%"))
+    assert not plan.design.node.has_lower_bound
+    assert plan.design.capacity == pytest.approx(4 / 0.05, rel=0.07)
+    assert plan.with_values(TARGET).evaluate().holds
+
+
+@pytest.mark.parametrize(
+    "change", [{"cluster.capacity": 1000}, {"observed": {"rate": 90, "cpu": 0.09, "nodes": 1, "replicas": 1}}]
+)
+def test_the_contention_is_replaced_with_the_bound(change):
+    design = bounded(**change).design
+    assert (design.capacity, design.node.has_lower_bound) == (pytest.approx(1000), False)
+    assert design.latency.contention != bounded().design.latency.contention
+
+
+def test_a_bound_needs_its_capacity():
+    with pytest.raises(InputError, match=r"needs cluster\.capacity"):
+        Plan.of(workload={"rate": 9}, cluster={"nodes": 3, "machine": "m6i.large", "capacity_is_lower_bound": True})
