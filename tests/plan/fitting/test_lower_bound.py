@@ -79,3 +79,7 @@ def test_the_contention_is_replaced_with_the_bound(change):
 def test_a_bound_needs_its_capacity():
     with pytest.raises(InputError, match=r"needs cluster\.capacity"):
         Plan.of(workload={"rate": 9}, cluster={"nodes": 3, "machine": "m6i.large", "capacity_is_lower_bound": True})
+
+
+def test_another_capacity_replaces_a_bound_without_a_contention(quiet_day):
+    assert not quiet_day.plan.with_values({"cluster.capacity": 80}).design.node.has_lower_bound
