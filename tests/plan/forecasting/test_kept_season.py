@@ -214,7 +214,7 @@ def test_without_a_season_an_override_is_the_plan_with_those_figures(load, chang
 
 
 def test_a_saved_override_warns_that_it_lacks_the_season(plan, tmp_path):
-    with pytest.warns(UserWarning, match="faster.toml lacks the yearly season"):
+    with pytest.warns(UserWarning, match="faster.toml lacks the monthly pattern"):
         path = plan.replace(growth=0.4).to_toml(tmp_path / "faster.toml")
     assert read_plan(path) == plan.replace(growth=0.4, history=None)
 

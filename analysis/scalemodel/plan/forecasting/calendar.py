@@ -10,7 +10,7 @@ import numpy as np
 from ..._base.arrays import Floats
 from ..._base.lazy import pd
 from ...units import days, years
-from ..file.tables.timeline import MONTH, Timeline
+from ..file.tables.timeline import MONTH, Timeline, month_after
 from ..history.months import first_day, month_name, month_of
 
 
@@ -47,12 +47,9 @@ class Calendar:
 
     def row(self, seconds: float) -> int:
         """Return the month that is some time ahead. A whole number of months is counted on the calendar."""
-        months = seconds / MONTH
         if self.start is None:
-            return round(months)
-        if abs(months - round(months)) < 1e-6:
-            return max(month_of(self.start) + round(months) - self.first, 0)
-        return max(month_of(self.start + datetime.timedelta(days=round(seconds / days))) - self.first, 0)
+            return round(seconds / MONTH)
+        return max(month_after(self.start, seconds) - self.first, 0)
 
     def key(self, row: int) -> str:
         """Return a month for programs: "2027-01", or "+8" without a date."""

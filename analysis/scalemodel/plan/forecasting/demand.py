@@ -103,7 +103,8 @@ def paths_of(
             if row < months:
                 stated_mean = season_of_mean[row] * (1 + growth_rates) ** years_ahead
                 mean_at_event = stated_mean if timeline.load is None else mean_without_lasting[:, row]
-                load[:, row] = multiple / (1 + demand.growth) ** years_ahead * mean_at_event
+                expected_mean = (1 + demand.growth) ** years_ahead * timeline.season_at(timeline.events[name])
+                load[:, row] = multiple / expected_mean * mean_at_event
             dated_loads = np.maximum(dated_loads, load)
         empty_group = np.zeros(mean.shape), np.zeros(months), [""] * months, name
         group_load, group_median, names, sample_name = groups.get(demand.tolerate_during.get(name, ()), empty_group)

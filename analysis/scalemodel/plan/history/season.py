@@ -20,6 +20,13 @@ class Season(NamedTuple):
     today: int
     """The calendar month that today's figures describe."""
 
+    @property
+    def is_clear(self) -> bool:
+        """Whether the means differ by more than a level shift. A history that only wanders gives less."""
+        from .trend import MIN_SHIFT  # imported on use: most plans have no history
+
+        return bool(np.ptp(np.log(self.means)) > MIN_SHIFT)
+
     def seen_from(self, month: int) -> "Season":
         """Return the season for figures that describe another calendar month."""
         if month == self.today:
