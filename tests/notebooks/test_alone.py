@@ -35,7 +35,7 @@ def read_by(path):
     return plan
 
 
-@pytest.mark.parametrize("path", [*originals(), *originals(system=True)], ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", sorted({*originals(), *originals(system=True)}), ids=lambda path: path.stem)
 def test_each_file_of_the_first_cell_is_read_through_its_example(path):
     parameters, *cells = code(path)
     names = {}

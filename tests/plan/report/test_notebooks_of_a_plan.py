@@ -10,6 +10,7 @@ from inline_snapshot import snapshot
 from paths import ROOT, TEST_PLANS
 from wording import says
 
+from scalemodel import Plan
 from scalemodel.cli import main
 from scalemodel.plan.report import notebooks
 
@@ -96,7 +97,7 @@ def test_a_whole_system_has_a_notebook_of_its_own(tmp_path):
     shop = ROOT / "data" / "systems" / "shop.toml"
     run = CliRunner().invoke(main, ["notebook", str(shop), "--to", str(tmp_path)])
     assert run.exit_code == 0, run.output
-    assert [path.name for path in tmp_path.iterdir()] == ["16_whole_system.ipynb"]
+    assert sorted(path.stem for path in tmp_path.iterdir()) == ["16_whole_system", "17_when_do_we_run_out"]
 
 
 def names_in(folder):
@@ -155,3 +156,24 @@ def test_overrides_become_a_parameter_of_each_notebook(tmp_path):
         exec(parameters, variables)
         assert variables["overrides"] == {"nodes": 48, "as_of": "2026-01-15"}
         assert parameters.count("overrides") == "".join(others).count("read_plan(plan, overrides)") == 1
+
+
+@pytest.mark.slow
+def test_the_notebook_on_forecasts_has_the_orders_of_a_whole_system(tmp_path, monkeypatch):
+    plan = Plan.of(
+        workload={"growth": "50%"},
+        requests={"page": {"rate": 4000, "service": "web"}},
+        services={"web": {"nodes": 10, "capacity": 600, "latency": "1 ms", "price": 1200}},
+        targets={"utilisation": "70%"},
+    )
+    (copy,) = notebooks.write_copies(plan.to_toml(tmp_path / "site.toml"), tmp_path, ["forecast"])
+    monkeypatch.chdir(tmp_path)
+    names = {}
+    for cell in json.loads(copy.read_text("utf-8"))["cells"]:
+        if "".join(cell["source"]).startswith("## How it works"):
+            break
+        if cell["cell_type"] == "code":
+            exec("".join(cell["source"]), names)
+    assert not names["lesson"].is_example
+    assert names["components"]["nodes of web"].iloc[-1] == 15  # 4,000 * 1.5 ** (11.5 / 12) / 420
+    assert names["budget"]["orders"].iloc[-1] == pytest.approx(15 * 100)

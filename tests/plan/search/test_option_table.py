@@ -153,3 +153,8 @@ def test_the_chart_has_the_figures_of_the_table(three):
 def test_the_chart_of_sizes_has_the_headroom_and_no_stale_reads():
     labels = list(panels_of(WALLET.compare(nodes=[12, 24])))
     assert (labels[0], labels[-1]) == ("cost per year", "headroom")
+
+
+def test_the_tokens_of_cassandra_are_suggested_for_vnodes():
+    with pytest.raises(ValueError, match="did you mean 'num_tokens'"):
+        WALLET.compare(vnodes=[4, 16])

@@ -22,6 +22,7 @@ from ..history.trend import backtest
 from ..values.note import WARNING_KINDS, Note, as_notes, last_line, of_kind, texts_of
 from ..values.text import joined, money, per_year, sentence
 from .actions import Action, recommendation
+from .component_sizes import component_columns
 from .plan_keys import names_key, without_keys
 
 SHEET_LINES = 32
@@ -46,7 +47,7 @@ class OptionRow(NamedTuple):
 
 
 class Summary(NamedTuple):
-    """Page 1, except for the actions. `figures` has values by name; `steps` and `costs` are tables by column."""
+    """Page 1, except for the actions. `figures` has values by name; three fields are tables by column."""
 
     finding: str
     recommendation: str
@@ -55,6 +56,7 @@ class Summary(NamedTuple):
     option_note: str
     steps: dict[str, list[str]]
     left_out: str
+    components: dict[str, list[str]]
     costs: dict[str, list[str]]
     cost_note: str
     chart: Any
@@ -92,6 +94,7 @@ def summary(answer: Verdict[Any], description: str) -> Summary:
         option_note=_option_note(decision),
         steps=steps,
         left_out="" if outlook is None else step_wording.left_out(outlook),
+        components={} if outlook is None else component_columns(outlook),
         costs=_cost_columns(decision),
         cost_note=_cost_note(decision),
         chart=chart,
@@ -182,8 +185,15 @@ def _date_figures(outlook: Outlook) -> dict[str, str]:
 
 
 def _yearly_cost_figure(outlook: Outlook) -> dict[str, str]:
-    bill = MonthlyBudget(outlook.table).bill(DEFAULT_MONTHS)
-    return {} if bill is None else {"Cost of the next 12 months": wording.cost_text(outlook, bill.total)}
+    """Return the cost with the orders. If the median forecast needs less, its cost is the expected one."""
+    budget = MonthlyBudget(outlook.table)
+    if (bill := budget.bill(DEFAULT_MONTHS)) is None:
+        return {}
+    cost = wording.cost_text(outlook, bill.total)
+    median_bill = budget.bill(DEFAULT_MONTHS, of_median=True)
+    if median_bill is not None and (median_cost := wording.cost_text(outlook, median_bill.total)) != cost:
+        cost += f" (median forecast: {median_cost})"
+    return {"Cost of the next 12 months": cost}
 
 
 def _forecast_assumptions(outlook: Outlook) -> list[str]:
@@ -224,7 +234,8 @@ def fit_to_sheet(page: Summary, actions: Sequence[Action], other_texts: Iterable
     ]
     texts += [text for option in page.options for text in (option.label, option.tradeoff)]
     step_rows = len(page.steps["needed by"]) + 2 if page.steps else 0
-    free_lines = SHEET_LINES - sum(map(_lines, texts)) - step_rows
+    component_rows = len(page.components["component"]) + 2 if page.components else 0
+    free_lines = SHEET_LINES - sum(map(_lines, texts)) - step_rows - component_rows
     action_lines = [_lines(joined(action.text, action.reason)) for action in actions[:MAX_ACTIONS]]
     action_count = max(_count_within(action_lines, free_lines), min(len(actions), 1))
     free_lines -= sum(action_lines[:action_count])

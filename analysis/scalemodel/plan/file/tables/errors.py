@@ -16,6 +16,7 @@ from .values import KEY_PLACEHOLDER, key_of
 SYNONYMS = {
     "ram": "memory",
     "replication_factor": "replicas",
+    "vnodes": "num_tokens",
     "reads": "read_fraction",
     "maxclients": "max_connections",
     "pool_size": "pool",
