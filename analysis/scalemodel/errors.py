@@ -14,11 +14,23 @@ from contextlib import contextmanager
 __all__ = ["BAD_INPUT", "InputError", "InputTypeError"]
 
 
-class InputError(ValueError):
+class _ShownBriefly(Exception):
+    """An error about input, which a notebook shows without the frames of the library."""
+
+    def _render_traceback_(self) -> list[str]:
+        """Return the lines that IPython shows in place of a traceback: the cell's failing line, and the message."""
+        import traceback
+
+        frames = traceback.extract_tb(self.__traceback__)
+        cell_lines = [f"----> {frame.lineno} {frame.line}" for frame in frames if frame.name == "<module>"]
+        return [*cell_lines[:1], f"{type(self).__name__}: {self}", *getattr(self, "__notes__", ())]
+
+
+class InputError(_ShownBriefly, ValueError):
     """A value, a plan or a file is not valid. The message says what is allowed."""
 
 
-class InputTypeError(TypeError):
+class InputTypeError(_ShownBriefly, TypeError):
     """An argument has the wrong type. The message says which types are allowed."""
 
 

@@ -11,6 +11,7 @@ from itertools import takewhile
 import nbformat
 import pytest
 from answer_length import MAX_WORDS_OF_DECISION
+from notebook_marks import FOLLOW_THE_READER
 from paths import ROOT
 
 NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
@@ -18,7 +19,7 @@ MACHINE = re.compile(r"at 0x[0-9a-f]{6,}|/home/|/tmp/|/root/")
 PLAN_FIRST = {"00", "17"}
 MAX_LINES_OF_SENTENCE = 15
 SENTENCE_CALLS = {
-    *("Answer", "says", "table", "format_share", "format_time"),
+    *("Answer", "says", "table", "format_bytes", "format_count", "format_share", "format_time"),
     *("to_frame", "to_numpy", "filter", "item", "pivot_table", "query", "set_index"),
     *("isfinite", "len", "max", "min", "round"),
 }
@@ -91,12 +92,12 @@ def test_the_cache_lesson_and_the_answer_have_the_same_minimum_inside_the_range(
     costs, answer = (
         cell.outputs[-1].data["text/plain"]
         for cell in cells
-        if "def plot_cost" in cell.source or cell.source == "answer"
+        if "def plot_cost" in cell.source or cell.id == "full-answer"
     )
     rows = [line.split() for line in costs.splitlines()[1:]]
-    cheapest = min(rows, key=lambda row: float(row[2].replace(",", "")))
+    cheapest = min(rows, key=lambda row: float(row[3].replace(",", "")))
     assert cheapest in rows[1:-1]
-    size, nodes, cost, _ = cheapest
+    size, _, nodes, cost, _ = cheapest
     assert f'"{size} GB", cluster.nodes = {nodes}. Cost: ${cost}' in " ".join(answer.split())
 
 
@@ -144,9 +145,11 @@ def test_the_title_is_a_subject_and_a_question(path):
 @each_notebook
 def test_opens_with_a_computed_decision_of_at_most_50_words(path):
     opening = takewhile(lambda cell: not cell.source.startswith("## "), nbformat.read(path, 4).cells)
-    (decision,) = (output.data for cell in opening for output in cell.get("outputs", []) if "data" in output)
-    assert "text/markdown" in decision
-    assert 5 <= len(decision["text/plain"].split()) <= MAX_WORDS_OF_DECISION
+    shown = [output.data for cell in opening for output in cell.get("outputs", []) if "data" in output]
+    assert len(shown) == (2 if path.name[:2] in FOLLOW_THE_READER else 1), "these add a figure for the reader's numbers"
+    for sentences in shown:
+        assert "text/markdown" in sentences
+        assert 5 <= len(sentences["text/plain"].split()) <= MAX_WORDS_OF_DECISION
 
 
 @pytest.mark.parametrize("path", [path for path in NOTEBOOKS if path.name[0] not in "89"], ids=lambda path: path.name)
@@ -157,7 +160,8 @@ def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
     before, _, after = text.partition("## Your plan")
     assert not re.search("## (How it works|The trade-off)", before if path.name[:2] in PLAN_FIRST else after)
     assert re.fullmatch(
-        r"answer|Answer\(evaluation.verdict\)|#.*\nAnswer\(.*options.reasons.*", cells[position + 1].source
+        r"(.* if log_alone else )?answer|Answer\(evaluation.verdict\)|#.*\nAnswer\(.*options.reasons.*",
+        cells[position + 1].source,
     )
 
 

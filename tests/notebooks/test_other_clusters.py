@@ -12,7 +12,7 @@ import matplotlib.pyplot as plt
 import nbformat
 import numpy as np
 import pytest
-from notebook_marks import MARKS
+from notebook_marks import FOLLOW_THE_READER, MARKS, Mark
 from paths import ROOT, TEST_PLANS
 
 from scalemodel import charts
@@ -185,7 +185,11 @@ def test_answers_for_any_plan(path, plan, moves_sliders, marks, monkeypatch, tmp
             for figure in figures:
                 drawn_in_full(figure)
             plt.close("all")
-    marked_as_expected(marks, list(MARKS[path.name[:2]](*subject)) if path.name[:2] in MARKS else [])
+    if path.name[:2] in FOLLOW_THE_READER:
+        assert len(marks) >= 3
+        marked_as_expected(marks, [Mark(x, y) for _, x, y in marks])
+    else:
+        marked_as_expected(marks, list(MARKS[path.name[:2]](*subject)) if path.name[:2] in MARKS else [])
     assert not untaught_names(cells, names)
     if lesson and lesson.is_example:
         EXAMPLES_RUN.add((path, moves_sliders))

@@ -22,4 +22,7 @@ def headroom(plan, answer):
 
 
 MARKS = {"00": your_cluster, "13": headroom}
-"""The other notebooks mark nothing. They show the plan through the charts of its answer."""
+"""The notebooks with a few marks. Most others show the plan through the charts of its answer."""
+
+FOLLOW_THE_READER = {"01", "04", "05", "08", "10"}
+"""The notebooks that mark the reader's numbers on each chart of a trade-off."""

@@ -30,6 +30,7 @@ from .._base.lazy import import_on_use
 
 if TYPE_CHECKING:
     from ..workload import Workload as Workload
+    from .cache_target import CacheTarget as CacheTarget
     from .cluster_model.checks.targets import Targets as Targets
     from .cluster_model.design.clients import Clients as Clients
     from .cluster_model.design.design import Cache as Cache
@@ -58,6 +59,7 @@ if TYPE_CHECKING:
     from .monitoring.metrics import Metrics as Metrics
     from .monitoring.observed import Observed as Observed
     from .monitoring.observed import observe as observe
+    from .parameters import with_parameters as with_parameters
     from .plan import Plan as Plan
     from .plan import read_plan as read_plan
     from .report.sliders import interactive as interactive

@@ -7,7 +7,7 @@ import numpy as np
 
 from ...._base.lazy import Axes
 from ....display import PALETTE, axes, format_count
-from ....units import GB, GiB
+from ....units import GB, MB, GiB, KiB, MiB, kB
 from ...cluster_model.moves.changes import is_in_decimal_units
 from ...evaluation.figures import unit_of
 from .analysis import CacheAnalysis
@@ -23,9 +23,9 @@ MAX_COST_SPREAD = 2.5
 def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     """Draw the total cost against the cache size, with today's size, the cheapest one, and the cost without a cache."""
     ax = axes(ax)
-    unit_name, unit_bytes = ("GB", GB) if is_in_decimal_units(sizing.plan.design.cache) else ("GiB", GiB)
-    units_per_object = sizing.object_memory / unit_bytes
     options = _plotted_options(sizing)
+    unit_name, unit_bytes = _unit(sizing, options)
+    units_per_object = sizing.object_memory / unit_bytes
     sizes = [option.objects * units_per_object for option in options]
     costs = [option.cost for option in options]
     ax.plot(sizes, costs, color=PALETTE[0], label="with a cache")
@@ -51,7 +51,7 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
         ylim=(0, TOP_MARGIN * highest_cost or 1.0),
     )
     ax.yaxis.set_major_formatter(lambda cost, _: format_count(cost))
-    ax.xaxis.set_major_formatter("{x:g}")
+    ax.xaxis.set_major_formatter(lambda size, _: np.format_float_positional(size, 6, fractional=False, trim="-"))
     ax.minorticks_off()
     if has_band and sizing.current_objects:
         today = sizing.current_objects * units_per_object
@@ -63,6 +63,14 @@ def draw_costs(sizing: CacheAnalysis, ax: "Axes | None") -> "Axes":
     if costs or sizing.without_cache is not None:
         ax.legend(loc="lower left")
     return ax
+
+
+def _unit(sizing: CacheAnalysis, options: Sequence[CacheOption]) -> tuple[str, float]:
+    """Return the name and the bytes of the unit that fits the middle of the axis."""
+    is_decimal = is_in_decimal_units(sizing.plan.design.cache)
+    units = [("GB", GB), ("MB", MB), ("kB", kB)] if is_decimal else [("GiB", GiB), ("MiB", MiB), ("KiB", KiB)]
+    middle = math.sqrt(options[0].objects * options[-1].objects) * sizing.object_memory if options else math.inf
+    return next((unit for unit in units if middle >= unit[1]), units[-1])
 
 
 def _plotted_options(sizing: CacheAnalysis) -> list[CacheOption]:

@@ -102,6 +102,11 @@ class BalanceAnalysis(SubjectAnalysis):
         return self.excess <= MAX_EVEN_EXCESS
 
     @property
+    def placement_is_even(self) -> bool:
+        """Whether the busiest node would be close to the mean with equally popular keys."""
+        return excess_of(self.utilisations_with_uniform_keys) <= MAX_EVEN_EXCESS
+
+    @property
     def is_due_to_hot_keys(self) -> bool:
         """Whether equally popular keys would remove over half of the excess."""
         return excess_of(self.utilisations_with_uniform_keys) < self.excess / 2

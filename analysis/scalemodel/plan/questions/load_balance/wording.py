@@ -30,11 +30,11 @@ def headline(balance: BalanceAnalysis) -> str:
     excess = _excess_clause(balance)
     if balance.is_even:
         return f"The load is even: {excess}"
-    if balance.is_due_to_hot_keys:
+    if balance.is_due_to_hot_keys and balance.placement_is_even:
         return f"The imbalance comes from hot keys, not from data placement: {excess}. {_hot_key_remedy(balance)}"
     if balance.is_due_to_chance:
         return f"The imbalance comes from chance, because there are few keys per {balance.unit}: {excess}"
-    if balance.hot_keys_add_imbalance:
+    if balance.is_due_to_hot_keys or balance.hot_keys_add_imbalance:
         remedies = f"{_hot_key_remedy(balance)}. Then even out the placement"
         return f"The imbalance comes from both hot keys and data placement: {excess}. {remedies}"
     return f"The load is uneven: {excess}"

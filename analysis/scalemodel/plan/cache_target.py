@@ -1,0 +1,142 @@
+"""The cache that a hit ratio needs, from the replay of a log or from the model of a plan."""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Self
+
+from .._base import check as _check
+from .._base.server_memory import server_bytes
+from ..display import format_bytes
+from ..errors import InputError, reason_of
+from ..units import KiB
+from ..workload import ObjectSize
+from ..workload.traced import Traced
+from .cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES
+from .questions.cache_size import CacheSize
+from .values.quantity import quantity
+
+if TYPE_CHECKING:
+    from ..cache import MissRatioCurve, Trace
+
+
+@dataclass(frozen=True, eq=False)
+class CacheTarget:
+    """The smallest cache that reaches a hit ratio, or else the best hit ratio that any size reaches.
+
+    Attributes
+    ----------
+    hit_ratio : float
+        The target, from 0 to 1. It is the best ratio instead if `is_reached` is False.
+    is_reached : bool
+        Whether some size reaches the hit ratio that was asked for.
+    objects : int
+        The objects that the cache holds.
+    memory : float
+        The bytes that a server needs, with the overhead of each object. The sizes in a log are replayed one by one.
+    basis : str
+        A sentence that says what the figures rest on.
+    curve : MissRatioCurve
+        The miss ratio at each number of objects.
+    trace : Trace or None
+        The requests that were replayed. None if the curve comes from the model of a plan.
+
+    Examples
+    --------
+    >>> from scalemodel.cache import Trace
+    >>> target = CacheTarget.of_log(Trace(["a", "b", "c"] * 100), 0.9, object_bytes=1000)
+    >>> target.objects, round(target.memory)
+    (3, 3660)
+    """
+
+    hit_ratio: float
+    is_reached: bool
+    objects: int
+    memory: float
+    basis: str
+    curve: "MissRatioCurve" = field(repr=False)
+    trace: "Trace | None" = field(default=None, repr=False)
+
+    @classmethod
+    def of_log(cls, log: Any, hit_ratio: float | str, object_bytes: float | ObjectSize | None = None) -> Self:
+        """Replay a log through an LRU cache that starts empty.
+
+        Parameters
+        ----------
+        log : str, Path, Trace, Series or DataFrame
+            A file that `Trace.read` reads, or the requests in arrival order.
+        hit_ratio : float or str
+            The target, such as ``0.9`` or ``"90%"``.
+        object_bytes : float or ObjectSize, optional
+            The size of an object, for a log without sizes. By default, 1 KiB.
+
+        Returns
+        -------
+        CacheTarget
+            Its `objects` and `memory` are the size of the cache.
+        """
+        from ..cache import Trace, miss_ratio_curve  # imported on use, because they load numba
+        from ..cache.traced_hits import as_stored
+        from ..workload.trace import as_trace
+
+        try:
+            trace = Trace.read(log) if isinstance(log, str | Path) else as_trace(log, "log")
+        except OSError as error:
+            raise InputError(f"the log cannot be read ({reason_of(error)}): enter the path of a file") from None
+        curve = miss_ratio_curve(trace)
+        ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
+        if trace.sizes is None:
+            size = _mean_bytes(object_bytes)
+            memory = objects * server_bytes(size)
+            sizes_text = f"assumes objects of {format_bytes(size, decimal=size % KiB != 0)}"
+        else:
+            sizes_text = "has the object sizes of the log"
+            *_, memory = _smallest_size(miss_ratio_curve(as_stored(trace), by="bytes"), ratio)
+        basis = (
+            f"This replays {curve.requests:,} {curve.count} through an LRU cache that starts empty, and {sizes_text}."
+        )
+        return cls(ratio, is_reached, objects, memory, basis, curve, trace)
+
+    @classmethod
+    def of_answer(cls, answer: CacheSize, hit_ratio: float | str) -> Self:
+        """Replay the trace of a plan. Without a trace, use its observed hits, or else the popularity of its keys.
+
+        Parameters
+        ----------
+        answer : CacheSize
+            The result of `Plan.cache_size`.
+        hit_ratio : float or str
+            The target, such as ``0.9`` or ``"90%"``.
+
+        Returns
+        -------
+        CacheTarget
+            Its `objects` and `memory` are the size of the cache.
+        """
+        if isinstance(popularity := answer.plan.workload.popularity, Traced):
+            return cls.of_log(popularity.recording.trace, hit_ratio, answer.object_bytes)
+        curve = answer.miss_curve
+        ratio, is_reached, objects = _smallest_size(curve, _share(hit_ratio))
+        basis = "This is estimated from the popularity of the keys. It includes the misses after writes and expiries."
+        if curve.method == "one observation":
+            basis = "This is estimated from the observed hits, for a quarter to four times their memory."
+        return cls(ratio, is_reached, objects, objects * answer.object_memory, basis, curve)
+
+
+def _mean_bytes(object_bytes: float | ObjectSize | None) -> float:
+    if isinstance(object_bytes, ObjectSize):
+        return object_bytes.mean()
+    return _check.positive(DEFAULT_OBJECT_BYTES if object_bytes is None else object_bytes, "object_bytes", " of bytes")
+
+
+def _share(hit_ratio: float | str) -> float:
+    return _check.share(quantity(hit_ratio, "share", "hit_ratio"), "hit_ratio")
+
+
+def _smallest_size(curve: "MissRatioCurve", hit_ratio: float) -> tuple[float, bool, int]:
+    """Return the hit ratio or the curve's best one, whether that is the former, and the smallest size that has it."""
+    from ..cache.curve import target_miss_ratio
+
+    fewest_misses = float(curve.miss_ratios.min())
+    if fewest_misses <= target_miss_ratio(None, hit_ratio):
+        return hit_ratio, True, curve.size_for(hit_ratio=hit_ratio)
+    return 1 - fewest_misses, False, curve.size_for(fewest_misses)
