@@ -160,7 +160,7 @@ def test_the_full_answer_follows_the_lesson_unless_readers_come_for_it(path):
     before, _, after = text.partition("## Your plan")
     assert not re.search("## (How it works|The trade-off)", before if path.name[:2] in PLAN_FIRST else after)
     assert re.fullmatch(
-        r"(.* if log_alone else )?answer|Answer\(evaluation.verdict\)|#.*\nAnswer\(.*options.reasons.*",
+        r"(.* if log_alone else )?answer|Answer\(evaluation.verdict\)|options",
         cells[position + 1].source,
     )
 

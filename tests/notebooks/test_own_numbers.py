@@ -153,7 +153,7 @@ def majority_downtime(replicas, node, zone=0.0001):
     return YEAR * sum(math.comb(replicas, n) * down**n * (1 - down) ** (replicas - n) for n in fatal_counts)
 
 
-@pytest.mark.parametrize("number", ["10"])
+@pytest.mark.parametrize("number", ["10", "18"])
 @pytest.mark.parametrize(("nodes", "node_down", "share", "whole"), [(5, "2%", 0.02, True), (60, 0.003, 0.003, False)])
 def test_the_stated_downtimes_are_binomial(notebook, number, nodes, node_down, share, whole):
     stated = bold_figures(notebook(number, nodes=nodes, zones=5, node_down=node_down, whole=whole))

@@ -28,6 +28,6 @@ def test_the_options_count_per_region_where_the_store_does(tmp_path, system, reg
     plan = Plan.of(system=system, workload={"rate": 100}, cluster=cluster, placement={"replicas": replicas})
     cells = nbformat.read(ROOT / "notebooks/18_replicas_and_regions.ipynb", 4).cells
     source = next(cell.source for cell in cells if "vary = {}" in cell.source)
-    names = {"plan": str(plan.to_toml(tmp_path / "db.toml"))}
+    names = {"plan": str(plan.to_toml(tmp_path / "db.toml")), "nodes": None, "zones": None, "node_down": None}
     exec(source.partition("options = ")[0], names)
     assert names["vary"] == varied

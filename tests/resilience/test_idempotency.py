@@ -52,7 +52,7 @@ def test_known_figures():
     assert call.to_frame().twice.is_monotonic_increasing
     assert (
         call.plot().get_title().replace("\n", " ")
-        == "With 5 retries, 5% of calls are duplicated and 1.6e-06% are never executed"
+        == "With 5 retries, 5% of calls are duplicated and under 0.0001% are never executed"
     )
 
 

@@ -24,5 +24,5 @@ def headroom(plan, answer):
 MARKS = {"00": your_cluster, "13": headroom}
 """The notebooks with a few marks. Most others show the plan through the charts of its answer."""
 
-FOLLOW_THE_READER = {"01", "04", "05", "08", "10"}
+FOLLOW_THE_READER = {"01", "04", "05", "08", "10", "18"}
 """The notebooks that mark the reader's numbers on each chart of a trade-off."""
