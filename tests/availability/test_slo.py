@@ -112,7 +112,8 @@ def test_published_slas_have_a_source():
     assert len(slas) > 10
     assert all(sla.source.startswith("https://") and 0 < down_from_sla(sla.promise) < 0.02 for sla in slas)
     assert len({(sla.service, sla.deployment) for sla in slas}) == len(slas)
-    assert {down_from_sla(sla.promise) for sla in slas if sla.service == "Google Cloud Spanner"} == {1e-4, 1e-5}
+    spanner = sorted({down_from_sla(sla.promise) for sla in slas if sla.service == "Google Cloud Spanner"})
+    assert spanner == pytest.approx([1e-5, 1e-4])
 
 
 @pytest.mark.parametrize(
