@@ -112,6 +112,12 @@ def test_a_character_may_span_two_chunks(encoding):
     assert Text(io.BytesIO(text.encode(encoding))).read() == text.encode()
 
 
+def test_a_chunk_of_ascii_is_decoded_where_it_must_be():
+    filler = b"a" * (CHUNK_BYTES - 1)
+    assert Text(io.BytesIO(filler + b"\xe9" + b"b")).read() == filler + rb"\xe9b"
+    assert Text(io.BytesIO(filler.decode().encode("utf-16") + b"b\0")).read() == filler + b"b"
+
+
 def test_a_binary_file_is_no_list_of_keys(saved):
     with pytest.raises(InputError, match="is not a text file"):
         Trace.read(saved(bytes(range(1, 256)) + bytes(range(256)), "keys"))
