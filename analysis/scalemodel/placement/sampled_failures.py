@@ -25,14 +25,14 @@ def sampled_ownership_after_failures(placement: Placement, replicas: int, spread
     # numpy sorts short integers by radix
     keys_by_holder = np.argsort(holders.ravel().astype(np.min_scalar_type(node_count)), kind="stable") // replicas
     after = np.zeros((node_count, node_count))
-    for failed, held in enumerate(np.split(keys_by_holder, np.cumsum(counts)[:-1])):
+    for failed, moved_keys in enumerate(np.split(keys_by_holder, np.cumsum(counts)[:-1])):
         survivors = placement.remove(placement.nodes[failed])
         is_survivor = np.arange(node_count) != failed
         if survivors.owns_exactly(replicas, spread):  # as when the only heavier node has failed
             after[failed, is_survivor] = survivors.ownership(replicas, spread)
             continue
-        unmoved = counts - np.bincount(holders[held].ravel(), minlength=node_count)
-        placed_again = survivors._load_per_node(survivors.replicas(keys[held], replicas, spread, hashed=True))
+        unmoved = counts - np.bincount(holders[moved_keys].ravel(), minlength=node_count)
+        placed_again = survivors._load_per_node(survivors.replicas(keys[moved_keys], replicas, spread, hashed=True))
         after[failed, is_survivor] = (unmoved[is_survivor] + placed_again) / holders.size
     return after
 
