@@ -8,9 +8,11 @@ from hypothesis import strategies as st
 from scalemodel.placement import (
     AnchorHash,
     Crush,
+    Custom,
     HashRing,
     JumpHash,
     MultiProbe,
+    RedisSlots,
     Rendezvous,
     Topology,
     balance,
@@ -19,7 +21,7 @@ from scalemodel.placement import (
     evenness,
 )
 from scalemodel.placement import placement as placement_module
-from scalemodel.workload import Uniform, Zipf
+from scalemodel.workload import Empirical, Uniform, Zipf
 
 SAMPLE = 2_000
 
@@ -122,3 +124,14 @@ def test_a_flat_load_needs_more_keys_than_a_skewed_one(monkeypatch, placed_keys,
     monkeypatch.setattr(evenness, "MAX_HEAD_KEYS", 10_000)
     balance(Crush(4), popularity, by=by)
     assert placed_keys == [placed]
+
+
+@pytest.mark.parametrize(
+    "placement", [RedisSlots(6), Custom(6, lambda nodes: lambda key: nodes[ord(key[0]) % 6])], ids=["tag", "prefix"]
+)
+def test_a_hot_key_does_not_hide_rare_keys_that_a_scheme_keeps_together(monkeypatch, placement):
+    monkeypatch.setattr(evenness, "MAX_HEAD_KEYS", 50_000)
+    keys = ["hot", *(f"{{tenant}}:{number}" for number in range(50_000))]
+    popularity = Empirical([50_000, *[1] * 50_000], keys)
+    shares = balance(placement, popularity).share
+    assert shares[placement.lookup(keys[:2])] == pytest.approx([0.5, 0.5], abs=1e-4)
