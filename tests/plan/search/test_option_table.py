@@ -158,3 +158,19 @@ def test_the_chart_of_sizes_has_the_headroom_and_no_stale_reads():
 def test_the_tokens_of_cassandra_are_suggested_for_vnodes():
     with pytest.raises(ValueError, match="did you mean 'num_tokens'"):
         WALLET.compare(vnodes=[4, 16])
+
+
+def test_a_pass_that_a_guess_can_reverse_is_not_confirmed():
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": 60_000},
+        cluster={"nodes": 3, "machine": "i4i.2xlarge"},
+        targets={"utilisation": "70%"},
+    )
+    comparison = plan.compare(nodes=[3, 6, 30])
+    assert [row["verdict"] for row in cells_of(comparison).values()] == ["fail", "not confirmed", "pass"]
+    assert [option["confirmed"] for option in comparison.to_dict()["options"]] == [False, False, True]
+    assert "not confirmed (state " in " ".join(str(comparison).partition("\n\n")[0].split())
+    labels = [label.get_text() for label in comparison.plot().get_yticklabels()]
+    plt.close("all")
+    assert ["not confirmed" in label for label in labels] == [False, True, False]

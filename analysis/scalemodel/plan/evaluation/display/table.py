@@ -13,11 +13,11 @@ from ....display import html_text
 
 MISSED_MARK = "✗"
 MET_MARK = "✓"
+UNCONFIRMED_MARK = "?"
 WARNING_MARK = "!"
-COLOURS = {MISSED_MARK: "#b3470e", MET_MARK: "#0b6e4f", "": "#666"}
-"""Text colours for missed, met and unjudged values."""
-
 UNCONFIRMED_COLOUR = "#8a6100"
+COLOURS = {MISSED_MARK: "#b3470e", MET_MARK: "#0b6e4f", UNCONFIRMED_MARK: UNCONFIRMED_COLOUR, "": "#666"}
+"""Text colours for missed, met, unconfirmed and unjudged values."""
 
 FILL_COLOURS = {MISSED_MARK: "#f9dccb", MET_MARK: "#cfe6f5", "": "#ececec"}
 """Background colours. A cell is filled by the used share of its limit."""

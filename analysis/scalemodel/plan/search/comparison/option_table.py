@@ -12,7 +12,7 @@ from ...._planner.situations import LEVELS
 from ....display import format_count, format_share, format_time
 from ....units import ms
 from ...cluster_model.state.guarantees import FRESH
-from ...evaluation.display.table import TableEntry
+from ...evaluation.display.table import UNCONFIRMED_MARK, TableEntry
 from ...evaluation.figures import headroom_text
 from ...values.text import counted, joined, listed
 from .comparison_rows import (
@@ -86,7 +86,9 @@ def columns_of(options: Sequence[EvaluatedOption]) -> list[Column]:
         columns.append(column("stale\nreads", stale_text))
         columns.append(column("writes\nlost\nwith", lambda option: _lost_writes_text(option, levels)))
     columns += [extra._replace(is_optional=True) for extra in _optional_columns(options) if extra.differs]
-    return [*columns, Column("verdict", list(map(verdict_entry, options)))]
+    verdicts = list(map(verdict_entry, options))
+    marks = [verdict._replace(text="") if verdict.mark == UNCONFIRMED_MARK else verdict for verdict in verdicts]
+    return [*columns, Column("verdict", verdicts, narrow=Column("verdict", marks))]
 
 
 def _optional_columns(options: Sequence[EvaluatedOption]) -> Iterator[Column]:
@@ -174,6 +176,8 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     levels = [level for level in LEVELS[1:] if counted(1, level) in lost_texts]
     if levels and any(text.endswith("nodes") for text in lost_texts):
         sentences.append(f"Writes that are lost with 2 or more nodes survive a {listed(levels, 'or')} failure.")
+    if any(option.decision.unconfirmed for option in options):
+        sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed, because a guess can reverse it.")
     return joined(*sentences)
 
 
