@@ -23,7 +23,7 @@ def component_columns(outlook: Outlook) -> dict[str, list[str]]:
         "nodes today": _size_cells(outlook.schedule.today, names),
         f"nodes {when}": _size_cells(size, names),
     }
-    bills_today: Mapping[str, Bill] = outlook.model.bills  # type: ignore[attr-defined]
+    bills_today = outlook.model.bills
     if any(bill.total for bill in bills_today.values()):
         columns["cost/year today"] = _cost_cells(bills_today, names, outlook.model.currency)
         bills = outlook.table.yearly_bills(size, month)
