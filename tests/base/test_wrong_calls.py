@@ -134,11 +134,10 @@ def test_the_librarys_own_tests_of_a_verdict_do_not_warn(names):
 
 @pytest.mark.parametrize("key", ["nodes", "utilisation", "machine", "tolerate", "read_p99", "replicas"])
 @pytest.mark.parametrize("kind", ["plan", "system"])
-def test_an_assignment_to_a_key_warns_also_if_the_plan_does_not_set_it(kind, key):
+def test_an_assignment_to_a_key_is_refused_also_if_the_plan_does_not_set_it(kind, key):
     plan = OBJECTS[kind]()
-    with pytest.warns(UserWarning, match=rf"plan\.replace\({key}=") as caught:
+    with pytest.raises(AttributeError, match=rf"plan\.replace\({key}="):
         setattr(plan, key, 21)
-    assert (caught[0].filename, getattr(plan, key)) == (__file__, 21)
 
 
 @pytest.mark.parametrize("kind", ["plan", "system"])

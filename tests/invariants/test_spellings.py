@@ -226,7 +226,6 @@ FIRST_SUBJECTS = ["workload.object_bytes", "observed.object_bytes", "system.comp
 
 @pytest.mark.slow(after=3)
 @pytest.mark.weekly(after=25)
-@pytest.mark.filterwarnings("ignore:.* without a unit")  # the plain number is the reference
 @pytest.mark.parametrize(
     "subject", dict.fromkeys([*FIRST_SUBJECTS, *random.Random(0).sample(list(SUBJECTS), len(SUBJECTS))])
 )

@@ -264,11 +264,10 @@ def test_a_scheme_takes_the_options_of_its_rows(scheme):
 
 
 @pytest.mark.parametrize("law", DISTRIBUTIONS)
-@pytest.mark.filterwarnings("ignore:.* without a unit")  # 3 is seconds or a shape, as the law has it
 def test_a_latency_takes_the_keys_of_its_law_and_needs_them_all(law):
     rows = [row for row in ROWS["Latency distributions"] if law in row.owners]
     keys = ["p50", "p999"] if law == "percentiles" else [row.key for row in rows]
-    latency = dict(zip(keys, (0.002, 3), strict=False)) | ({"shape": 3, "mean": 0.002} if law == "gamma" else {})
+    latency = dict(zip(keys, (0.002, 3.0), strict=False)) | ({"shape": 3.0, "mean": 0.002} if law == "gamma" else {})
     assert rows
     assert refusal(CLUSTER, {"latency.read": {"law": law, **latency}}) == ""
     assert not is_known(CLUSTER, {"latency.read": {"law": law, **latency, "xyz": 1}})

@@ -1,10 +1,11 @@
-"""A number that a file refuses keeps its base unit in Python, and draws a warning."""
+"""Python refuses a number that a file refuses, unless it is usual there."""
 
 import numpy as np
 import pandas as pd
 import pytest
 
 from scalemodel import Plan, read_plan
+from scalemodel.errors import InputError
 from scalemodel.plan import SystemPlan, compare
 
 KAFKA = {"system": "kafka", "cluster": {"nodes": 6, "capacity": 50_000, "disk": 1e12}}
@@ -16,18 +17,16 @@ SYSTEM = {
 }
 
 
-def only_warning(make):
-    with pytest.warns(UserWarning, match="without a unit") as caught:
-        plan = make()
-    assert [warning.filename for warning in caught] == [__file__]
-    return plan, str(caught[0].message)
+def refusal(make):
+    with pytest.raises(InputError, match="without a unit") as caught:
+        make()
+    return str(caught.value)
 
 
-def test_a_doubtful_number_keeps_its_meaning_and_names_both_readings():
-    plan, text = only_warning(lambda: Plan.of(**KAFKA, workload=MESSAGES | {"retention": 7}))
-    assert text == 'workload.retention is 7 without a unit: write "7 days" or "7 s"; it is read as seconds'
-    assert plan == Plan.of(**KAFKA, workload=MESSAGES | {"retention": "7 s"})
-    _, text = only_warning(lambda: Plan.of(**CASSANDRA, targets={"read_p99": 2}))
+def test_the_refusal_of_a_doubtful_number_names_both_readings():
+    text = refusal(lambda: Plan.of(**KAFKA, workload=MESSAGES | {"retention": 7}))
+    assert text == 'workload.retention is 7 without a unit: write "7 days" or "7 s"'
+    text = refusal(lambda: Plan.of(**CASSANDRA, targets={"read_p99": 2}))
     assert text.startswith('targets.read_p99 is 2 without a unit: write "2 ms" or "2 s"')
 
 
@@ -42,19 +41,18 @@ def test_a_doubtful_number_keeps_its_meaning_and_names_both_readings():
         ({"cluster.price": 1e-6}, '"0.000001 / h"'),
         ({"cluster.price": 0.5, "cache.objects": 1000}, '"0.5 / h"'),
         ({"cluster.price": 0.5}, '"0.5 / h" or "0.5 / year"'),
-        ({"targets": {"write_p99": 20.0}}, '"20 ms" or "20 s"'),
+        ({"targets": {"write_p99": 20}}, '"20 ms" or "20 s"'),
     ],
 )
-def test_a_change_warns_once(change, readings):
-    changed, text = only_warning(lambda: Plan.of(**CASSANDRA).replace(**change))
-    assert readings in text
-    changed.replace(nodes=9).replace(**change)
+def test_a_doubtful_change_is_refused(change, readings):
+    assert readings in refusal(lambda: Plan.of(**CASSANDRA).replace(**change))
 
 
 @pytest.mark.parametrize(
     "change",
     [
         {"read_p99": 0.02},
+        {"read_p99": 2.0, "peak": 2},
         {"read_p99": "2 s", "nodes": 12, "peak": 2},
         {"read_p99": pd.Timedelta(seconds=2), "peak": 2},
         {"cluster.disk": 2e12},
@@ -85,11 +83,11 @@ def test_the_values_of_a_file_are_silent(tmp_path):
     assert plan.replace(peak=2, read_p99=plan.value("read_p99")).value("read_p99") == 2
 
 
-def test_a_system_warns_too():
+def test_a_system_refuses_too():
     tables = SYSTEM | {"requests": {"GET /": {"rate": 300, "service": "web", "p99": 200}}}
     for make in (lambda: Plan.of(**tables), lambda: SystemPlan.of(tables)):
-        assert '"200 ms" or "200 s"' in only_warning(make)[1]
-    only_warning(lambda: Plan.of(**SYSTEM).replace(**{"services.web.latency": 5}))
+        assert '"200 ms" or "200 s"' in refusal(make)
+    refusal(lambda: Plan.of(**SYSTEM).replace(**{"services.web.latency": 5}))
 
 
 def test_the_waits_of_a_system_are_in_seconds():
@@ -101,9 +99,9 @@ def test_the_waits_of_a_system_are_in_seconds():
         return Plan.of(requests={"GET /": {"users": 900, "think_time": 5, "service": "web"}}, services={"web": web})
 
     assert plan(2).value("services.web.scale.window") == 300
-    assert '"250 ms" or "250 s"' in only_warning(lambda: plan(250))[1]
+    assert '"250 ms" or "250 s"' in refusal(lambda: plan(250))
     assert plan(99).value("services.web.timeout") == 99
-    only_warning(lambda: plan(100))
+    refusal(lambda: plan(100))
 
 
 def test_a_small_store_in_bytes_is_silent():
@@ -111,7 +109,7 @@ def test_a_small_store_in_bytes_is_silent():
     services = {"web": SYSTEM["services"]["web"] | {"calls": [{"to": "db"}]}}
     plan = Plan.of(**SYSTEM | {"services": services, "stores": stores})
     assert plan.value("stores.db.memory") == 67108864
-    assert '"64 GB" or "64 B"' in only_warning(lambda: plan.replace(**{"stores.db.memory": 64}))[1]
+    assert '"64 GB" or "64 B"' in refusal(lambda: plan.replace(**{"stores.db.memory": 64}))
 
 
 @pytest.mark.parametrize(
@@ -122,9 +120,9 @@ def test_a_small_store_in_bytes_is_silent():
         lambda plan: plan.compare(retention=(days for days in (7, "1 h", 14))),
     ],
 )
-def test_a_comparison_warns_once(vary):
+def test_a_comparison_refuses_too(vary):
     plan = Plan.of(**KAFKA, workload=MESSAGES | {"retention": "1 day"})
-    _, text = only_warning(lambda: vary(plan))
+    text = refusal(lambda: vary(plan))
     assert text.startswith('workload.retention is 7 without a unit: write "7 days" or "7 s"')
 
 
@@ -135,7 +133,6 @@ def test_choices_whose_unit_is_known_are_silent(tmp_path, choices):
 
 
 def test_a_small_price_of_a_cache_is_doubtful_without_a_new_size():
-    with pytest.warns(UserWarning, match='"0.16 / h"'):
-        plan = Plan.of(**CASSANDRA, cache={"objects": 1000, "price": 0.16})
-    with pytest.warns(UserWarning, match='"0.32 / h"'):
-        plan.with_values({"cache.price": 0.32})
+    assert '"0.16 / h"' in refusal(lambda: Plan.of(**CASSANDRA, cache={"objects": 1000, "price": 0.16}))
+    plan = Plan.of(**CASSANDRA, cache={"objects": 1000})
+    assert '"0.32 / h"' in refusal(lambda: plan.with_values({"cache.price": 0.32}))

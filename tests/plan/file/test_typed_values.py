@@ -232,17 +232,16 @@ def test_an_event_may_have_a_date(tmp_path):
     assert any(found == pytest.approx(2 * 1.5 ** (each * days / years)) for each in left)
 
 
-@pytest.mark.filterwarnings("ignore:.* without a unit")
-def test_a_number_in_python_is_in_seconds_and_never_ambiguous():
+def test_a_float_in_python_is_in_seconds():
     found = Plan.of(
-        workload={"rate": 1, "peak": 220, "growth": 60.0},
-        cluster={"nodes": 3, "capacity": 9, "disk": 2000, "price": 0.5},
-        latency={"read": {"p50": 0.8, "p99": 9}},
-        targets={"read_p99": 20, "write_p99": "20", "stale_reads": 1},
+        workload={"rate": 1},
+        cluster={"nodes": 3, "capacity": 9},
+        latency={"read": {"p50": 0.8, "p99": 9.0}},
+        targets={"read_p99": 20.0, "write_p99": "20"},
     )
-    assert (found.targets.read_p99, found.targets.write_p99, found.workload.growth) == (20, 20, 60)
+    assert (found.targets.read_p99, found.targets.write_p99) == (20, 20)
     assert float(found.design.latency.read.quantile(0.99)) == pytest.approx(9)
-    assert found.with_values({"targets.read_p99": 30}).targets.read_p99 == 30
+    assert found.with_values({"targets.read_p99": 30.0}).targets.read_p99 == 30
 
 
 def test_a_replication_factor_counts_one_region_or_all():

@@ -177,6 +177,15 @@ def test_long_ranges_come_in_pages_without_a_gap():
     assert set((series.times[1:] - series.times[:-1]).round(6)) == {1.0}
 
 
+@pytest.mark.parametrize("address", ["ann:secret@host:9090", "http://ann:secret/1@host", "htp://ann:secret@host"])
+def test_an_address_with_a_password_is_never_quoted(address):
+    with pytest.raises(ValueError, match="must not contain credentials") as error:
+        PrometheusServer(address)
+    assert "secret" not in str(error.value)
+    with pytest.raises(ValueError, match="got 'host:9090'"):
+        PrometheusServer("host:9090")
+
+
 def test_credentials_come_from_the_environment_alone(monkeypatch):
     cluster = Cluster()
     monkeypatch.setenv("PROMETHEUS_USERNAME", "ann")

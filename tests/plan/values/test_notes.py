@@ -10,8 +10,6 @@ from scalemodel.plan import Plan
 from scalemodel.plan.report.first_page import summary
 from scalemodel.plan.values.note import Note, notes_behind, summary_texts
 
-pytestmark = pytest.mark.filterwarnings("ignore:.* without a unit")  # a target of 1.0 s
-
 
 def small_plan(**tables):
     return Plan.of(

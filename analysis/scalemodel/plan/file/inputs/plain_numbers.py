@@ -1,6 +1,6 @@
-"""Warn about a number in a Python call that a plan's file would refuse, because it is probably meant in another unit.
+"""Refuse a number in a Python call that a plan's file would refuse, because it is probably meant in another unit.
 
-The number keeps its meaning, which is that of the base unit.
+A time that is a float is in seconds, because it is what a product such as ``1500 * ms`` gives.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -9,16 +9,13 @@ from typing import Any
 
 import numpy as np
 
-from ...._base.check import warn
 from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
 from ...values.names import as_typed
 from ..tables.amounts import Unavailability
-from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, BytePrice, Throughput, YearlyGrowth
+from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, YearlyGrowth
 from .normalise import QUANTILES, amounts_at, as_in_a_file
 from .reading import model_of
-
-BASE_UNITS = {"seconds": "seconds", "bytes": "bytes", "share": "a fraction", "money": "per year", "times": "a factor"}
 
 SHORT_NUMBERS = (1e-6, 1e6)
 """People choose a unit that keeps a number short: nobody writes 67108864 for gigabytes."""
@@ -35,13 +32,12 @@ CACHE_SIZES = frozenset({"cache.objects", "cache.bytes"})
 def question_numbers(
     given: Mapping[str, Any], tables: Mapping[str, Any], earlier_tables: Mapping[str, Any] | None = None
 ) -> None:
-    """Warn about the doubtful numbers of a plan's tables that are among a user's arguments, and are new.
+    """Refuse the doubtful numbers of a plan's tables that are among a user's arguments, and are new.
 
     The other numbers come from files, from texts with units, or from data, so their units are known.
     """
     given_numbers = set(_numbers_in(given))
     earlier_values = dict(_values_by_path(earlier_tables or {}))
-    doubts: dict[tuple[str, ...], str] = {}
     for path, value in _values_by_path(tables):
         if path == ("cache", "price") and not CACHE_SIZES.isdisjoint(given):
             continue
@@ -49,13 +45,11 @@ def question_numbers(
             for number, amount in amounts_at(model_of(tables), path, value):
                 is_new = number in given_numbers and number not in _numbers_in(earlier_values.get(path))
                 if is_new and (doubt := _doubt(number, amount, ".".join(path))):
-                    doubts.setdefault(path, doubt)
-    for doubt in doubts.values():
-        warn(as_typed(doubt, {"targets": {}}))
+                    raise InputError(as_typed(doubt, {"targets": {}}))
 
 
 def question_choices(key: str, choices: Iterable[Any], tables: Mapping[str, Any]) -> None:
-    """Warn once if all plain numbers among the choices for a key are doubtful. One usual number shows their unit."""
+    """Refuse the choices for a key if all their plain numbers are doubtful. One usual number shows their unit."""
     own_values = dict(_values_by_path(tables))
     doubts: dict[tuple[str, ...], list[str]] = {}
     for choice in choices:
@@ -65,7 +59,7 @@ def question_choices(key: str, choices: Iterable[Any], tables: Mapping[str, Any]
                     doubts.setdefault(path, []).append(_doubt(number, amount, ".".join(path)))
     for path, texts in doubts.items():
         if all(texts) and path[0] != "alternatives":
-            warn(as_typed(texts[0], {"targets": {}}))
+            raise InputError(as_typed(texts[0], {"targets": {}}))
 
 
 def _values_by_path(table: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:
@@ -85,18 +79,18 @@ def _numbers_in(value: Any) -> Iterator[float]:
 
 
 def _doubt(number: float, amount: Amount, key: str) -> str:
-    """Return what a file says about a number, and how Python reads it. Return nothing if the number is usual there."""
+    """Return what a file says about a number. Return nothing if the number is usual in Python."""
+    if amount.kind == "seconds" and isinstance(number, float):
+        return ""
     is_usual_growth = isinstance(amount, YearlyGrowth) and number < IMPLAUSIBLE_GROWTH
-    is_usual_latency = amount.kind == "seconds" and amount.plain[0] <= number < 1
     name = key.rpartition(".")[2]
     is_usual_wait = name in KEYS_IN_SECONDS and (name != "timeout" or number < MAX_TIMEOUT)
     upper_limit = MIN_PLAIN_THROUGHPUT if isinstance(amount, Bandwidth) else SHORT_NUMBERS[1]
     is_short = SHORT_NUMBERS[0] <= number < upper_limit
-    if is_usual_growth or is_usual_latency or is_usual_wait or not is_short or isinstance(amount, Unavailability):
+    if is_usual_growth or is_usual_wait or not is_short or isinstance(amount, Unavailability):
         return ""
     try:
         amount.typed(number, key)
     except InputError as error:
-        unit = "per byte" if isinstance(amount, BytePrice) else BASE_UNITS[amount.kind]
-        return f"{error}; it is read as {unit}{' per second' if isinstance(amount, Bandwidth | Throughput) else ''}"
+        return str(error)
     return ""

@@ -216,8 +216,11 @@ def with_varied_values(
     if not valid_options:
         raise InputError(next(iter(errors.values())))
     for key, values in () if is_typed else choices.items():
-        with suppress(InputError):  # only a later plan has this key
-            question_choices(options[0].plan.full_key(key), values, options[0].plan._tables)
+        try:
+            full_key = options[0].plan.full_key(key)
+        except InputError:  # only a later plan has this key
+            continue
+        question_choices(full_key, values, options[0].plan._tables)
     return list(valid_options.values()), [f'"{name}" is left out: {error}.' for name, error in errors.items()]
 
 
