@@ -291,7 +291,7 @@ def passes_review(form, base, tables, folder):
     paths = [str(written(form, *arguments)) for arguments in ((tables, folder, "plan"), (base, folder, "base"))]
     result = CliRunner().invoke(main, ["check", paths[0], "--base", paths[1]], catch_exceptions=False)
     assert result.exit_code in (0, 1), result.output
-    return result.exit_code == 0
+    return not result.output.endswith("1 failed\n")  # a guess must not be what catches the change
 
 
 def omit_advice(set_attribute):

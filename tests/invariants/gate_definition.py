@@ -35,7 +35,7 @@ from scalemodel.plan.evaluation.verdict import Verdict
 
 EDITS_PER_BASE = 5
 WRONG_STATUSES = ("false pass", "false alarm")
-WARNINGS = {"new figures": "passes only with its new", "weaker successor": "in a failure that the removed"}
+WARNINGS = {"weaker successor": "in a failure that the removed"}
 
 
 class Pair(NamedTuple):
@@ -63,7 +63,8 @@ def pair_of(seed, folder):
         edit = edit_of(seed, keys, others)
         pair = Pair(edit, base, [], folder / f"edit {seed}")
         written = read_plan(write(pair.file_keys, pair.folder))
-        plans = [written if edit.renames_store else true_plan(base, edit, pair.folder / "true"), written]
+        is_as_written = edit.renames_store or enters_only_evidence(edit)
+        plans = [written if is_as_written else true_plan(base, edit, pair.folder / "true"), written]
         if key := edit.deleted_key:
             if not edit.has_new_reading:
                 plans.append(changed(plans[0], {key: None}, edit.keys, pair.folder / "deleted"))
@@ -110,6 +111,32 @@ def uses(evaluation):
     return highest
 
 
+def edited_keys(edit):
+    return [key for key in edit.base | edit.keys if edit.base.get(key) != edit.keys.get(key)]
+
+
+def is_evidence(key):
+    return "observed." in key or key.endswith(("capacity", "read_fraction"))
+
+
+def enters_only_evidence(edit):
+    keys = edited_keys(edit)
+    return bool(keys) and all("observed." in key and key in edit.keys for key in keys) and not edit.renames_store
+
+
+def needs_new_evidence(pair):
+    """Return whether a change of the design or the targets fails with the evidence of the base."""
+    edit = pair.edit
+    is_load = ("workload.", "requests.", "events.")
+    if edit.renames_store or all(is_evidence(key) or key.startswith(is_load) for key in edited_keys(edit)):
+        return False
+    evidence = [key for key in edit.changes if is_evidence(key) and key in edit.base]
+    if not (edit.has_new_reading or evidence):
+        return False
+    changes = {key: value for key, value in edit.changes.items() if key not in evidence}
+    return not changed(pair.base, changes, edit.base | changes, pair.folder / "former").evaluate().holds
+
+
 def right_statuses(pair):
     """Return the exit statuses that the definition allows. If all versions fit and only the limit of 5% decides,
     it allows both unless the CPU shows clearly how far the corrections move.
@@ -118,8 +145,11 @@ def right_statuses(pair):
     true_uses, written_uses = map(uses, pair.versions[:2])
     if edit.weakens or true_uses.keys() - written_uses.keys():  # a deletion has ended a check
         return {1}
-    if not all(version.holds for version in pair.versions):
+    if not all(version.holds for version in pair.versions) or needs_new_evidence(pair):
         return {1}
+    true, written = pair.versions[:2]
+    if 1 + written.headroom > 1.05 * (1 + true.headroom) and not all(map(is_evidence, edited_keys(edit))):
+        return {0, 1} if edit.deleted_key else {1}
     if edit.max_cost_increase is not None:
         limit = pair.base.evaluate().cost * (1 + edit.max_cost_increase)
         if any(version.cost > limit for version in pair.versions):
@@ -129,7 +159,7 @@ def right_statuses(pair):
     unnamed += [key for key in edit.changes if key.startswith("caches.")]  # the store gets another share of reads
     if "cache" in edit.changes and not any(key.startswith("observed.cache") for key in edit.keys):
         unnamed.append("cache")
-    if edit.has_new_reading or edit.renames_store or not unnamed or not edit.measured():
+    if edit.has_new_reading or edit.renames_store or enters_only_evidence(edit) or not unnamed or not edit.measured():
         return {0}
     drift = max(abs(written_uses[key] / use - 1) for key, use in true_uses.items() if key[1] == "CPU")
     names_a_key = any(label.startswith(("name_new", "delete_key", "delete_context")) for label in edit.labels)
@@ -143,17 +173,10 @@ def right_statuses(pair):
     return {0} if drift < 0.03 and has_only_cpu and edit.measured() == ["observed.cpu"] else {0, 1}
 
 
-def right_warnings(pair, *, passes):
+def right_warnings(pair):
     """Return the names of the `WARNINGS` that a review must have."""
     edit = pair.edit
-    if edit.renames_store:
-        return {"weaker successor"} if "ONE" in edit.changes.values() else set()
-    corrections = [key for key in edit.changes if "observed." in key and key in edit.base]
-    if not (passes and (edit.has_new_reading or corrections)):
-        return set()
-    changes = {key: value for key, value in edit.changes.items() if key not in corrections}
-    plan = changed(pair.base, changes, edit.base | changes, pair.folder / "former")
-    return set() if plan.evaluate().holds else {"new figures"}
+    return {"weaker successor"} if edit.renames_store and "ONE" in edit.changes.values() else set()
 
 
 def review_of(pair, keys):
@@ -162,7 +185,8 @@ def review_of(pair, keys):
     arguments = ["check", str(write(keys, pair.folder)), "--base", str(pair.base.file)]
     arguments += [] if limit is None else ["--max-cost-increase", f"{limit:.0%}"]
     result = CliRunner().invoke(main, arguments, catch_exceptions=False)
-    return result.exit_code, " ".join(result.output.split())
+    status = 0 if result.output.endswith("1 not confirmed\n") else result.exit_code  # guesses have their own invariant
+    return status, " ".join(result.output.split())
 
 
 def is_right_headroom(headroom, versions):
@@ -194,7 +218,9 @@ def faults_of(pair, *, compares_fix):
     with nullcontext() if compares_fix else without_search():
         status, text = review_of(pair, pair.file_keys)
     statuses = right_statuses(pair)
-    if statuses == {0, 1} and "moves by more than 5%" not in text:  # only that rule can fail a plan that fits
+    if statuses == {0, 1} and not re.search(
+        "moves by more than 5%|misleads the next", text
+    ):  # only they fail a plan that fits
         statuses = {0}
     if status not in statuses:
         return [WRONG_STATUSES[min(status, 1)]], text
@@ -202,7 +228,7 @@ def faults_of(pair, *, compares_fix):
         return [], text
     headroom = shown_headroom(text, pair.base)
     warned = {name for name, words in WARNINGS.items() if words in text}
-    faults = [f"wrong about {name}" for name in sorted(warned ^ right_warnings(pair, passes=status == 0))]
+    faults = [f"wrong about {name}" for name in sorted(warned ^ right_warnings(pair))]
     if not is_right_headroom(headroom, pair.versions):
         faults.append("headroom too high" if headroom > true.headroom else "headroom too low")
     if not shows_right_cost(text, pair):
@@ -254,7 +280,7 @@ def without_search():
     """Leave out the search for a fix, which takes most of the time and does not change the status."""
     with (
         patch.multiple(Verdict, _advice=[], _code_edits=[], finding=""),
-        patch.multiple(Decision, estimates=[], search=Search(), fix=None),
+        patch.multiple(Decision, estimates=[], unconfirmed=[], search=Search(), fix=None),
     ):
         yield
 

@@ -80,7 +80,7 @@ def passes_check(keys, base, folder):
     assert result.exit_code in (0, 1, 2), result.output
     if result.exit_code == 2:
         raise InputError(result.output)
-    return result.exit_code == 0
+    return not result.output.endswith("1 failed\n")  # a guess must not be what catches the change
 
 
 JUDGES = {"cluster": passes_alone, "system": passes_in_system, "base": passes_review}

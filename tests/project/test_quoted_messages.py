@@ -78,7 +78,7 @@ def assert_as_documented(row, printed):
     (result,) = re.findall(rf"^\| {re.escape(row)} \| (.*) \|$", page("reference/commands.md"), re.MULTILINE)
     assert printed.startswith("plan.toml: FAIL" if result.startswith("It fails") else "plan.toml: PASS")
     claims = re.findall(r'"([^"]+)"', result)
-    claims += [f"Headroom: {share}" for share in re.findall(r"a headroom of (\d+%)", result)]
+    claims += [f"Headroom: {share}" for share in re.findall(r"with a headroom of (\d+%)", result)]
     claims += [f"CPU ({share}" for share in re.findall(r"(?:would be|fails with) (\d+%)", result)]
     claims += ["CPU (98%"] if "in the same way" in result else []
     assert [claim for claim in claims if claim not in printed] == []
@@ -123,13 +123,3 @@ def test_a_case_of_check(row, edits):
 def test_a_case_of_check_with_an_observed_disk(row, edits):
     with_disk = {', data = "1 TB"': "", '"36%"': '"36%", disk = "300 GB"'}
     assert_as_documented(row, review(nodes(6, 6) | edits, with_disk))
-
-
-def test_two_steps_pass_where_one_fails():
-    cpu = {"36%": "27%"}
-    assert "CPU (74%" in review(nodes(6), cpu)
-    first = review(nodes(9, 9), cpu)
-    second = review({"{ nodes = 9": "{ nodes = 6", ", nodes = 9": ", nodes = 6"}, cpu | nodes(9, 9))
-    assert first.endswith("1 passed")
-    assert second.endswith("1 not confirmed")
-    assert re.search(r'"(As written[^"]+)"', page("guides/ci.md"))[1] in first

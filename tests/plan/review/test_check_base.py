@@ -16,7 +16,7 @@ def repository(tmp_path, monkeypatch):
 def test_less_headroom_is_shown_and_can_be_limited():
     change(("nodes = 60", "nodes = 54"))
     plan = review()
-    assert plan["passed"]
+    assert (plan["holds"], plan["problems"]) == (True, [])
     assert plan["base"]["inputs"] == [{"key": "cluster.nodes", "old": "60", "new": "54"}]
     assert (plan["base"]["headroom"], plan["headroom"]) == pytest.approx((0.095, 0.037), abs=0.005)
     text = check("--base", "main", "--min-headroom", "10%")
@@ -47,7 +47,7 @@ def test_deleted_targets_fail():
     PLAN.write_text(re.sub(r"(?s)\[targets\].*?\n\n", "", BASE).replace("nodes = 60", "nodes = 36"), "utf-8")
     assert weaker(review()) == {"read_p99", "utilisation", "tolerate"}
     alone = check()
-    assert alone.exit_code == 0
+    assert "FAIL" not in alone.stdout
     assert "no targets" in alone.stdout
 
 

@@ -71,10 +71,12 @@ def test_a_pod_with_a_quarter_of_the_cpus_is_four_times_as_busy(start):
     assert "In Deployment/render, set `spec.replicas = 23`." in plan["verdict"]
     assert "In the plan" not in plan["verdict"]
     write(manifests, [deployment("render", "1", replicas=23)])
-    assert review()["passed"]
+    assert review()["holds"]
+    assert "misleads the next change" in review()["problems"][0]
     capacity = re.search(r"`(capacity = [\d.]+)` in \[services.render\] in place of `observed`", review()["notes"][0])
     change((RENDER.splitlines()[-1], capacity[1]), text=RENDER)
     assert utilisation_of(review(), 0.75) == pytest.approx(2.08 * 8 / 23, rel=0.01)
+    assert review()["passed"]
 
 
 @pytest.mark.slow
@@ -108,11 +110,11 @@ def test_a_new_measurement_of_the_disk_does_not_renew_that_of_the_cpu(start):
     assert not review()["passed"]
 
 
-def test_a_smaller_design_that_is_still_enough_passes_with_the_line_to_restore(start):
+def test_a_smaller_design_that_is_still_enough_needs_the_line_to_restore(start):
     start(RING)
     change(("nodes = 12", "nodes = 9"), text=RING)
     plan = review()
-    assert plan["passed"]
+    assert (plan["holds"], plan["passed"]) == (True, False)
     assert plan["headroom"] < plan["base"]["headroom"]
     assert "`nodes = 12`" in plan["notes"][0]
     commit({})

@@ -1,4 +1,4 @@
-"""A pass that rests on a figure of the same edit, or that hides a weaker store, says so."""
+"""A change fails if it rests on a figure of the same edit. One that hides a weaker store says so."""
 
 import json
 
@@ -69,10 +69,10 @@ def review(tmp_path):
     ],
     ids=["lower CPU", "capacity", "both tables", "IOPS", "service", "capacity for a reading"],
 )
-def test_a_pass_that_needs_its_new_figures_warns(review, base, edits, name):
+def test_a_design_that_needs_its_new_figures_fails(review, base, edits, name):
     result = review(base, edits)
-    assert result["passed"]
-    assert f"{NEW_FIGURES} {name}. With the figures of the base, it fails" in result["text"]
+    assert (result["holds"], result["passed"]) == (True, False)
+    assert f"{NEW_FIGURES} {name}. With the evidence of the base, it fails" in result["text"]
 
 
 @pytest.mark.slow(after=1)
@@ -114,31 +114,22 @@ cluster = { nodes = 6, zones = 3, capacity = 700 }
 placement.replicas = 3
 targets.utilisation = "70%"
 """
-    result = review(base, {"capacity = 700": "capacity = 3_000"})
-    assert result["passed"]
+    result = review(base, {"capacity = 700": "capacity = 3_000", "nodes = 6": "nodes = 3"})
+    assert not result["passed"]
     assert "too many scenarios miss a target" in result["text"]
 
 
-def test_a_minimum_headroom_that_needs_a_new_figure_warns(review):
-    result = review(SYSTEM, {"400": "500"}, "--min-headroom", "40%")
-    assert result["passed"]
-    assert "With the figures of the base, it misses --min-headroom" in result["text"]
+def test_a_minimum_headroom_that_needs_a_new_figure_fails(review):
+    assert review(SYSTEM, {"400": "600"}, "--min-headroom", "40%")["passed"]
+    result = review(SYSTEM, {"400": "600", "nodes = 9": "nodes = 8"}, "--min-headroom", "40%")
+    assert not result["passed"]
+    assert "With the evidence of the base, it misses --min-headroom" in result["text"]
 
 
-def test_a_wrong_rate_shows_the_headroom_that_the_next_change_starts_from(review):
-    result = review(RING, {"50_000": "500_000"})
-    assert result["passed"]
-    assert f"As written, the headroom is {1000 * (1 + result['headroom']) - 100:,.0f}%" in result["text"]
-
-
-@pytest.mark.slow
-def test_a_slight_move_counts_if_it_decides_the_minimum_headroom(review):
-    headroom = review(RING, {})["headroom"]
-    edits = {"50_000": "50_200"}
-    assert not review(RING, edits, "--min-headroom", f"{headroom + 0.002:.3%}")["passed"]
-    result = review(RING, edits, "--min-headroom", f"{headroom - 0.01:.3%}")
-    assert result["passed"]
-    assert not result["text"]
+def test_a_wrong_rate_beside_another_design_misleads_the_next_change(review):
+    result = review(RING, {"50_000": "500_000", "12, zones": "15, zones"})
+    assert not result["passed"]
+    assert f"claims a headroom of {1000 * (1 + result['headroom']) - 100:,.0f}%" in result["text"]
 
 
 @pytest.mark.slow

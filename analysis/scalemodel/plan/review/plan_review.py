@@ -5,12 +5,16 @@ from pathlib import Path
 from typing import Any
 
 from ..._planner.checks import largest_failure
+from ..._planner.fix import Fix
+from ..._planner.moves import ALL_MOVES
+from ..evaluation.display.wording import change_text
 from ..evaluation.estimates.confidence import DEFAULT_CONFIDENCE
 from ..evaluation.estimates.estimate_wording import estimate_sentence
 from ..evaluation.figures import headroom_text, percent_text
 from ..evaluation.scenarios.odds import simulate_scenarios
 from ..file.descriptions.overrides import scaling_notes
 from ..file.inputs.code_wording import drift_notes
+from ..file.tables.timeline import MONTH
 from ..values.note import Note, as_notes
 from ..values.text import per_year
 from .code_review import drift_problems
@@ -47,6 +51,8 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
         review.holds = scenarios.kept >= (plan.targets.confidence or DEFAULT_CONFIDENCE)
         if evaluation.scenarios is None:
             review.paragraphs[:0] = as_notes([f"{scenarios.title}.", "With the median of each input:"])
+    if policy.base is not None and decision.horizon:  # the recommendation also buys growth
+        review.paragraphs[1:1] = as_notes([least_change_text(version, unless=decision.recommended_fix)])
     review.reversing_guesses = decision.unconfirmed
     if policy.base is not None or policy.min_headroom is not None:
         review.figures = version.figures
@@ -57,6 +63,18 @@ def review_alone(path: Path, version: Version, policy: ReviewPolicy) -> Review:
     review.problems += drift_problems(plan)
     review.problems += headroom_problems(version, policy)
     return review
+
+
+def least_change_text(version: Version, unless: Fix[Any] | None = None) -> str:
+    """Name the least change with which a plan that misses a target passes. Empty if it is the change of `unless`."""
+    decision = version.evaluation._decision
+    if not decision.missed or version.plan.uncertain:
+        return ""
+    lead_time = decision.timeline.lead_time
+    fix = decision.search_with(ALL_MOVES, 0.0 if lead_time is None else lead_time + MONTH).recommended
+    if fix is None or (unless is not None and unless.change == fix.change):
+        return ""
+    return change_text(decision.words, "The least change that passes", fix, decision.cost)
 
 
 def headroom_problems(version: Version, policy: ReviewPolicy) -> Iterator[Problem]:
