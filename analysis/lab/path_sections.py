@@ -36,11 +36,7 @@ STORE_BEHIND_CACHE = """\
 the client. Each row fills a page, and `shared_buffers` has room for 4,096 pages. The plan is a whole system whose store
 has a page cache of that size, and it gets the client's hit ratio. Each figure covers 150,000 requests after a warm-up.
 
-{table}
-
-**The plan is too low where the client's cache is about as large as the store's, or larger.** The plan knows that the
-store gets few popular keys, but takes their requests as independent. In reality, a key that has left the client's cache
-has usually left the store's too. Observe the store's `iops` if its disk is near the limit."""
+{table}"""
 
 
 def sections(results: Path) -> list[str]:

@@ -13,7 +13,7 @@ READERS = {
     "cluster.rebalance_bandwidth": "`ask moving-data` and `ask data-loss`",
     **dict.fromkeys(("risks.failures_per_year", "risks.repair"), "`ask data-loss`"),
     **dict.fromkeys(("placement.least_shards", "placement.most_nodes"), "the options of `evaluate`, and every search"),
-    **dict.fromkeys(("placement.advised_fill", "placement.advised_data"), "a warning of `evaluate`"),
+    "placement.advised_fill": "a warning of `evaluate`",
     "explore": "`explore`, `optimize` and `pareto`; its `horizon` and `machine` also by `forecast` and `evaluate`",
     "alternatives": "`compare`",
 }

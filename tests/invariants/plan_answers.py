@@ -7,7 +7,6 @@ from pathlib import Path
 
 from plan_variants import changed, grown, passes
 
-from scalemodel._planner.interface import needs_quota
 from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.questions import QUESTIONS
@@ -69,9 +68,8 @@ class PlanAnswers:
         return grown(plan, float(self.evaluation.outlook.calendar.ends(month + 1)[month]), month)
 
     def lasts(self, plan):
-        """Return whether a variant of the plan passes today and at the horizon, within the default quotas."""
-        later_plan = self.at_horizon(plan)
-        return passes(later_plan) and passes(plan) and not needs_quota(later_plan.evaluate().planned)
+        """Return whether a variant of the plan passes today and at the horizon."""
+        return passes(self.at_horizon(plan)) and passes(plan)
 
     @cached_property
     def needs_change(self):

@@ -16,7 +16,6 @@ from plan_variants import (
     with_targets_of_a_system,
 )
 
-from scalemodel._planner.moves import QUOTA
 from scalemodel.display import html_text
 from scalemodel.plan.search.comparison.comparing import compare
 from scalemodel.plan.system_model.sizes import store_key
@@ -99,8 +98,6 @@ def an_option_has_the_figures_of_evaluate(answers):
             "headroom": None if evaluation.words.unlimited(evaluation.limit) else evaluation.limit.factor - 1,
             "months": outlook.runs_out() if answers.horizon else None,
         }
-        if answers.horizon and QUOTA in option._fix.moves and outlook.quota_month is not None:
-            figures["months"] = outlook.quota_month  # a raised quota lasts until a quota is exceeded again
         for name, value in figures.items():
             if differ(getattr(option, name), value, 1e-3):
                 yield f"{option.label} has the {name} {getattr(option, name)}, and applied {value}"

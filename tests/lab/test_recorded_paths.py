@@ -17,14 +17,11 @@ def test_a_routing_has_the_latency_that_nginx_had(routing, name, share):
     assert real == pytest.approx(balancers.predicted_latency(routing, share), rel=0.15)
 
 
-@pytest.mark.parametrize(
-    ("cache", "lowest_ratio"), [("no cache", 0.95), ("1,000 rows", 0.9), ("4,000 rows", 0.8), ("12,000 rows", 0.85)]
-)
-def test_a_store_behind_a_cache_has_about_the_buffer_misses_of_postgresql(cache, lowest_ratio):
-    """The manual reports that the model is too low behind the larger caches."""
+@pytest.mark.parametrize("cache", ["no cache", "1,000 rows", "4,000 rows", "12,000 rows"])
+def test_a_store_behind_a_cache_has_about_the_buffer_misses_of_postgresql(cache):
     row = measured("store_behind_cache").loc[f"{cache}: buffer misses per read"]
     hit_ratio = float(re.search(r"([\d.]+)%", row["remark"])[1]) / 100
-    assert lowest_ratio <= 100 * store_behind_cache.predicted_misses(hit_ratio) / row["measured"] <= 1.05
+    assert 0.95 <= 100 * store_behind_cache.predicted_misses(hit_ratio) / row["measured"] <= 1.05
 
 
 @pytest.mark.parametrize(

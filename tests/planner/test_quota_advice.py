@@ -15,22 +15,20 @@ def table(rate, growth=0, **tables):
 
 
 @pytest.mark.slow(after=1)
-@pytest.mark.weekly(
-    unless=["48000-0-60000-Needed now", "36000-50%-68000-a default quota is exceeded in 3 months; with a higher one"]
-)
+@pytest.mark.weekly(unless=["48000-0-60000-(default limit: 40k)", "36000-50%-68000-runs out of capacity in 3 months"])
 @pytest.mark.parametrize(
     ("rate", "growth", "quota", "when"),
     [
-        (48_000, 0, 60_000, "Needed now"),
-        (50_000, "30%", 82_000, "a default quota is already exceeded; with a higher one"),
-        (36_000, "50%", 68_000, "a default quota is exceeded in 3 months; with a higher one"),
+        (48_000, 0, 60_000, "(default limit: 40k)"),
+        (50_000, "30%", 82_000, "(default limit: 40k)"),
+        (36_000, "50%", 68_000, "runs out of capacity in 3 months"),
     ],
 )
 def test_the_quota_lasts_the_horizon_with_a_margin(rate, growth, quota, when):
     plan = table(rate, growth)
     evaluation = plan.evaluate()
     option = evaluation.recommended
-    assert evaluation.holds
+    assert evaluation.holds == (rate <= 40_000)
     assert (option.change, option.disruption) == ({"placement.max_write_units": quota}, "resize")
     assert when.lower() in evaluation.verdict.lower()
     raised = plan.replace(**option.change).evaluate()
@@ -42,7 +40,7 @@ def test_the_quota_lasts_the_horizon_with_a_margin(rate, growth, quota, when):
 def test_a_quota_that_lasts_needs_no_change():
     evaluation = table(20_000, "30%").evaluate()
     assert evaluation.recommended.change == {}
-    assert says(evaluation.finding, snapshot("A default quota is exceeded in {} months"), 32)
+    assert says(evaluation.finding, snapshot("runs out of capacity in {} months"), 32)
 
 
 @pytest.mark.slow
@@ -67,7 +65,7 @@ def test_a_raised_quota_lasts_until_it_is_exceeded():
     plan = Plan.of(system="etcd", workload=workload, cluster={"nodes": 3, "capacity": 10_000})
     option = plan.evaluate().recommended
     assert option.change == {"placement.advised_data": 4 * GiB}
-    assert f"quota is exceeded in {option.months} months" in plan.replace(**option.change).evaluate().finding
+    assert f"runs out of capacity in {option.months} months" in plan.replace(**option.change).evaluate().finding
 
 
 def test_the_quota_covers_an_event():

@@ -44,16 +44,17 @@ def test_a_replica_set_of_mongodb_has_at_most_50_members(members, holds):
     ("system", "size", "setting"),
     [("elasticsearch", "101 MiB", "http.max_content_length"), ("tidb", "7 MiB", "txn-entry-size-limit")],
 )
-def test_an_item_above_a_default_limit_gets_a_warning(system, size, setting):
+def test_an_item_above_a_default_limit_fails(system, size, setting):
     answer = cluster(system, {"rate": 1, "objects": 1000, "object_bytes": size}, capacity=1000).evaluate()
-    assert answer.holds
+    assert not answer.holds
     assert setting in text_of(answer)
 
 
 @pytest.mark.parametrize(("system", "nodes", "limit"), [("msk", 63, 60), ("opensearch-service", 81, 80)])
-def test_more_nodes_than_the_default_quota_get_a_warning(system, nodes, limit):
+def test_more_nodes_than_the_default_quota_fail(system, nodes, limit):
     answer = cluster(system, {"rate": 10}, nodes=nodes, capacity=1000).evaluate()
-    assert f"above the default limit of {limit}." in text_of(answer)
+    assert not answer.holds
+    assert f"(default limit: {limit})" in text_of(answer)
 
 
 @pytest.mark.parametrize(
@@ -170,7 +171,7 @@ def test_the_smallest_broker_of_msk_holds_300_partitions(machine, holds):
 @pytest.mark.parametrize(
     ("keys", "holds", "text"),
     [
-        ({"message": "2 MiB"}, True, "Raise the maximum record size"),
+        ({"message": "2 MiB"}, False, "Raise the maximum record size"),
         ({"message": "2 MiB", "max_message": "1 MiB"}, False, "(limit: 1 MiB)"),
         ({"message": "11 MiB", "max_message": "20 MiB"}, False, "(limit: 10 MiB)"),
         ({"groups": 20, "polling_interval": 0}, True, ""),

@@ -63,7 +63,9 @@ def test_all_items_that_need_more_than_a_partition_are_split():
 
 
 def test_more_load_without_a_hot_item_only_means_more_partitions():
-    found = plan("dynamodb", 20_000, 0.5, None, cluster={"capacity": None}).evaluate()
+    table = plan("dynamodb", 20_000, 0.5, None, cluster={"capacity": None})
+    assert table.evaluate().limit.target.metric.name == "quota"
+    found = table.replace(max_read_units=1e12, max_write_units=1e12).evaluate()
     assert says(found.finding, snapshot("The provider splits partitions as the load grows, and no key is hot."))
 
 

@@ -3,8 +3,6 @@
 import datetime
 
 import pytest
-from inline_snapshot import snapshot
-from wording import says
 
 from scalemodel.plan import Plan, SystemPlan
 
@@ -40,12 +38,11 @@ def test_the_default_retention_overfills_the_disks(workload):
 
 
 @pytest.mark.parametrize("system", ["kafka", "msk", "redpanda"])
-def test_the_disks_are_not_checked_without_a_disk_or_an_ingest(system):
+def test_the_disks_of_a_machine_hold_the_default_retention(system):
     plan = cluster(system, {"nodes": 3, "zones": 3, "machine": "i3en.xlarge"}, rate=30_000)
-    assert plan._model.model.disk_use is None
-    assert says(plan.evaluate().to_know, snapshot("Not checked: disk space. Set workload.retention."))
-    assert "needs 16.5 TiB" in " ".join(str(plan.evaluate()).split())  # 18.1 TB
-    assert "default retention" not in str(plan.replace(rate=300).evaluate())
+    assert plan._model.model.disk_use == pytest.approx(30_000 * 1_000 * 7 * 86_400 / 2.5e12, rel=0.01)
+    assert not plan.evaluate().holds
+    assert plan.replace(rate=300).evaluate().holds
 
 
 def test_a_rate_and_an_ingest_give_the_size_of_a_message():

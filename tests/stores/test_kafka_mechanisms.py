@@ -258,7 +258,7 @@ def test_the_crashes_of_followers_use_the_error_budget_but_not_their_restarts():
         brokers(system=system, availability="99.99%").failover().share_of_target for system in ("kafka", "redpanda")
     ]
     assert shares[0] == pytest.approx((24 + 2 * 3) / 24 * shares[1])
-    assert shares[0] < 0.1  # so 99.999% is within reach
+    assert shares[0] == pytest.approx((24 + 2 * 3) * 12 / (365.25 * 86_400 * 1e-4), rel=0.001)
 
 
 def test_a_throttle_must_exceed_the_ingest_at_peak():
@@ -307,5 +307,5 @@ def test_a_cluster_warns_at_the_limit_on_partitions_of_a_queue(system, machine, 
     queue = in_a_system(10, {"targets": targets}, system=system, partitions=limit + excess, **cluster)
     assert queue.evaluate().holds == (not excess)
     assert plan.evaluate().holds
-    assert ("shard copies per node, above the default limit" in text_of(plan.evaluate())) == bool(excess)
+    assert ("partition replicas, but the vendor advises" in text_of(plan.evaluate())) == bool(excess)
     assert plan.replace(max_node_shards=limit).evaluate().holds == (not excess)

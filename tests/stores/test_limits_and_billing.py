@@ -50,17 +50,17 @@ def test_a_spanner_node_holds_10_tib():
         ("kafka", "message.max.bytes"),
     ],
 )
-def test_a_default_limit_warns_and_a_stated_one_decides(system, setting):
+def test_a_default_limit_decides_like_a_stated_one(system, setting):
     default = plan(system, 1, 0.5, 3, 3, workload={"objects": 100, "object_bytes": 2e6})
     raised, too_low = (default.with_values({"placement.max_item": limit}).evaluate() for limit in (3e6, 1e6))
-    assert default.evaluate().holds
+    assert not default.evaluate().holds
     assert setting in default.evaluate().verdict
     assert raised.holds
     assert setting not in raised.verdict
     assert not too_low.holds
 
 
-def test_the_quota_of_a_table_warns_and_a_stated_one_ends_the_headroom():
+def test_the_quota_of_a_table_ends_the_headroom():
     default = plan("dynamodb", 50_000, 0.0, None, cluster=NO_CAPACITY)
     assert "placement.max_write_units" in default.evaluate().verdict
     assert not default.with_values({"placement.max_write_units": 40_000}).evaluate().holds

@@ -217,7 +217,7 @@ CHANGES = {
     "placement.max_fill": (0.5,),
     "placement.advised_fill": (0.05, {}, verdict),
     "placement.standbys": (1, STALE | {"placement.shards": True}),
-    "placement.advised_data": (10**9, {}, lambda plan: str(plan.evaluate())),
+    "placement.advised_data": (10**9,),
     "placement.max_data": (10**9,),
     "placement.max_item": (500,),
     "placement.max_replicas": (2,),
@@ -345,7 +345,6 @@ def test_an_option_that_a_plan_cannot_use_is_refused(option):
 
 @pytest.mark.slow(after=5)
 @pytest.mark.parametrize("key", CHANGES)
-@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_key_moves_the_verdict_or_the_manual_names_its_reader(key, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     for name, lines in FILES.items():

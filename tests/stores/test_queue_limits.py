@@ -34,10 +34,10 @@ def slow(seconds):
         ({"system": "kinesis", "shards": 4, "groups": 8}, {}, "max_groups", 8),
     ],
 )
-def test_a_default_limit_warns_and_a_stated_one_decides(queue, load, key, amount):
+def test_a_default_limit_decides_like_a_stated_one(queue, load, key, amount):
     default = ask(queue, **load)
     raised, too_low = (ask(queue | {key: int(factor * amount)}, **load) for factor in (1.25, 0.5))
-    assert default.holds
+    assert not default.holds
     assert f"queues.jobs.{key}" in default.verdict
     assert raised.holds
     assert key not in raised.verdict

@@ -81,13 +81,13 @@ def test_a_level_is_named_as_its_users_know_it(system, writes, name):
 @pytest.mark.parametrize(
     ("keys", "quorum_loss", "failover"),
     [
-        ({"consistency.writes": "all"}, binom.sf(1, 3, DOWN), 9 * (24 + 2 * 3) / 24),  # followers crash, too
-        ({"consistency.writes": 1}, binom.sf(1, 3, DOWN), 9),  # consumers see nothing below the minimum
-        ({"consistency.writes": 1, "min_in_sync": 1}, DOWN**3, 9),
+        ({"consistency.writes": "all"}, binom.sf(1, 3, DOWN), 12 * (24 + 2 * 3) / 24),  # followers crash, too
+        ({"consistency.writes": 1}, binom.sf(1, 3, DOWN), 12),  # consumers see nothing below the minimum
+        ({"consistency.writes": 1, "min_in_sync": 1}, DOWN**3, 12),
         ({"replicas": 1}, DOWN, 0),
         ({"replicas": 1, "min_in_sync": 2}, DOWN, 0),
-        ({"replicas": 2}, DOWN**2, 9 * (24 + 3) / 24),
-        ({"replicas": 2, "min_in_sync": 2}, binom.sf(0, 2, DOWN), 9 * (24 + 3) / 24),
+        ({"replicas": 2}, DOWN**2, 12 * (24 + 3) / 24),
+        ({"replicas": 2, "min_in_sync": 2}, binom.sf(0, 2, DOWN), 12 * (24 + 3) / 24),
     ],
 )
 def test_kafkas_minimum_in_sync(keys, quorum_loss, failover):

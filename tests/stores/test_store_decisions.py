@@ -17,6 +17,7 @@ CONTINENTS = {
         {"between": ["eu-west-1", "ap-northeast-1"], "seconds": "220 ms"},
     ],
 }
+AT_THE_LEADER = {"regions": {"us-east-1": "100%", "eu-west-1": "0%", "ap-northeast-1": "0%"}}
 NODE, ZONE, REGION = ({"tolerate": part} for part in ("node", "zone", "region"))
 
 
@@ -26,14 +27,14 @@ NODE, ZONE, REGION = ({"tolerate": part} for part in ("node", "zone", "region"))
 @pytest.mark.parametrize(("read_p99", "holds"), [("20 ms", False), ("90 ms", True)])
 def test_a_read_of_etcd_waits_for_a_majority(read_p99, holds):
     """The leader and its nearest follower are two of three: 70 ms there and back, and 2 ms for the response."""
-    answer = ask("etcd", 800, 0.9, 3, cluster=CONTINENTS, targets={"read_p99": read_p99})
+    answer = ask("etcd", 800, 0.9, 3, cluster=CONTINENTS, workload=AT_THE_LEADER, targets={"read_p99": read_p99})
     assert p99(answer, "reads") == pytest.approx(0.072, abs=0.002)
     assert answer.holds is holds
 
 
 def test_a_leaseholder_of_cockroachdb_reads_alone_but_writes_with_a_majority():
     """As etcd for the writes, 70 ms and 2 ms; a read needs no other replica, so it takes a local 2 ms."""
-    answer = ask("cockroachdb", 800, 0.9, 3, cluster=CONTINENTS, targets={"read_p99": "20 ms"})
+    answer = ask("cockroachdb", 800, 0.9, 3, cluster=CONTINENTS, workload=AT_THE_LEADER, targets={"read_p99": "20 ms"})
     assert p99(answer, "reads") == pytest.approx(0.002, abs=0.0005)
     assert p99(answer, "writes") == pytest.approx(0.072, abs=0.002)
     assert answer.holds

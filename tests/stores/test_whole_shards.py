@@ -33,7 +33,7 @@ def figures(plan, metric):
 def test_a_lost_zone_doubles_the_busiest_node_of_two_copies():
     """A node has 10 shards. OpenSearch's allocator leaves it 9.5 to 10 of each search, instead of 5."""
     plan = index((4, 4, 4), "3 TB", "zone", partitions=60)
-    assert figures(plan, "utilisation") == pytest.approx(np.array([5, 7.5, 10]) * 1000 / 12_000, rel=0.001)
+    assert figures(plan, "utilisation") == pytest.approx(np.array([5, 9.5, 10]) * 1000 / 12_000, rel=0.001)
     assert not plan.evaluate().holds
 
 
@@ -45,10 +45,10 @@ def test_an_assumed_shard_is_rebuilt_as_a_whole():
 
 
 def test_a_rebuild_waits_for_the_busiest_sender():
-    """Ten nodes receive a shard of 50 GB each, but two neighbours send five each."""
+    """Ten nodes receive a shard of 50 GB each, but one partner sends nine."""
     answer = index((4, 4, 4), "3 TB", partitions=60).moving_data()
     assert answer.failure.moved == pytest.approx(10 * 50e9)
-    assert answer.failure_seconds == pytest.approx(5 * 50e9 / 25e6)
+    assert answer.failure_seconds == pytest.approx(9 * 50e9 / 25e6)
 
 
 @pytest.mark.parametrize(("sizes", "copies"), [((4, 4, 4), 2), ((3, 3, 3), 3), ((4, 3), 3), ((2, 1, 4), 4)])

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Generic, NamedTuple, Protocol, Self, TypeVar, cast
 
 from .checks import Check, Measurable, Target
-from .moves import QUOTA, SETTINGS, Move, MoveChoice
+from .moves import SETTINGS, Move, MoveChoice
 from .moves import Change as Change
 
 M = TypeVar("M", bound="CapacityModel")
@@ -180,11 +180,6 @@ class CapacityModel(Measurable, Protocol):
 
     def lost_guarantees(self, original: Self) -> Iterable["LostGuarantee"]:
         """Describe the guarantees of the original that are lost with other numbers of nodes and replicas."""
-
-
-def needs_quota(model: CapacityModel) -> bool:
-    """Return whether a model exceeds a default quota that can be raised. That misses no target, but needs a change."""
-    return any(remedy.move == QUOTA for remedy in model.implied_remedies(model))
 
 
 class SizeMove(NamedTuple):

@@ -125,11 +125,13 @@ def _dealt_members(node_count: int, copies: int, shard_count: int, *, shifts_rou
     """Give the copies to the nodes in turn.
 
     With `shifts_rounds`, each round starts one node later, so that a node shares shards with both its neighbours.
-    That needs equal zones, in which any neighbours are in different zones.
+    That needs equal zones, in which any neighbours are in different zones. With two copies, only the last round
+    does, because the real allocator gives some node nearly all of its shards in common with a single partner.
     """
     slots = np.arange(shard_count * copies).reshape(shard_count, copies)
     if shifts_rounds and copies:
-        slots += slots // math.lcm(node_count, copies)
+        rounds = slots // math.lcm(node_count, copies)
+        slots += rounds if copies > 2 else (rounds > 0) & (rounds == rounds.max())
     return slots % node_count
 
 

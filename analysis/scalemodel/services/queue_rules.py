@@ -118,10 +118,12 @@ class QueueRules:
         return self._smallest_cluster.amounts(rate * self.handling / self.clusters)
 
     def closest_quota(self, rate: float) -> QuotaUse | None:
-        """Return the fixed or stated limit of which the largest share is used at a rate, or None if there is none."""
+        """Return the limit of which the largest share is used at a rate, or None if there is none."""
         queue = self.queue
         amounts = self.amounts(rate)
         uses = [QuotaUse(q.key, amounts[q.key], limit) for q in queue.quotas if (limit := queue.stated_limit(q))]
+        defaults = [QuotaUse(q.key, amounts[q.key], q.default, q) for q in queue.quotas if not queue.stated_limit(q)]
+        uses += [use for use in defaults if use.key == "max_in_flight" or use.share > 1]  # only that one has a rate
         uses += [use for use in queue.fixed_limits() if use.share > 1]
         if self.handling > queue.max_handling:
             uses.append(QuotaUse("max_handling", self.handling, queue.max_handling))

@@ -39,7 +39,7 @@ DESIGN_DOCS = "https://kafka.apache.org/documentation/#design"
 CONFIG_DOCS = "https://kafka.apache.org/documentation/#brokerconfigs"
 BENCHMARK_URL = "https://www.confluent.io/blog/kafka-fastest-messaging-system/"
 
-TAKEOVER = 9.0
+TAKEOVER = 12.0
 """Seconds until the leader on a failed broker is replaced."""
 
 SIZING_SOURCE = "https://github.com/aws/agent-toolkit-for-aws (size-and-choose-cluster.md)"
@@ -131,7 +131,12 @@ KAFKA = Store(
         Rule("consistency", {"reads": 1, "writes": "IN_SYNC"}, "acks=all: all in-sync replicas", DESIGN_DOCS, "quorum"),
         Rule("placement.min_in_sync", 2, "min.insync.replicas is 1, but 2 is common from 3 replicas on", CONFIG_DOCS),
         Rule("placement.sequential", True, "consumers read each message once, in order", DESIGN_DOCS),
-        Rule("placement.takeover", TAKEOVER, "broker.session.timeout.ms 9000", CONFIG_DOCS),
+        Rule(
+            "placement.takeover",
+            TAKEOVER,
+            "the session timeout is 9 s, and real stalls took 10.7 to 12.7 s",
+            CONFIG_DOCS,
+        ),
         Rule(
             "cluster.operations_per_vcpu",
             75_600,

@@ -69,8 +69,8 @@ class Kinesis(VendorQueue):
     hosted = True
     down = 0.001  # the SLA
     quotas = (
-        Quota("max_groups", 5, "A shard allows 5 reads/s: poll less often, or use enhanced fan-out", LIMITS_DOCS),
-        Quota("max_message", MiB, "Raise the maximum record size, up to 10 MiB", RECORD_SIZE_DOCS),
+        Quota("max_groups", 5, "A shard allows 5 reads/s: poll less often, or use enhanced fan-out", LIMITS_DOCS, 5),
+        Quota("max_message", MiB, "Raise the maximum record size, up to 10 MiB", RECORD_SIZE_DOCS, 10 * MiB),
     )
 
     shards: int

@@ -1,4 +1,4 @@
-"""Size limits and quotas. A fixed or stated limit fails a plan; a default that can be raised gives a warning."""
+"""Size limits and quotas. A plan fails above each. One that it does not state has the product's default."""
 
 import math
 from collections.abc import Callable
@@ -17,6 +17,7 @@ class Quantity(NamedTuple):
 
 QUANTITIES = {
     "max_data": Quantity("a node stores {}", format_bytes, "split the data across several clusters"),
+    "advised_data": Quantity("the database holds {}", format_bytes, "raise the quota"),
     "max_item": Quantity(
         "the item size is {}", format_bytes, "split the items, or keep their contents in an object store"
     ),
@@ -64,30 +65,14 @@ class Quota(NamedTuple):
     source: str
     maximum: float = math.inf
 
-    def warning(self, amount: float | None, table: str, subject: str = "") -> str:
-        """Return the warning for an amount above the default, or an empty text.
-
-        Examples
-        --------
-        >>> Quota("max_groups", 5, "Poll less often", "").warning(8, "queues.jobs")[:68]
-        'Warning: 8 consumer groups poll each shard, above the default limit '
-        """
-        if amount is None or amount <= self.default:
-            return ""
-        quantity = QUANTITIES[self.key]
-        prefix = f"in {subject}, " if subject else ""
-        return (
-            f"Warning: {prefix}{quantity.sentence.format(quantity.format(amount))}, above the default limit of "
-            f"{quantity.format(self.default)}. {self.remedy}. Then set {table}.{self.key}."
-        )
-
 
 class QuotaUse(NamedTuple):
-    """A fixed or stated limit, and the amount that counts against it."""
+    """A limit, the amount that counts against it, and its quota if the limit is a default that can be raised."""
 
     key: str
     amount: float
     limit: float
+    quota: Quota | None = None
 
     @property
     def share(self) -> float:
@@ -98,4 +83,8 @@ class QuotaUse(NamedTuple):
         quantity = QUANTITIES[self.key]
         amount = quantity.format(self.amount)
         limit = quantity.format(self.limit)
-        return f"{quantity.sentence.format(amount)} (limit: {limit})"
+        return f"{quantity.sentence.format(amount)} ({'default ' if self.quota else ''}limit: {limit})"
+
+    def way_to_raise(self, table: str) -> str:
+        """Say how a default is raised, given the table with its key. Empty for any other limit."""
+        return "" if self.quota is None else f"{self.quota.remedy}. Then set {table}.{self.key}."

@@ -26,7 +26,10 @@ LAUNCH = {"workload": {"growth": 0.5}, "events": {"Launch": {"times": 4, "in": "
 
 
 def test_every_resource_of_a_node():
-    """A node stores 500 M objects of 800 x 1.2 + 40 bytes, and its page cache holds a tenth of them."""
+    """A node stores 500 M objects of 800 x 1.2 + 40 bytes, and its page cache holds a tenth of them.
+
+    The cache in front holds those keys too, so every read that reaches a node misses.
+    """
     cpu = {"read": "80 us", "write": "180 us", "per_kb": "5 us", "write_per_kb": "10 us"}
     limits = {"network": 125e6, "iops": 40_000, "disk_bandwidth": 200e6, "memory": 100e9, "disk": 2e12}
     overheads = {"request_overhead": 500, "object_overhead": 40, "index_overhead": 0.2, "write_amplification": 4}
@@ -39,8 +42,8 @@ def test_every_resource_of_a_node():
         "CPU": (5600 * 90e-6 + 4500 * 200e-6) / 4,
         "network in": 4500 * 2500 / 100e6,
         "network out": (2800 + 3000) * 2500 / 100e6,
-        "disk operations": 0.9 * (5600 * 2 + 4500 * 3) / 40_000,
-        "disk bandwidth": (0.9 * 5600 + 4500 * 4) * 800 / 200e6,
+        "disk operations": (5600 * 2 + 0.9 * 4500 * 3) / 40_000,
+        "disk bandwidth": (5600 + 4500 * 4) * 800 / 200e6,
         "disk space": 0.25,
         "database size": 0.625,
     }
@@ -67,9 +70,10 @@ def test_the_page_cache_sees_only_the_keys_that_the_cache_misses():
     x = math.sqrt(3.7) - 1  # from (1 - x^2) / 3 + 2 (1 - x) / 3 = 0.1
     assert page_cache_misses(popularity, 0.1) == pytest.approx((x + x**2) / 2, rel=1e-3)
     assert page_cache_misses(popularity, 0.1, che(popularity, 10_000, "lfu")) == pytest.approx(x, rel=1e-3)
-    y = math.sqrt(2.5) - 1  # the same for an LRU cache of half the keys
-    misses = (x * y + (x * y) ** 2) / (y + y**2)
-    assert page_cache_misses(popularity, 0.1, che(popularity, 15_000)) == pytest.approx(misses, rel=1e-3)
+    assert page_cache_misses(popularity, 0.1, che(popularity, 15_000)) == pytest.approx(1)  # it has all those keys
+    y = math.sqrt(3.85) - 1  # an LRU cache of a twentieth of the keys
+    misses = (x + x**2) / (y + y**2)
+    assert page_cache_misses(popularity, 0.1, che(popularity, 1_500)) == pytest.approx(misses, rel=1e-3)
     other_keys = che(Uniform(1000), 50)
     assert page_cache_misses(popularity, 0.1, other_keys) == pytest.approx((x + x**2) / 2 / 0.95, rel=1e-3)
 
@@ -80,7 +84,9 @@ def test_quotas_count_the_highest_load_and_the_data_of_the_last_event():
     model = round_model(placement=placement, **LAUNCH)
     sizes = {"max_replicas": 3, "max_cluster_nodes": 6, "max_node_shards": 12, "max_item": 2000}
     rates = {"max_shard_writes": 18e6, "max_ingress": 6e6, "max_partition_rate": 1.5e6, "max_egress": 14e6}
-    assert model.amounts == pytest.approx(sizes | rates | {"max_data": 1.5e12, "max_volume": 2e12})
+    assert model.amounts == pytest.approx(
+        sizes | rates | {"max_data": 1.5e12, "advised_data": 1.5e12, "max_volume": 2e12}
+    )
     assert (model.closest_quota.key, model.quota_use) == ("max_shard_writes", pytest.approx(0.9))
     shares = {"max_data": 1.5, "max_shard_writes": 1.8, "max_item": 2000 / 2100}
     assert size_limit_shares(model, Targets(quota=0.5)) == pytest.approx(shares)

@@ -34,16 +34,15 @@ def test_calls_in_flight_fill_the_pool_and_open_no_connections():
     plan = Plan.of(
         system="postgresql",
         workload={"rate": 2_000},
-        cluster={"nodes": 1, "capacity": 5_000},
+        cluster={"nodes": 1, "capacity": 5_000, "max_connections": 1_000},
         latency={"read": {"p50": "100 ms", "p99": "200 ms"}},
         clients={"processes": 1, "max_concurrent": 100},
         targets={"read_p99": "1 s", "availability": "99%"},
     )
     answer = plan.evaluate()
-    assert state(plan).resources == pytest.approx({"CPU": 0.4, "pool": 2.09}, abs=0.005)
+    assert state(plan).resources == pytest.approx({"CPU": 0.4, "pool": 2.09, "connections": 0.209}, abs=0.005)
     assert not answer.holds
     assert answer.change.change == {"clients.max_concurrent": 262}
-    assert "default of PostgreSQL" in answer.verdict  # a warning: 209 busy connections
 
 
 @pytest.mark.parametrize(
@@ -103,9 +102,9 @@ def test_replication_uses_no_connections_and_readers_share_the_reads():
     assert state(balanced).resources["connections"] == pytest.approx(0.2 * (0.4 + 0.6 / 3))
 
 
-def test_a_default_limit_fails_only_a_plan_with_pools():
+def test_a_default_limit_fails_a_plan_with_or_without_pools():
     slow = changed({"latency.read": {"law": "exponential", "mean": "100 ms"}}).evaluate()
-    assert slow.holds
+    assert not slow.holds
     assert "need 200 connections" in slow.verdict
     assert "default of PostgreSQL" in changed(pools(5, 40)).evaluate().finding
     assert "connections" not in PRIMARY.evaluate().verdict

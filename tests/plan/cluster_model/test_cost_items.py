@@ -49,12 +49,11 @@ def test_unstated_volumes_hold_the_data_and_are_provisioned_for_the_hardest_situ
     assert (bill["storage"], bill["io"]) == pytest.approx((6000 * 0.96, 6 * (iops - 3000) * 0.06))
 
 
-@pytest.mark.parametrize(("changes", "reads"), [({}, 7000), ({"cache": CACHE}, 5600)])
-def test_a_design_without_targets_is_provisioned_for_twice_its_peak(changes, reads):
+@pytest.mark.parametrize(("changes", "disk_reads"), [({}, 0.975 * 7000), ({"cache": CACHE}, 5600)])
+def test_a_design_without_targets_is_provisioned_for_twice_its_peak(changes, disk_reads):
     model = round_model(cluster=VOLUMES, **changes)
     design = with_node(model.design, _volume_speeds=None)
     speeds = volume_performance(design, model.workload, model.hits(10_000))
-    disk_reads = 0.975 * reads
     assert speeds == pytest.approx({"disk operations": 2 * disk_reads, "disk bandwidth": 4000 * (disk_reads + 4500)})
     assert Model(design, model.workload).costs["provisioned volumes"] == pytest.approx(
         6 * 0.06 * (2 * disk_reads - 3000)
@@ -78,8 +77,8 @@ def test_shared_storage_bills_the_pages_of_misses_and_the_log_of_writes():
         placement={"io_per_read": 2},
         cache=CACHE | {"objects": 2 * 10**6},
     )
-    page_reads = 0.7 * 3 * 2
-    assert bill["io"] == pytest.approx((5600 * page_reads + 3000 * (page_reads + 5)) * SECONDS_PER_YEAR * 1e-7)
+    page_reads = 0.7 * 3 * 2  # the smaller cache in front answers only what the store holds too
+    assert bill["io"] == pytest.approx((7000 * page_reads + 3000 * (page_reads + 5)) * SECONDS_PER_YEAR * 1e-7)
 
 
 @pytest.mark.parametrize(

@@ -193,7 +193,9 @@ def test_a_review_catches_a_smaller_cache_even_with_an_edited_context(text, edit
 def test_a_review_accepts_a_new_measurement(text, tmp_path, monkeypatch):
     start_repository(tmp_path, monkeypatch, text)
     change(("nodes = 4", "nodes = 2"), ("87%", "86%"), text=text)
-    assert review()["passed"]
+    result = review()
+    assert result["holds"]
+    assert all("passes only with its new [" in problem for problem in result["problems"])  # it is merged first
 
 
 # ---- clusters
@@ -204,7 +206,7 @@ def test_the_database_follows_the_misses(read):
     states = [state(plan.with_values({"cache.bytes": size})) for size in ("6.5 GB", "13 GB", "52 GB")]
     assert [peak.hit_ratio for peak in states] == pytest.approx([0.79, 0.83, 0.90], abs=0.005)
     assert [peak.utilisation.median for peak in states] == pytest.approx([0.83, 0.68, 0.45], abs=0.005)
-    assert plan.cold_cache().busiest_utilisation_without_cache == pytest.approx(3.44, abs=0.005)
+    assert plan.cold_cache().busiest_utilisation_without_cache == pytest.approx(3.21, abs=0.005)
 
 
 def test_a_refill_takes_one_miss_for_each_object(read):

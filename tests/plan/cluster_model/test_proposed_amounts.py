@@ -12,7 +12,7 @@ from scalemodel.plan.cluster_model.moves import layouts, moves
 from scalemodel.plan.cluster_model.moves.changes import size_with_guarantees
 from scalemodel.plan.cluster_model.moves.connection_remedies import connection_remedies, fitting_pool_sizes
 from scalemodel.plan.cluster_model.moves.larger_nodes import larger_nodes
-from scalemodel.plan.cluster_model.moves.quota_remedies import raised_defaults, raised_throughput
+from scalemodel.plan.cluster_model.moves.quota_remedies import raised_quotas
 from scalemodel.plan.cluster_model.moves.upgrades import HardwareSearch, _nodes_for_connections, _reliefs
 from scalemodel.plan.cluster_model.moves.volume_orders import orderable
 from scalemodel.plan.cluster_model.moves.volumes import max_volume_size, needed_volume
@@ -140,11 +140,10 @@ def test_a_safe_limit_is_round_and_leaves_five_percent(connections, limit):
 def test_a_raised_quota_leaves_a_quarter_more_than_the_need():
     """At 90,000 requests/s, the table needs 54,000 write units and 31,500 read units."""
     cluster = round_cluster("dynamodb", cluster=SERVERLESS, events={"Sale": 9}, placement={"max_read_units": 35_000})
-    assert changes_of(raised_defaults(cluster)) == [{"placement.max_write_units": 68_000}]
-    assert changes_of(raised_throughput(cluster)) == []
+    assert changes_of(raised_quotas(cluster)) == [{"placement.max_write_units": 68_000}]
     cautious = replace(cluster, stated_targets=replace(cluster.stated_targets, quota=0.75))
-    assert changes_of(raised_defaults(cautious)) == [{"placement.max_write_units": 90_000}]
-    assert changes_of(raised_throughput(cautious)) == [{"placement.max_read_units": 53_000}]
+    limits = [{"placement.max_read_units": 53_000}, {"placement.max_write_units": 90_000}]
+    assert changes_of(raised_quotas(cautious)) == limits
 
 
 @pytest.mark.parametrize(

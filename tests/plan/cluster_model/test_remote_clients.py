@@ -22,33 +22,20 @@ def inventory(regions: list[str] = REGIONS, region_down: float = 0.0005, **table
     )
 
 
-def warning_of(plan: Plan) -> str:
-    return "".join(note for note in plan.evaluate().to_dict()["warnings"] if "latency is judged from" in note)
-
-
 @pytest.mark.slow
-def test_the_verdict_warns_of_a_region_whose_clients_miss_the_target():
-    plan = inventory().with_values(COCKROACHDB)
-    assert plan.evaluate().holds
-    assert "in us-east-1 (target: 50 ms)" in warning_of(plan)
-    assert "eu-central-1" not in warning_of(plan)
-    assert not warning_of(inventory())
-
-
-@pytest.mark.slow
-def test_a_region_without_clients_gets_no_warning():
+def test_only_a_region_with_clients_can_miss_the_target():
+    assert inventory().evaluate().holds
+    assert not inventory().with_values(COCKROACHDB).evaluate().holds
     shares = dict(zip(REGIONS, (0.5, 0.5, 0.0), strict=True))
-    assert not warning_of(inventory().with_values(COCKROACHDB | {"workload.regions": shares}))
+    assert inventory().with_values(COCKROACHDB | {"workload.regions": shares}).evaluate().holds
 
 
 @pytest.mark.slow
-def test_a_comparison_shows_the_p99_of_that_region():
+def test_a_comparison_shows_the_p99_of_the_slowest_region():
     comparison = inventory(alternatives={"CockroachDB": COCKROACHDB}).compare()
-    rows = {row[0].text: [entry.text for entry in row[1:]] for row in comparison._rows}
-    local, remote = (float(text.removesuffix(" ms")) for text in rows["read p99 in us-east-1"])
-    assert local < 5
-    assert remote == pytest.approx(1000 * inventory().design.trip("us-east-1"), abs=5)
-    assert "read p99 in eu-central-1" not in rows
+    local, remote = (option["p99"]["read"] for option in comparison.to_dict()["options"])
+    assert local < 0.005
+    assert remote == pytest.approx(inventory().design.trip("us-east-1"), abs=0.005)
 
 
 @pytest.mark.parametrize("count", [1, 2, 3])

@@ -48,7 +48,7 @@ def test_large_values_fill_the_network_of_redis():
 
 
 def test_three_consumer_groups_fill_the_network_and_the_disks_of_kafka():
-    answer = plan("kafka", 240_000, 0.75, None, "10 kB", 3, "i3en.xlarge").evaluate()
+    answer = plan("kafka", 240_000, 0.75, None, "10 kB", 3, "i3en.xlarge").replace(retention="5 min").evaluate()
     assert used(answer)["network out"] == pytest.approx(1000 / 525 / 0.8, rel=0.01)
     assert used(answer)["disk bandwidth"] == pytest.approx(1.8, rel=0.01)
     assert "network out" in answer.finding

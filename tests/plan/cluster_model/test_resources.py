@@ -159,7 +159,8 @@ def test_the_default_fill_level_is_the_vendors_and_a_target_wins(system, level):
 
 def test_etcd_fails_above_8_gib_and_zookeeper_has_no_such_quota():
     def passes(system, gib):
-        return plan(system, 10, 0.9, 1024, int(gib * GiB / 1024), nodes=3, machine="i4i.xlarge").evaluate().holds
+        store = plan(system, 10, 0.9, 1024, int(gib * GiB / 1024), nodes=3, machine="i4i.xlarge")
+        return (store.replace(advised_data="9 GiB") if system == "etcd" else store).evaluate().holds
 
     assert [passes("etcd", 7.9), passes("etcd", 8.1), passes("zookeeper", 8.1)] == [True, False, True]
 

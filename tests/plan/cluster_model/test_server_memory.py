@@ -46,13 +46,12 @@ def test_the_overhead_of_long_keys_lowers_the_hits_and_raises_the_price():
 
 
 @pytest.mark.parametrize(("overhead", "hit_ratio"), [(120, 0.99), (190, 0.0)])
-@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_replay_counts_the_overhead(overhead, hit_ratio):
     """A loop over ten values of 100 B fits 2,500 B at 230 B each, but not at 300 B."""
     plan = Plan.of(
         workload={"rate": 100, "trace": pd.DataFrame({"key": list(range(10)) * 100, "size": 100}), "read_fraction": 1},
         cluster={"nodes": 3, "capacity": 10_000},
-        cache={"bytes": 2500, "object_overhead": overhead},
+        cache={"bytes": "2500 B", "object_overhead": overhead},
     )
     assert plan.evaluate().model.under(100).hit_ratio == pytest.approx(hit_ratio)
 
@@ -98,8 +97,8 @@ def test_only_stated_objects_get_the_overhead(system):
     assert memory({}, observed={"rate": 1000, "nodes": 1, "replicas": 1, "disk": "1 GB"}) == pytest.approx(1e9)
 
 
-@pytest.mark.parametrize(("size", "warns"), [("90 GiB", False), ("500 GB", True)])
-def test_a_system_warns_if_a_cache_exceeds_its_machines(size, warns):
+@pytest.mark.parametrize(("size", "gib"), [("90 GiB", 90), ("500 GB", 6 * 15.26)])
+def test_a_cache_of_a_system_is_no_larger_than_its_machines(size, gib):
     trace = pd.DataFrame({"key": [1, 2] * 100, "size": 100})
     plan = Plan.of(
         requests={"page": {"rate": 100, "service": "web", "calls": ["items"]}},
@@ -108,7 +107,7 @@ def test_a_system_warns_if_a_cache_exceeds_its_machines(size, warns):
             "items": {"system": "redis", "nodes": 6, "machine": "r6i.large", "hits": {"trace": trace, "bytes": size}}
         },
     )
-    assert ("hits.bytes is" in " ".join(str(plan.evaluate()).split())) == warns
+    assert plan.system.parts["items"]._trace.size == pytest.approx(gib * 2**30, rel=0.01)
 
 
 def busy_cluster(**observed):

@@ -236,11 +236,11 @@ def test_the_loads_of_a_machine():
     loads = MachineLoads.of([plan.design], plan.workload)
     assert loads.nodes_if_even(state) == pytest.approx([6 * 0.505])
     assert loads.utilisation(state, disk_reads=False) == pytest.approx([0.505], rel=0.002)
-    assert loads.utilisation(state) == pytest.approx([0.9 * 24_700 / 30_000], rel=0.002)
+    assert loads.utilisation(state) == pytest.approx([(11_200 + 0.9 * 13_500) / 30_000], rel=0.002)
     disk = loads.disk_use(state)
     assert disk.parts["disk operations"].ravel() == pytest.approx([0, 11_200 / 30_000, 0.45], rel=0.002)
     assert disk.parts["disk bandwidth"].ravel() == pytest.approx([0.18, 0.224, 0], rel=0.002)
-    assert disk.factors(disk.cached_shares).ravel() == pytest.approx([1, 0.9, 0.9])
+    assert disk.factors(disk.cached_shares).ravel() == pytest.approx([1, 1, 0.9])
 
 
 @pytest.mark.parametrize("machines", [3, 8])

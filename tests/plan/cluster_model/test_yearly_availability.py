@@ -183,7 +183,7 @@ def test_a_kafka_queue_has_failovers():
     queue = {"queues": {"db": {"system": "kafka", "nodes": 3, "partitions": 6, "consumer": "worker"}}}
     by_default = system(queue, {})
     without_failovers = system(queue, {"failovers_per_year": 0})
-    assert judged(without_failovers) - judged(by_default) == pytest.approx(24 * 9 / YEAR, rel=1e-4)
+    assert judged(without_failovers) - judged(by_default) == pytest.approx(24 * 12 / YEAR, rel=1e-4)
     assert (without_failovers.holds, by_default.holds) == (True, False)
     assert says(by_default.verdict, snapshot("the number of failovers of db"))
 

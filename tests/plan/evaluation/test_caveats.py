@@ -171,8 +171,8 @@ def test_the_class_of_another_product_is_a_doubt():
 
 
 def test_a_comparison_has_the_risks_of_its_choice_before_its_notes():
-    workload = {"rate": 10, "object_bytes": "2 MB", "retention": "1 h"}
-    plan = Plan.of(system="kafka", workload=workload, cluster={"nodes": 3, "zones": 3, "machine": "i4i.xlarge"})
+    workload = {"rate": 10, "data": "550 GB"}  # above the fill that the vendor advises
+    plan = Plan.of(system="cassandra", workload=workload, cluster={"nodes": 3, "zones": 3, "machine": "i4i.xlarge"})
     (risk,) = plan.evaluate().words.risks
     comparison = plan.compare(nodes=[3, 6])
     assert risk in plain(comparison).partition("Notes:")[0]

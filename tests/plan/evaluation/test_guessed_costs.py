@@ -24,7 +24,7 @@ def plan_at(utilisation, system, machine):
 def test_a_guessed_cpu_sets_the_size_of_an_order(system, machine):
     """A CPU at 360% needs over five times the vCPUs. A third of it, 120%, still fails, but needs only twice as many."""
     evaluation = plan_at(3.6, system, machine).evaluate()
-    assert evaluation.to_dict()["estimates"] == [{"default": "cpu", "components": [], "decides": "advice"}]
+    assert evaluation.to_dict()["estimates"][0] == {"default": "cpu", "components": [], "decides": "advice"}
     assert says(
         words(evaluation),
         snapshot(

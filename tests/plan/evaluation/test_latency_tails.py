@@ -92,7 +92,6 @@ def generated_plan(rng, place):
 @pytest.mark.weekly(unless=["0-store", "1-service"])
 @pytest.mark.parametrize("place", ["stated", "observed", "service", "cache", "store", "observed store"])
 @pytest.mark.parametrize("seed", range(20))
-@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_narrow_pass_is_an_estimate_exactly_if_its_percentile_is_extrapolated(seed, place):
     plan_with, is_extrapolated = generated_plan(np.random.default_rng([seed, len(place)]), place)
     checks = plan_with(1.0).evaluate().checks

@@ -23,7 +23,7 @@ def test_the_load_crosses_the_default_quota_in_the_stated_month_although_no_step
     lines = {line.get_label(): line.get_ydata() for line in forecast.plot().lines}
     assert lines["capacity"] == pytest.approx(40_000 / (0.4 * 3), rel=0.005)
     month = (lines["forecast"] > lines["capacity"][0]).argmax()
-    assert f"a default quota is exceeded in {month} months" in forecast.decision
+    assert f"capacity runs out in {month} months" in forecast.decision
 
 
 def test_the_default_quota_is_also_the_capacity_for_an_event():
@@ -38,7 +38,7 @@ def test_a_quota_on_data_does_not_end_the_chart_of_the_load():
     workload = {"rate": 500, "objects": 1e6, "object_bytes": 1000, "growth": "30%"}
     forecast = Plan.of(system="etcd", workload=workload, cluster={"nodes": 3, "capacity": 10_000}).forecast()
     lines = {line.get_label(): line.get_ydata() for line in forecast.plot().lines}
-    assert f"with a higher one, capacity runs out in {len(lines['forecast']) - 2} months" in forecast.decision
+    assert f"capacity runs out in {len(lines['forecast']) - 2} months" in forecast.decision
 
 
 def test_a_quota_that_is_never_reached_does_not_flatten_the_forecast():

@@ -368,5 +368,5 @@ def test_a_default_quota_is_raised_in_the_month_in_which_the_load_passes_it():
     workload = UNDATED | {"rate": 12_500, "read_fraction": 0, "object_bytes": 900}
     future = plan_outlook(Plan.of(system="dynamodb", workload=workload, cluster={"pricing": "on-demand"}))
     (step,) = future.steps
-    assert (future.quota_month, step.month, step.cause, len(future.sizes)) == (8, 8, None, 12)
+    assert (future.runs_out(), step.month, len(future.sizes)) == (8, 8, 12)
     assert step.size.fix.change["placement.max_write_units"] >= 50_000

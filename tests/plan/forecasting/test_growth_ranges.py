@@ -28,13 +28,14 @@ def test_a_wide_range_does_not_fill_the_disks_today(p5):
 @pytest.mark.slow(after=2)
 @pytest.mark.weekly(unless=["0", "1", "4"])
 @pytest.mark.parametrize("seed", range(12))
-@pytest.mark.filterwarnings("ignore:workload.growth is .* without a unit")  # an upper end can exceed 500%
 def test_the_median_runs_out_within_a_month_of_a_fixed_growth(seed):
     random = np.random.default_rng(seed)
     p50 = random.uniform(0.1, 1.0)
     p5 = p50 * random.uniform(0.02, 1) if seed % 2 else 0.0
     events = {"Sale": {"times": random.uniform(2, 4), "in": "5 months"}} if seed % 3 == 2 else {}
-    plan = ranged(p5, p50, p50 * 10 ** random.uniform(0, 1.3), f"{random.uniform(0.1, 2):.2f} TB", events=events)
+    plan = ranged(
+        p5, p50, f"{100 * p50 * 10 ** random.uniform(0, 1.3)}%", f"{random.uniform(0.1, 2):.2f} TB", events=events
+    )
     assert abs(plan.evaluate().months - plan.replace(growth=p50).evaluate().months) <= 1
 
 

@@ -155,11 +155,10 @@ def test_a_store_in_a_system_is_compared_as_it_is_alone():
     assert frame["evaluated_cost"].notna().all()
 
 
-@pytest.mark.filterwarnings("ignore:.* without a unit")
 def test_a_name_shows_how_an_ambiguous_number_was_read():
-    comparison = plan_of("cassandra").compare(read_p99=[1, "2 ms"], growth=[20])
+    comparison = plan_of("cassandra").compare(read_p99=[1.0, "2 ms"], growth=[2])
     names = [option.name for option in comparison.options]
-    assert names == ["read_p99 1 s; growth 2,000%", "read_p99 2 ms; growth 2,000%"]
+    assert names == ["read_p99 1 s; growth 200%", "read_p99 2 ms; growth 200%"]
 
 
 def test_the_chart_of_replicas_has_cost_and_downtime():

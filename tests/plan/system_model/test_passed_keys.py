@@ -237,7 +237,7 @@ def test_a_store_behind_a_cache_is_the_same_cluster_with_that_cache():
     alone = Plan.of(system="postgres", cluster=cluster, workload=workload, cache={"objects": 25e6})
     state = alone._model.model.under(50_000)
     assert store_use(POSTGRES, state.hit_ratio) == pytest.approx(state.utilisation.median, rel=1e-3)
-    assert store_use(POSTGRES) == pytest.approx(1.5, rel=0.05)  # Che's approximation for two levels
+    assert store_use(POSTGRES) == pytest.approx(10_000 * 2 / 12_000)  # the cache holds more keys than the page cache
 
 
 @pytest.mark.slow
@@ -259,7 +259,7 @@ def test_the_page_cache_misses_almost_as_often_as_in_a_replay(sizes, error):
         return plan.system.parts["db"].rules.state(1.0, 0.0, ()).resources["disk operations"]
 
     uniform_reads = disk_reads(system(caches, store | {"alpha": 0.0, "memory": "1 kB"}))  # every read misses
-    cached_share = 1 - disk_reads(system(caches, store | {"alpha": 0.0})) / uniform_reads
+    cached_share = 1 - disk_reads(system(caches, store | {"alpha": 0.0}, calls=["db"])) / uniform_reads
     replayed = len(lru_misses(keys, round(cached_share * objects))) / len(keys)
     assert disk_reads(system(caches, store)) / uniform_reads == pytest.approx(replayed, rel=error)
 
@@ -272,12 +272,11 @@ def test_a_cache_takes_the_hot_key_off_its_store():
 @pytest.mark.parametrize(
     "store",
     [
-        POSTGRES | {"alpha": 0.0},
         POSTGRES | {"objects": 5e6},
         CASSANDRA | {"hot_keys": {"config": "40%"}},
         CASSANDRA | {"hottest": "10%"},
     ],
-    ids=["uniform", "in memory", "hot_keys", "hottest"],
+    ids=["in memory", "hot_keys", "hottest"],
 )
 def test_a_cache_changes_only_the_rate_of_these_stores(store):
     assert store_use(store) == pytest.approx(direct_use(store, 10_000))

@@ -39,13 +39,14 @@ def test_only_its_hottest_key_limits_a_table_that_is_split_beyond_the_modelled_p
     keys = {"objects": 10**9, "object_bytes": 1_000, "hottest": hottest}
     reads = {"reads": "QUORUM", "writes": "QUORUM"}
     targets = {"utilisation": "70%"}
+    quota = {"max_read_units": 10**9}
     alone = Plan.of(
         system="dynamodb", workload={"rate": 10_000, "read_fraction": 1, **keys}, consistency=reads, targets=targets
-    )
+    ).replace(**quota)
     system = Plan.of(
         requests={"read": {"rate": 10_000, "service": "api", "calls": ["db"]}},
         services={"api": {"nodes": 3, "capacity": 1e9, "latency": 1e-6}},
-        stores={"db": {"system": "dynamodb", "consistency": reads, **keys}},
+        stores={"db": {"system": "dynamodb", "consistency": reads, **keys, **quota}},
         targets=targets,
     )
     linear_rate = 0.7 * 3_000 / (hottest + 1 / 1_000)

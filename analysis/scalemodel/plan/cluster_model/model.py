@@ -30,12 +30,13 @@ from .moves.hedges import can_hedge, hedges, read_latency_targets
 from .moves.larger_nodes import higher_memory_limit, larger_node_moves, larger_nodes
 from .moves.levels import weaker_reads
 from .moves.moves import remedies, savings, write_safeguards, zones_for_standbys
-from .moves.quota_remedies import has_raisable_quotas, raised_defaults, raised_throughput
+from .moves.quota_remedies import has_raisable_quotas, raised_node_quota, raised_quotas
 from .moves.relayouts import relayouts
 from .moves.sizes import candidate_sizes, is_commit_latency, likely_size, min_valid_size, missed_by_distance, resized
 from .moves.timeouts import longer_timeout
 from .moves.upgrades import hardware_moves, upgrades
 from .state.bill import Bill, bill_of
+from .state.connection_load import has_limit
 from .state.guarantees import Guarantees, guarantees_of, lost_clauses, write_safety_lost
 from .state.index_shards import exact_fits, misfit_rule
 from .state.key_availability import needs_region_failover
@@ -105,7 +106,7 @@ class ClusterModel(MeasuredCluster):
         """The moves that apply to the cluster."""
         inputs = self.design, self.workload, self.stated_targets
         connections = self.design.connections
-        connection_moves = [CONNECTION_SETTINGS] if connections.limits_calls or connections.is_described else []
+        connection_moves = [CONNECTION_SETTINGS] if connections.limits_calls or has_limit(self.design) else []
         design_moves = [remedy.move for remedy in chain(remedies(*inputs), savings(*inputs))]
         quota_moves = [QUOTA] if has_raisable_quotas(self.design) else []
         hedge_moves = [HEDGE] if read_latency_targets(self) and can_hedge(self.design) else []
@@ -250,7 +251,7 @@ class ClusterModel(MeasuredCluster):
         for check in missed_by_distance(self):
             if not any(self._shortens(check, edit) for edit in design_remedies):
                 return iter(())
-        edits = chain(raised_throughput(self), connection_remedies(self), larger_nodes(self))
+        edits = chain(raised_quotas(self), connection_remedies(self), larger_nodes(self))
         return map(self.remedy_of, chain(edits, without_hopeless(self, design_remedies)))
 
     def _shortens(self, missed: Check, edit: Remedy[Design]) -> bool:
@@ -269,9 +270,9 @@ class ClusterModel(MeasuredCluster):
         return self.having(edit.apply(self.design))
 
     def implied_remedies(self, original: Self) -> list[Remedy[Self]]:
-        """Propose other zones for the copies that a single node gains, and to raise the default quotas."""
+        """Propose other zones for the copies that a single node gains, and a quota for more nodes."""
         standbys = zones_for_standbys(original.design, self.design)
-        return list(map(self.remedy_of, chain(standbys, raised_defaults(self))))
+        return list(map(self.remedy_of, chain(standbys, raised_node_quota(self))))
 
     def upgrades(self, choice: MoveChoice, max_cost: float) -> Iterator[Sequence[Remedy[Any]]]:
         """Propose the best machines and volumes of each class. A store that lacks memory first gets what is idle."""

@@ -4,6 +4,7 @@ from copy import copy
 from typing import Any
 
 from ..._base.terminal import table_text
+from ..._io.toml import toml
 from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend
 from .decision import Decision
@@ -21,6 +22,16 @@ def also_missed_text(decision: Decision[Any]) -> str:
         if check.target.metric.name == "disk" and check is not decision.largest_miss and check.met is not None
     ]
     return f"Also missed: {', '.join(missed_limits[: wording.MAX_NAMES_LISTED])}." if missed_limits else ""
+
+
+def clients_text(decision: Decision[Any]) -> str:
+    """Name `workload.regions`, if a latency is missed only for clients that the plan does not state."""
+    if not decision.standby_shares:
+        return ""
+    return (
+        "Every region is assumed to have clients. If one has none, as a standby region, first set "
+        f"workload.regions = {toml(decision.standby_shares)}."
+    )
 
 
 def until_event_text(decision: Decision[Any]) -> str:

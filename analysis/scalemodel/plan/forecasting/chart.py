@@ -7,7 +7,7 @@ import numpy as np
 
 from ..._base.arrays import Floats
 from ..._base.lazy import Axes
-from ..._planner.moves import QUOTA
+from ..._planner.headroom import headroom
 from ...display import PALETTE, axes, format_count, plot_text, style
 from ..history.months import MONTH_NAMES
 from ..history.trend import Trend
@@ -72,8 +72,7 @@ def _scale_values(ax: "Axes", margin: float) -> None:
 
 def _months_shown(outlook: Outlook) -> int:
     """Return the months of the forecast. Without steps, go on until today's size reaches its capacity."""
-    quota_month = outlook.quota_month if outlook.schedule.today.default_quota < math.inf else None
-    run_out_month = None if outlook.steps else quota_month or outlook.runs_out()
+    run_out_month = None if outlook.steps else outlook.runs_out()
     return min(max(outlook.months, (run_out_month or 0) + 2), outlook.paths.peak.shape[1])
 
 
@@ -222,10 +221,12 @@ def _limits(outlook: Outlook, kind: int) -> Floats:
 
 
 def _capacity(outlook: Outlook, size: Size, kind: int) -> Floats:
-    """Return a limit of a size in each month. Default quotas limit the load if the forecast reaches one."""
-    reaches_quota = outlook.quota_month is not None or any(QUOTA in step.size.fix.moves for step in outlook.steps)
-    quota = size.default_quota if reaches_quota and kind not in (DATA, RETAINED) else math.inf
-    return np.minimum(_todays_limits(outlook, kind) if size is outlook.schedule.today else size.limits[kind], quota)
+    """Return a limit of a size in each month. A quota that is never reached would only flatten the chart."""
+    if kind == PEAK and not outlook.steps and outlook.runs_out() is None:
+        target = headroom(outlook.model).target
+        if target is not None and target.metric.name == "quota":
+            return np.full_like(size.limits[kind], UNLIMITED)
+    return _todays_limits(outlook, kind) if size is outlook.schedule.today else size.limits[kind]
 
 
 def _todays_limits(outlook: Outlook, kind: int) -> Floats:
@@ -235,7 +236,7 @@ def _todays_limits(outlook: Outlook, kind: int) -> Floats:
     if not schedule.is_certain or kind in (DATA, RETAINED) or limits.max() > UNLIMITED / 2:
         return limits  # the dates of an uncertain forecast are read from these limits
     errors = {0: 0.0, schedule.months - 1: 0.0}
-    for named_month in filter(None, (outlook.quota_month, outlook.runs_out())):
+    for named_month in filter(None, [outlook.runs_out()]):
         for month in (named_month - 1, named_month):
             errors[month] = limits[month] - schedule.limits_in(schedule.today, month)[1][kind]
     months = sorted(errors)

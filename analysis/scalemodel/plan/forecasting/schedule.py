@@ -12,8 +12,7 @@ from ..._base.arrays import Floats, Ints
 from ..._planner.checks import Target, holds, missed_checks, without_cost
 from ..._planner.fix import Fix
 from ..._planner.headroom import MAX_FACTOR, TOLERANCE, LoadLimit, headroom, highest
-from ..._planner.interface import needs_quota
-from ..._planner.moves import QUOTA, REVERSIBLE_MOVES
+from ..._planner.moves import REVERSIBLE_MOVES
 from ..cluster_model.state.resources import RATE_QUOTAS
 from .demand import DATA, FIRST_EVENT, PEAK, RETAINED, DemandPaths, event_loads, quantile
 from .models import GrowingModel, stores_data
@@ -64,19 +63,6 @@ class Size:
     def nodes(self) -> int:
         """The nodes of all components together, without those that a provider adds by itself."""
         return sum(nodes for name, nodes in self.model.nodes.items() if name not in self.model.serverless)
-
-    @cached_property
-    def default_quota(self) -> float:
-        """The load that reaches a default quota, in times today's mean. `limits` omits it, as it misses no target."""
-        model = self.model
-        if QUOTA not in model.moves:
-            return math.inf
-
-        def is_within(factor: float) -> bool:
-            return not needs_quota(model.at(factor, 1.0, {}))
-
-        depends_on_load = is_within(1 / MAX_FACTOR) and not is_within(MAX_FACTOR)
-        return model.demand.peak * highest(is_within, MAX_FACTOR, 1 / MAX_FACTOR) if depends_on_load else math.inf
 
 
 @dataclass(frozen=True, eq=False)

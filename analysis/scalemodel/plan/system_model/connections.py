@@ -45,6 +45,11 @@ def is_described(system: System, part: Part) -> bool:
     return _settings(part).is_described or is_pooled(system, part)
 
 
+def has_limit(system: System, part: Part) -> bool:
+    """Return whether the plan describes the connections of a component, or its product limits them by default."""
+    return is_described(system, part) or store_limit(system, part) is not None
+
+
 def store_limit(system: System, part: Part) -> ConnectionLimit | None:
     """Return the connections that a node accepts, or None if that is unknown.
 

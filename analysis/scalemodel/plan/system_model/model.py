@@ -43,7 +43,7 @@ from ..cluster_model.moves.changes import (
 )
 from ..cluster_model.moves.connection_remedies import MIN_POOL_SHARE_WITH_WAITS
 from ..cluster_model.moves.moves import write_safeguards, zones_for_standbys
-from ..cluster_model.moves.quota_remedies import has_raisable_quotas, raised_defaults
+from ..cluster_model.moves.quota_remedies import has_raisable_quotas, raised_node_quota
 from ..cluster_model.moves.sizes import MAX_NODES, candidate_sizes, likely_size, resized
 from ..cluster_model.state.connection_load import machine_limits_connections
 from ..cluster_model.state.guarantees import Guarantees, lost_clauses, write_safety_lost
@@ -399,14 +399,14 @@ class SystemModel(MeasuredSystem):
         return ()
 
     def implied_remedies(self, original: Self) -> Sequence[Remedy[Self]]:
-        """Propose other zones for the copies that a store on a single node gains, and to raise the default quotas."""
+        """Propose other zones for the copies that a store on a single node gains, and a quota for more nodes."""
         store_remedies = []
         for name, part in self.system.parts.items():
             old_rules = original.system.parts[name].rules
             if isinstance(part.rules, StoreRules) and isinstance(old_rules, StoreRules):
                 edits = list(zones_for_standbys(old_rules.design, part.rules.design))
                 if has_raisable_quotas(part.rules.design):
-                    edits += raised_defaults(self.members[name])
+                    edits += raised_node_quota(self.members[name])
                 store_remedies += [store_remedy(part, edit) for edit in edits]
         return list(map(self._remedy, store_remedies))
 

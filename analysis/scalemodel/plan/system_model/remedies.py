@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from ..._planner import moves
 from ..._planner.checks import Check
 from ..._planner.interface import Remedy
 from ..._planner.moves import CLIENT_SETTINGS, REGIONS
@@ -19,9 +20,10 @@ from ..cluster_model.design.design import Design
 from ..cluster_model.moves import moves as cluster_moves
 from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES, ClassedMove, min_in_sync_move
 from ..cluster_model.moves.layouts import MAX_EXTRA_REPLICAS, MIN_REPLICAS_PER_REGION
+from ..cluster_model.moves.quota_remedies import higher_quota, raised_quotas
 from ..values.text import listed
 from .failures import culprits, is_about_failures, request_of
-from .measurements import AVAILABILITY, DISK, UTILISATION, MeasuredSystem
+from .measurements import AVAILABILITY, DISK, QUOTA, UTILISATION, MeasuredSystem
 from .sizes import file_key, store_key
 from .store_component import StoreRules, store_cluster, with_design
 
@@ -45,6 +47,8 @@ def remedies(model: MeasuredSystem, missed: Check) -> Iterator[Remedy[System]]:
                 yield from _redundancy_remedies(model, part)
             if "region" in missed.situation.lost:
                 yield from _second_region_remedies([part])
+        elif target.metric == QUOTA:
+            yield from _quota_remedies(model, system.parts[target.subject], missed)
         elif target.metric == DISK and _is_searched(system.parts[target.subject]):  # new nodes get no shards
             yield from _redundancy_remedies(model, system.parts[target.subject])
         return
@@ -55,6 +59,20 @@ def remedies(model: MeasuredSystem, missed: Check) -> Iterator[Remedy[System]]:
             yield from _redundancy_remedies(model, culprit.part)
     if target.metric == AVAILABILITY and system.down.get("region"):
         yield from _second_region_remedies([system.parts[name] for name in reached(system, request_of(model, target))])
+
+
+def _quota_remedies(model: MeasuredSystem, part: Part, missed: Check) -> Iterator[Remedy[System]]:
+    """Yield a higher value for the quotas of a store, or for the default quota of a queue."""
+    if isinstance(part.rules, StoreRules):
+        yield from (store_remedy(part, edit) for edit in raised_quotas(store_cluster(model.system, part.name)))
+    elif (use := model.closest_quota(part.name, missed.situation)) and use.quota and use.amount <= use.quota.maximum:
+        limit, label = higher_quota(use.key, use.amount, use.quota.maximum)
+        yield _setting_remedy(part, ClassedMove(moves.QUOTA), label, _with_queue_limit, **{use.key: limit})
+
+
+def _with_queue_limit(part: Part, **limits: Any) -> Part:
+    assert isinstance(part.rules, QueueRules)
+    return replace(part, rules=replace(part.rules, queue=replace(part.rules.queue, **limits)))
 
 
 def _is_searched(part: Part) -> bool:

@@ -2,7 +2,7 @@
 
 import math
 from bisect import bisect_left
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
@@ -118,7 +118,9 @@ class SystemWording:
         if target.metric == CONNECTIONS:
             return limit_failure(self.model, target.subject, check.situation)
         if target.metric == QUOTA:
-            return f"Fails: in {target.subject}, {self.model.closest_quota(target.subject, check.situation)}."
+            use = self.model.closest_quota(target.subject, check.situation)
+            table = f"{self.model.system.parts[target.subject].kind}s.{target.subject}"
+            return joined(f"Fails: in {target.subject}, {use}.", use.way_to_raise(table) if use else "")
         value = self.value(check)
         limit = self._limit(target)
         if target.metric == COST:
@@ -270,16 +272,7 @@ class SystemWording:
             risks += vendor_limit_warnings(store, name) + rebuild_warnings(store, name)
             risks += failback_warnings(store, name)
             risks += machine_warnings(store.design.node.machine, store.design.placing.system, name)
-        return risks + list(filter(None, [*self._queue_warnings(), *connection_warnings(self.model)]))
-
-    def _queue_warnings(self) -> Iterator[str]:
-        """Yield a warning for each default limit that a queue exceeds, and empty texts for the others."""
-        for name, part in self.model.system.parts.items():
-            if isinstance(part.rules, QueueRules):
-                amounts = part.rules.amounts(self.model.highest_rate(name, self.model.demand.at_peak))
-                for quota in part.rules.queue.quotas:
-                    if part.rules.queue.stated_limit(quota) is None:
-                        yield quota.warning(amounts[quota.key], f"queues.{name}", name)
+        return risks + list(connection_warnings(self.model))
 
 
 def _in_dollars(part: Part) -> bool:

@@ -37,11 +37,14 @@ def _utilisations(state: State) -> list[Floats]:
     return [case.profile.most * case.rate / case.capacity for case in state.cases]
 
 
-def chance_of(design: Design, workload: Workload, targets: Targets) -> float | None:
-    """Return `share_of_placements_met`, or None if keys are alike, share their nodes, or a provider moves them."""
+def depends_on_placement(design: Design, workload: Workload) -> bool:
+    """Return False if keys are alike, share their nodes, or a provider moves them."""
     has_hot_keys = workload.popularity is not None and not isinstance(workload.popularity, Uniform)
     if not has_hot_keys or design.placing.partition is not None or design.placing.everywhere:
-        return None
-    if design.in_groups and design.nodes == design.replicas:
-        return None
-    return share_of_placements_met(design, workload, targets)
+        return False
+    return not (design.in_groups and design.nodes == design.replicas)
+
+
+def chance_of(design: Design, workload: Workload, targets: Targets) -> float | None:
+    """Return `share_of_placements_met`, or None if the placement does not matter."""
+    return share_of_placements_met(design, workload, targets) if depends_on_placement(design, workload) else None

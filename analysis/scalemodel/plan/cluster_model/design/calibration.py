@@ -185,6 +185,8 @@ class Calibration(OfOneRelease):
         The keys of the plan whose values the observation states.
     _capped_uses : mapping
         What the busiest node is assumed to use of each disk resource that a cap lowers, by its key of [observed].
+    _raised_limits : frozenset of str
+        The keys of the default limits that the observed cluster exceeds, so that they must have been raised.
     _utilisation : float
         That of the busiest node, if a latency was observed.
     _model : Model, optional
@@ -211,6 +213,7 @@ class Calibration(OfOneRelease):
     design_tables: Mapping[str, Any] = field(default_factory=dict, compare=False, repr=False)
     context_keys: tuple[str, ...] = field(default=(), compare=False, repr=False)
     _capped_uses: Mapping[str, float] = field(default_factory=dict, compare=False, repr=False)
+    _raised_limits: frozenset[str] = field(default=frozenset(), repr=False)
     _utilisation: float = field(default=0.0, compare=False, repr=False)
     _model: Any = field(default=None, compare=False, repr=False)
     _hits: ObservedHits | None = field(default=None, repr=False)

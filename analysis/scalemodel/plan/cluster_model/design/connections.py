@@ -104,12 +104,6 @@ class ConnectionUse(NamedTuple):
         return self.connections / self.limit.connections
 
     @property
-    def is_binding(self) -> bool:
-        """Whether the plan fails above the limit. Operators often raise a store's default, but seldom a provider's."""
-        default = self.limit.default
-        return default is None or self.basis in ("pools", "pooler") or (self.basis == "observed" and default.is_managed)
-
-    @property
     def safe_limit(self) -> int:
         """A round limit that leaves a reserve above these connections."""
         needed_limit = self.connections / MAX_SAFE_SHARE

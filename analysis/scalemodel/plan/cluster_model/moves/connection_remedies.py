@@ -13,7 +13,7 @@ from ....stores.systems import default_connection_limit
 from ..checks.measurements import MeasuredCluster
 from ..design.connections import MAX_CONNECTIONS, MAX_SAFE_SHARE, ConnectionUse
 from ..design.design import Design
-from ..state.connection_load import product_of
+from ..state.connection_load import has_limit, product_of
 from .changes import design_remedy
 
 MAX_POOL_SHARE = 0.8
@@ -51,13 +51,13 @@ POOLER_TRADEOFF = "a pooler in transaction mode keeps no session state, and its 
 
 def connection_remedies(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
     """Yield the changes for a pool that is too small, or else for connections above the limit."""
-    if not (cluster.design.connections.limits_calls or cluster.design.connections.is_described):
+    if not (cluster.design.connections.limits_calls or has_limit(cluster.design)):
         return
     loads = [state.connections for _, state in cluster.binding_states]
     pool = max((use for load in loads for use in load.pools), key=lambda use: use.share, default=None)
     use = max(filter(None, (load.use for load in loads)), key=lambda use: use.share, default=None)
     max_share = cluster.limits.utilisation or 1.0
-    if use is not None and use.is_binding and use.share > 1 and (pool is None or pool.share <= max_share):
+    if use is not None and use.share > 1 and (pool is None or pool.share <= max_share):
         yield from _within_limit(cluster.design, use, max(load.busy for load in loads))
     elif pool is not None and pool.share >= min(MIN_POOL_SHARE_WITH_WAITS, max_share):
         for factor in POOL_FACTORS:

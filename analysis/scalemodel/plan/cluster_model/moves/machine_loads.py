@@ -18,6 +18,7 @@ from ....cluster.load import busiest_of
 from ....cluster.resources import ResourceDemand, total_demand
 from ....stores.resources import PAGE_CACHE_SHARE
 from ....workload import Popularity, Uniform, Workload
+from ....workload.model import EarlierCaches
 from ..design.design import Design
 from ..design.kept_imbalance import kept_imbalance
 from ..design.load_profiles import overall_read_fraction
@@ -55,16 +56,20 @@ class DiskUse(NamedTuple):
     popularity : Popularity, optional
     hits : CheResult, optional
         Of the cache in front of the nodes.
+    earlier_caches : tuple
+        The caches of a system that the reads have missed.
     """
 
     parts: Mapping[str, Floats]
     cached_shares: Floats
     popularity: Popularity | None
     hits: CheResult | None
+    earlier_caches: EarlierCaches = ()
 
     def factors(self, cached_shares: Floats) -> Floats:
         """Return what each part counts with page caches of some sizes: 1, and the miss ratios of reads and writes."""
-        reads, writes = (_page_cache_misses(self.popularity, cached_shares, hits) for hits in (self.hits, None))
+        reads = _page_cache_misses(self.popularity, cached_shares, self.hits, self.earlier_caches)
+        writes = _page_cache_misses(self.popularity, cached_shares, None)
         return np.array([np.ones_like(reads), reads, writes])
 
 
@@ -174,7 +179,8 @@ class MachineLoads:
             name: np.vstack([cached_uses[name], (shares[:, COLD_TASKS] * cold_loads).T])
             for name, shares in disk_shares.items()
         }
-        return DiskUse(parts, self._cached_shares(state), state.model.workload.popularity, state.hits)
+        workload = state.model.workload
+        return DiskUse(parts, self._cached_shares(state), workload.popularity, state.hits, workload._earlier_caches)
 
     def _cached_shares(self, state: State) -> Floats:
         design = state.model.design
@@ -186,21 +192,26 @@ class MachineLoads:
     def _miss_ratios(self, state: State) -> Floats:
         """Return the page cache's miss ratios of reads and of writes, ``float64[machines, 2]``."""
         miss_ratios = np.zeros((len(self.page_caches), 2))
-        for column, (task, hits) in enumerate(zip(COLD_TASKS, (state.hits, None), strict=True)):
+        caches_by_task = (state.hits, state.model.workload._earlier_caches), (None, ())
+        for column, (task, caches) in enumerate(zip(COLD_TASKS, caches_by_task, strict=True)):
             if any(shares[:, task].any() for shares in self.shares.values()):
                 popularity = state.model.workload.popularity
-                miss_ratios[:, column] = _page_cache_misses(popularity, self._cached_shares(state), hits)
+                miss_ratios[:, column] = _page_cache_misses(popularity, self._cached_shares(state), *caches)
         return miss_ratios
 
 
-def _page_cache_misses(popularity: Popularity | None, cached_shares: Floats, hits: CheResult | None) -> Floats:
+def _page_cache_misses(
+    popularity: Popularity | None, cached_shares: Floats, hits: CheResult | None, earlier: EarlierCaches = ()
+) -> Floats:
     """Return `page_cache_misses` for many sizes, from the same grid."""
     cached_shares = np.minimum(cached_shares, 1.0)
     if popularity is None:
         return np.zeros_like(cached_shares)
     grid_steps = np.unique(np.floor(CACHE_SIZES_PER_DECADE * np.log10(cached_shares)))
     grid = [10 ** (step / CACHE_SIZES_PER_DECADE) for step in np.union1d(grid_steps, grid_steps + 1).tolist()]
-    return np.interp(cached_shares, grid, [page_cache_misses(popularity, size, hits) for size in grid])
+    if isinstance(popularity, Uniform) and (hits is not None or earlier):  # its curve has a bend between grid points
+        grid = np.unique(cached_shares).tolist()
+    return np.interp(cached_shares, grid, [page_cache_misses(popularity, size, hits, earlier) for size in grid])
 
 
 def _use_above(state: State, shares: Floats, floor: Floats, confidence: float) -> Floats:

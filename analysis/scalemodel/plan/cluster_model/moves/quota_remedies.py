@@ -1,4 +1,4 @@
-"""Higher values for the quotas that can be raised. An exceeded default fails no plan, but an operator must act."""
+"""Higher values for the quotas that can be raised."""
 
 import math
 from collections.abc import Iterator
@@ -12,7 +12,7 @@ from ....stores import store_of
 from ....stores.quotas import QUANTITIES
 from ..checks.measurements import MeasuredCluster
 from ..design.design import Design
-from ..state.resources import RATE_QUOTAS
+from ..state.resources import NODE_QUOTA, STATIC_QUOTAS, default_quotas, quota_limits
 from .changes import design_remedy
 
 QUOTA_MARGIN = 1.25
@@ -27,8 +27,11 @@ UNITS = {
     "max_cluster_nodes": "nodes",
     "max_item": "per item",
     DATABASE_QUOTA: "for the database",
+    "max_message": "per message",
+    "max_in_flight": "messages in flight",
+    "max_groups": "consumer groups",
 }
-"""The words after the amount of each quota that a store can have."""
+"""The words after the amount of each quota that a store or a queue can have."""
 
 
 def has_raisable_quotas(design: Design) -> bool:
@@ -36,24 +39,24 @@ def has_raisable_quotas(design: Design) -> bool:
     return bool(store_of(design.placing.system).quotas or design.placing.advised_data)
 
 
-def raised_defaults(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
-    """Yield a higher value for each default quota that a cluster exceeds, unless it needs more than can be granted."""
-    placing = cluster.design.placing
-    for quota in store_of(placing.system).quotas:
-        if getattr(placing, quota.key) is None and quota.default < (need := _need(cluster, quota.key)) <= quota.maximum:
-            yield _raised(quota.key, need / (cluster.limits.quota or 1.0), quota.maximum)
-    max_size = placing.max_data or math.inf
-    if placing.advised_data and placing.advised_data < (size := cluster.model.largest_node or 0.0) <= max_size:
-        yield _raised(DATABASE_QUOTA, size, max_size)
+def raised_node_quota(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
+    """Yield a higher quota for the nodes that a change needs, unless they are more than can be granted."""
+    quota = default_quotas(cluster.design).get(NODE_QUOTA)
+    if quota is not None and quota.default < cluster.design.nodes <= quota.maximum:
+        yield _raised(quota.key, cluster.design.nodes, quota.maximum)
 
 
-def raised_throughput(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
-    """Yield a higher value for each stated quota on a table's throughput that is too low."""
-    placing = cluster.design.placing
-    for quota in store_of(placing.system).quotas:
-        limit = getattr(placing, quota.key) if quota.key in RATE_QUOTAS else None
-        if limit is not None and (need := _need(cluster, quota.key) / (cluster.limits.quota or 1.0)) > limit:
-            yield _raised(quota.key, need, quota.maximum)
+def raised_quotas(cluster: MeasuredCluster) -> Iterator[Remedy[Design]]:
+    """Yield a higher value for each quota that is too low, unless a cluster needs more than can be granted."""
+    design = cluster.design
+    maxima = {quota.key: quota.maximum for quota in store_of(design.placing.system).quotas}
+    defaults = {quota.key: quota.default for quota in store_of(design.placing.system).quotas}
+    maxima[DATABASE_QUOTA] = design.placing.max_data or math.inf
+    for key, limit in quota_limits(design).items():
+        need = _need(cluster, key) / (1.0 if key in STATIC_QUOTAS else cluster.limits.quota or 1.0)
+        is_raisable = key in maxima and (key not in STATIC_QUOTAS or limit == defaults[key])
+        if is_raisable and limit < need and _need(cluster, key) <= maxima[key]:
+            yield _raised(key, need, maxima[key])
 
 
 def _need(cluster: MeasuredCluster, key: str) -> float:
@@ -61,10 +64,15 @@ def _need(cluster: MeasuredCluster, key: str) -> float:
     return cluster.model.amounts.get(key, 0.0)
 
 
-def _raised(key: str, need: float, maximum: float) -> Remedy[Design]:
-    is_size = key == DATABASE_QUOTA or QUANTITIES[key].format is format_bytes
+def higher_quota(key: str, need: float, maximum: float) -> tuple[int, str]:
+    """Return a round quota with a margin above a need, and its words."""
+    is_size = QUANTITIES[key].format is format_bytes
     limit = int(min(round_quota(QUOTA_MARGIN * need, is_size=is_size), maximum))
-    summary = f"a quota of {format_bytes(limit) if is_size else f'{limit:,}'} {UNITS[key]}"
+    return limit, f"a quota of {format_bytes(limit) if is_size else f'{limit:,}'} {UNITS[key]}"
+
+
+def _raised(key: str, need: float, maximum: float) -> Remedy[Design]:
+    limit, summary = higher_quota(key, need, maximum)
     change = {f"placement.{key}": limit}
     return design_remedy(QUOTA, summary, change, partial(_with_limit, key, limit), detail=f"placement.{key} = {limit}")
 

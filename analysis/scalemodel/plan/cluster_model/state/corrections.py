@@ -25,10 +25,11 @@ from .resources import (
     OBSERVED_KEYS,
     cpu_by_task,
     cpu_demand,
+    default_quotas,
     io_resources,
     network_demands,
 )
-from .state import State
+from .state import Model, State
 
 LATENCY_KEYS = {"read_p99": "reads", "write_p99": "writes"}
 """The observed latencies, each with the requests that it describes."""
@@ -210,6 +211,17 @@ def disk_correction(state: State, key: str, observed: float) -> Correction:
         with_surplus = demand._replace(read=demand.read + surplus, write=demand.write + surplus)
         surplus += (observed - state.busiest_use(with_surplus)) / operations
     return Correction(key, observed, modelled, "surplus", surplus)
+
+
+def raised_limits(state: State) -> frozenset[str]:
+    """Return the keys of the default limits that an observed cluster exceeds at its observed load."""
+    model = Model(state.model.design, replace(state.model.workload, rate=state.rate, events={}, once={}))
+    quotas = default_quotas(model.design)
+    keys = {key for key, quota in quotas.items() if model.amounts.get(key, 0.0) > quota.default}
+    use = state.connections.use
+    if use is not None and use.basis == "busy" and use.limit.default is not None and use.share > 1:
+        keys.add("max_connections")
+    return frozenset(keys)
 
 
 def imbalances_of(state: State, measured_keys: Collection[str]) -> tuple[GuessedImbalance, ...]:

@@ -178,7 +178,7 @@ def io_operations(design: Design, workload: Workload, hits: CheResult | None) ->
     pages = design.placing.io_per_read * math.ceil(size / PAGE_BYTES)
     read_fraction = overall_read_fraction(design, workload)
     reads = read_fraction * (1.0 if hits is None else hits.miss_ratio)
-    per_read = pages * page_cache_misses(workload.popularity, cached_share, hits)
+    per_read = pages * page_cache_misses(workload.popularity, cached_share, hits, workload._earlier_caches)
     per_write = pages * page_cache_misses(workload.popularity, cached_share) + math.ceil(size / LOG_WRITE_BYTES)
     return reads * per_read + (1 - read_fraction) * per_write
 

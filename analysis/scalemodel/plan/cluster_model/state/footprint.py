@@ -160,7 +160,7 @@ class Footprint:
 
     @cached_property
     def closest_quota(self) -> QuotaUse | None:
-        """The fixed or stated limit of which the largest share is used; None if none applies."""
+        """The limit of which the largest share is used; None if none applies."""
         uses = [use for use in quota_uses(self.design, self.amounts) if use.key not in STATIC_QUOTAS or use.share > 1]
         return max(uses, key=lambda use: use.share, default=None)
 
@@ -172,7 +172,7 @@ class Footprint:
     @property
     def database_use(self) -> float | None:
         """Share of the store's size limit that the largest node uses; None without such a limit."""
-        limit = self.design.placing.max_data
+        limit = min(filter(None, (self.design.placing.max_data, self.design.placing.advised_data)), default=None)
         return None if limit is None or self.largest_node is None else self.largest_node / limit
 
     @cached_property

@@ -16,6 +16,25 @@ from .hot_keys import KnownKeys
 MAX_HIT_RATIO = 1 - 1e-9
 """The misses of a cache that has none are those of one that has almost none."""
 
+DIRECT_ROUTE: EarlierCaches = ((1.0, ()),)
+"""All reads reach the store without an earlier cache."""
+
+
+def passed_share(hit_ratios: tuple[float, ...]) -> float:
+    """Return the share of the reads that miss some caches in series."""
+    return math.prod(1 - min(hit_ratio, MAX_HIT_RATIO) for hit_ratio in hit_ratios)
+
+
+@array_cache(maxsize=256)
+def route_weights(popularity: Popularity, earlier: EarlierCaches) -> Floats:
+    """Return each key's share of the reads of each route, over its share of all reads that reach the store."""
+    if not earlier:
+        return np.ones((1, 1))
+    counts, probabilities = popularity.groups()
+    weights = np.array([_missed(counts.astype(float), probabilities, hit_ratios) for _, hit_ratios in earlier])
+    mean_weights = np.average(weights, axis=0, weights=[share for share, _ in earlier])
+    return weights / np.maximum(mean_weights, 1e-300)
+
 
 @array_cache(maxsize=256)
 def behind_caches(popularity: Popularity, earlier: EarlierCaches, own_hits: CheResult | None) -> CheResult | None:

@@ -73,15 +73,13 @@ def limit_failure(cluster: MeasuredCluster, situation: Situation) -> str:
 def limit_warnings(
     uses: Sequence[tuple[Situation, ConnectionUse]], observed: ObservedConnections | None, server: str, key: str
 ) -> Iterator[str]:
-    """Warn of connections near their limit or above a default limit, and of connections that no pool explains."""
+    """Warn of connections near their limit, and of connections that no pool explains."""
     if not uses:
         return
     situation, use = max(uses, key=lambda entry: entry[1].share)
     is_pooled = use.basis in ("pools", "pooler")
     clause = joined("" if is_pooled else situation.when and f"{situation.when},", use_clause(use, server))
-    if use.share > 1 and not use.is_binding:
-        yield joined(f"Warning: {clause}.", default_sentence(use, key))
-    elif MAX_SAFE_SHARE < use.share <= 1:
+    if MAX_SAFE_SHARE < use.share <= 1:
         reserve_advice = "Leave 5% for administrators, monitoring and reserved connections."
         yield joined(f"Warning: {clause}.", reserve_advice, default_sentence(use, key))
     yield from _unexplained_warnings(use, observed, server)

@@ -16,7 +16,6 @@ from ....stores.quotas import QUANTITIES
 from ....workload import Workload
 from ...values.text import digits_near, fails, joined, listed, period, sentence, share_text
 from ..checks.measurements import SURVIVAL_TARGET
-from ..checks.remote_clients import remote_miss_text
 from ..checks.situations import ClusterSituation, cannot_lose
 from ..checks.targets import MEASURES, MIN_SHOWN_SHARE, OVERLOADED, Measure, Targets, breach, busiest_term, measure_of
 from ..design.clients import MAX_RECOVERY_TIME
@@ -25,6 +24,7 @@ from ..design.design import Design
 from ..model import ClusterModel, fewest_nodes
 from ..moves.machines import can_change_machine
 from ..moves.moves import MIN_ZONES
+from ..moves.quota_remedies import raised_quotas
 from ..moves.sizes import (
     MAX_NODES,
     MAX_NODES_FOR_NOTES,
@@ -152,7 +152,8 @@ class ClusterWording:
         situation = check.situation
         measure = self._measure(check.target)
         if check.target.metric.name == "quota":
-            return f"Fails: {self.cluster.model.closest_quota}."
+            use = self.cluster.model.closest_quota
+            return joined(f"Fails: {use}.", use.way_to_raise("placement") if use else "")
         if not check.target.metric.per_situation or check.target.metric.yearly:
             horizon = (
                 f"in {period(12 * workload.ahead)}" if check.target.metric.name == "disk" and workload.ahead else ""
@@ -355,9 +356,9 @@ class ClusterWording:
 
     @property
     def _exceeded_quota(self) -> str:
-        """The key of the limit that is exceeded most, or an empty text."""
+        """The key of the limit that is exceeded most. Empty if there is none, or if a quota can be raised."""
         quota = self.cluster.model.closest_quota
-        return quota.key if quota is not None and quota.share > 1 else ""
+        return quota.key if quota is not None and quota.share > 1 and not any(raised_quotas(self.cluster)) else ""
 
     @property
     def _bottleneck(self) -> str:
@@ -539,7 +540,7 @@ class ClusterWording:
             *failback_warnings(cluster),
             *cache_warnings(cluster),
             *machine_warnings(cluster.design.node.machine, cluster.design.placing.system),
-            *filter(None, [remote_miss_text(cluster), return_text(cluster)]),
+            *filter(None, [return_text(cluster)]),
         ]
 
 

@@ -115,6 +115,20 @@ class SampleCheck:
         days_ago = self.week.days_of(self.excess)
         return len(days_ago) > 0 and (not self.rise or days_ago.max() > 1)
 
+    @property
+    def level_under_load(self) -> float | None:
+        """What the samples above the limit reached on two days, at more than the median rate. None if they did not.
+
+        A job that runs in the quiet hours, such as a nightly backup, therefore does not count.
+        """
+        if not self.has_recurring_excess:
+            return None
+        rates = self.week.samples["rate"]
+        is_loaded = rates.reindex(self.excess.index) > rates.median()
+        samples = self.excess[is_loaded & (self.excess > self.limit)]
+        daily_peaks = samples.groupby(self.week.days_of(samples)).max()
+        return float(daily_peaks.nlargest(2).iloc[-1]) if len(daily_peaks) >= 2 else None
+
     def text_of(self, value: float) -> str:
         """Write a value of the measurement with its unit."""
         if self.key in ("disk_bandwidth", "network"):

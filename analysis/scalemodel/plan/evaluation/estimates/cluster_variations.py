@@ -4,11 +4,14 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
+from ...cluster_model.checks.placement_chance import depends_on_placement
 from ...cluster_model.model import ClusterModel
 from ...cluster_model.moves.sizes import min_valid_size
 from ...cluster_model.state.assumed_values import assumed_cpu
 from ...cluster_model.state.state import Model
 from ...cluster_model.state.uncertain_defaults import End, Stated, Variation, store_variations, with_speed
+from ...values.guesses import PLACEMENT_CONFIDENCE, Settlement
+from .estimates import client_variations
 from .observed_speed import (
     busy_slowdown,
     family_variation,
@@ -28,6 +31,7 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
     tails = cluster_tails(cluster.model, stated, cluster.limits.given)
     of_store = (*store_variations(cluster.model, stated), *tails)
     variations = [variation.mapped(_cluster_end) for variation in of_store]
+    variations += [*_placement_variations(cluster), *client_variations(cluster.design.regions, stated)]
     node = cluster.design.node
     if node.calibration is None or node.calibration.of("cpu") is None:
         return variations
@@ -38,6 +42,27 @@ def cluster_variations(cluster: ClusterModel, stated: Stated) -> list[Variation[
         speeds = [family, lower_load_variation(_at_lower_load), higher_load_variation(_at_higher_load)]
     settlement = assumed_cpu(cluster.design)
     return [*(replace(speed, settlement=settlement) for speed in speeds), *variations]
+
+
+def _placement_variations(cluster: ClusterModel) -> Iterator[Variation[ClusterModel]]:
+    """Yield the guess that the hot keys are placed typically, unless the plan says which placements must pass."""
+    if cluster.stated_targets.confidence is None:
+        yield Variation(
+            "placement",
+            None,
+            End(f"one of the worst {1 - PLACEMENT_CONFIDENCE:.0%} of the placements", _badly_placed),
+            metrics=frozenset({"utilisation"}),
+            settlement=Settlement({"targets.confidence": "50%"}),
+        )
+
+
+def _badly_placed(cluster: ClusterModel) -> ClusterModel:
+    design = cluster.design
+    calibration = design.node.calibration
+    is_measured = calibration is not None and calibration.of("cpu") and calibration.design.nodes == design.nodes
+    if is_measured or not depends_on_placement(design, cluster.workload):
+        return cluster
+    return replace(cluster, stated_targets=replace(cluster.stated_targets, confidence=PLACEMENT_CONFIDENCE))
 
 
 def _cluster_end(end: End[Model]) -> End[ClusterModel]:

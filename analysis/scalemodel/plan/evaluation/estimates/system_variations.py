@@ -4,12 +4,14 @@ import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
+from itertools import combinations
 from typing import Any
 
 from ....cache.observed_hits import BandEnd, CacheUse
 from ....errors import InputError
 from ....services.components import Part, System
 from ....services.queue_rules import QueueRules
+from ....services.regions import callees_without_trip
 from ....stores.queues import Brokers
 from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.design.calibration import Calibration
@@ -43,10 +45,13 @@ from ...values.guesses import (
     DOWNTIME_UNCERTAINTY,
     FAMILY_SPEED_RANGE,
     GUESSES,
+    LONG_ROUND_TRIP_MS,
     Settlement,
     downtime_variation,
     failover_variation,
 )
+from ...values.round_trips import known_round_trips
+from .estimates import client_variations
 from .observed_speed import (
     busy_slowdown,
     family_variation,
@@ -81,6 +86,8 @@ def system_variations(
         *map(_together, groups.values()),
         *_retry_variations(system, stated),
         *_routing_variations(system, stated),
+        *_trip_variations(system, stated),
+        *client_variations(system._regions.names, stated),
     ]
     if guessed := guessed_downtimes(system.down, stated):
         store_downtime = next((variation for variation in variations if variation.name == "downtime"), None)
@@ -121,6 +128,21 @@ def _routing_variations(system: System, stated: Stated) -> Iterator[Variation[Sy
         yield Variation(
             "routing", None, end, components=keys, affects_timeouts=has_timeouts, component_settlements=settlements
         )
+
+
+def _trip_variations(system: System, stated: Stated) -> Iterator[Variation[SystemModel]]:
+    """Yield the guess that a call to another region takes no time, where the round trip is not known."""
+    if not callees_without_trip(system):
+        return
+    stated_trips = list(stated("round_trips") or ())
+    known_pairs = {*known_round_trips(), *(frozenset(trip["between"]) for trip in stated_trips)}
+    pairs = [list(pair) for pair in combinations(system._regions.names, 2) if frozenset(pair) not in known_pairs]
+
+    def keys_with(milliseconds: int) -> dict[str, Any]:
+        return {"round_trips": [*stated_trips, *({"between": pair, "seconds": f"{milliseconds} ms"} for pair in pairs)]}
+
+    end = End[SystemModel](f"a round trip of {LONG_ROUND_TRIP_MS} ms", keys=keys_with(LONG_ROUND_TRIP_MS))
+    yield Variation("round_trips", None, end, "0 ms", affects_timeouts=True, settlement=Settlement(keys_with(0)))
 
 
 def _routed_at_random(part: Part) -> Part:

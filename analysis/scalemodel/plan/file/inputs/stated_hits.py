@@ -5,7 +5,6 @@ from typing import Any, NamedTuple
 
 from ...._base.mapping import FrozenMapping
 from ....cache.observed_hits import CacheUse, ObservedHits
-from ....display import format_bytes
 from ....services.components import System
 from ...values.catalogue import MachineType
 from ...values.managed_machines import component_system, known_machine
@@ -25,15 +24,6 @@ class StatedHits(NamedTuple):
     nodes: int
     machine: MachineType | None
     is_observed: bool
-
-    def memory_warning(self, table: str) -> str:
-        """Warn if the stated size exceeds the memory of all nodes. Empty if it does not."""
-        if self.name != "hits.bytes" or self.machine is None or self.value <= self.nodes * self.machine.memory:
-            return ""
-        return (
-            f"Warning: {table}.hits.bytes is {format_bytes(self.value)}, but its nodes have only "
-            f"{format_bytes(self.nodes * self.machine.memory)} of memory, so the hit ratio may be too high."
-        )
 
 
 class MemoryChange(NamedTuple):

@@ -3,12 +3,13 @@
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ....display import format_bytes, format_count
+from ....display import format_count
 from ....errors import InputError
 from ....stores import store_of
 from ....stores.kafka import DEFAULT_RETENTION
 from ....units import days
 from ....workload.popularity import MAX_OBJECTS
+from ...cluster_model.design.calibration import Calibration
 from ...cluster_model.design.design import Design
 from ...cluster_model.design.guessed_size import DEFAULT_OBJECT_BYTES, SizeRole
 from ...cluster_model.state.resources import bytes_per_object
@@ -51,8 +52,8 @@ def requests_per_stated_request(tables: Mapping[str, Any]) -> int:
     return 1 + round(quantity(workload.get("groups", 1), "count", "workload.groups"))
 
 
-def stated_load(tables: PlanTables, timeline: Timeline) -> StatedLoad:
-    """Convert the [workload] table of a cluster.
+def stated_load(tables: PlanTables, timeline: Timeline, *, has_disk: bool = False) -> StatedLoad:
+    """Convert the [workload] table of a cluster. With `has_disk`, the machine's own disks hold the default retention.
 
     Raises
     ------
@@ -75,7 +76,7 @@ def stated_load(tables: PlanTables, timeline: Timeline) -> StatedLoad:
     table = _with_all_requests(table, groups)
     states_data = table.stated_objects is not None or timeline.stored is not None
     has_default_retention = is_log and table.retention is None and not states_data and table.read_fraction < 1
-    if has_default_retention and (tables.cluster.disk is not None or table.ingest is not None):
+    if has_default_retention and (has_disk or tables.cluster.disk is not None or table.ingest is not None):
         table = table.model_copy(update={"retention": DEFAULT_RETENTION})
         table = table if table.object_bytes else table.with_guessed_size("load")
     table = _with_retained_objects(table, is_log=is_log)
@@ -155,7 +156,23 @@ def _with_retained_objects(table: WorkloadTable, *, is_log: bool) -> WorkloadTab
     return table.with_retained_objects(max(round(objects), 1))
 
 
-def load_notes(load: StatedLoad, design: Design) -> list[Note]:
+def needs_default_retention(load: StatedLoad, design: Design, calibration: Calibration | None) -> bool:
+    """Return whether a log without a retention keeps the default one on the disks of its machine.
+
+    If that would have overfilled the observed cluster, the real retention is shorter.
+    """
+    table = load.table
+    if not load.default_retention or table.retention is not None or design.disk is None:
+        return False
+    size = bytes_per_object(design, table.object_bytes or DEFAULT_OBJECT_BYTES)
+    bytes_per_request = (1 - table.read_fraction) * DEFAULT_RETENTION * size
+    observed = calibration and calibration.design
+    if observed and observed.machine and observed.machine.disk and observed.nodes:
+        return observed.rate * bytes_per_request <= observed.nodes * observed.machine.disk
+    return True
+
+
+def load_notes(load: StatedLoad) -> list[Note]:
     """Say what the request rates count, and whether the retention is a default."""
     table = load.table
     texts = []
@@ -170,14 +187,6 @@ def load_notes(load: StatedLoad, design: Design) -> list[Note]:
     notes = as_notes(texts)
     if load.default_retention and table.retention is not None:
         notes.append(assumed_retention("workload.retention"))
-    elif load.default_retention and design.disk is not None:
-        size = bytes_per_object(design, table.object_bytes or DEFAULT_OBJECT_BYTES)
-        needed_bytes = table.write_rate * DEFAULT_RETENTION * size / design.nodes
-        warning = (
-            f"Warning: at Kafka's default retention of {DEFAULT_RETENTION / days:g} days, each broker needs "
-            f"{format_bytes(needed_bytes)}, and has {format_bytes(design.disk)}. Set workload.retention."
-        )
-        notes += [Note(warning, "risk")] if needed_bytes > design.disk else []
     return notes
 
 

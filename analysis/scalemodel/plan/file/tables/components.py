@@ -12,7 +12,7 @@ from ....capacity.lag_scaling import LagScaler
 from ....errors import InputError
 from ....services.components import Call, Kind, Part, ServerConnections, Steps, Targets
 from ...cluster_model.design.node import Node, on_demand_ratio
-from ...values.managed_machines import component_system, system_machine
+from ...values.managed_machines import component_system, known_machine, system_machine
 from ...values.names import system_name
 from .amounts import YearlyPrice
 from .connections import ConnectionCount, PoolerTable
@@ -214,7 +214,11 @@ class CacheComponentTable(ComponentTable):
         )
         if not isinstance(self.hits, TracedHitsTable):
             return replace(cache, hits=self.hits)
-        return replace(cache, _trace=self.hits.build(f"caches.{name}.hits", cache.nodes))
+        trace = self.hits.build(f"caches.{name}.hits", cache.nodes)
+        machine = known_machine(self.machine or "", self._machine_system)
+        if trace.by == "bytes" and machine is not None:  # a cache cannot hold more than its nodes
+            trace = replace(trace, size=min(trace.size, cache.nodes * machine.memory))
+        return replace(cache, _trace=trace)
 
 
 class QueueTable(ComponentTable):

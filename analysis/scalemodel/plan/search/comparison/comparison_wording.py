@@ -310,10 +310,9 @@ def _better_figures(option: EvaluatedOption, other: EvaluatedOption) -> Iterator
             f"capacity {period} (instead of {duration(other.months)})",
             f"capacity lasts only {duration(other.months)}",
         )
-    comparable_subjects = other_figures.p99.keys() - {side for side, _, _ in option.remote_misses}
     for subject, seconds in figures.p99.items():
         text, other_text = (percentile_text(compared, subject) for compared in (option, other))
-        is_comparable = subject in comparable_subjects and text != other_text
+        is_comparable = subject in other_figures.p99 and text != other_text
         if is_comparable and _clearly_less(latency_margin * seconds, other_figures.p99[subject]):
             yield Advantage(
                 f"a {subject} p99 of {text} (instead of {other_text})",

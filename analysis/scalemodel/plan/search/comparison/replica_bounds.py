@@ -62,12 +62,13 @@ def _availability_without_zone_failures(design: Design, read_fraction: float) ->
 
 
 def _round_trip(design: Design, route: Route) -> float:
-    """Return the seconds from the first region to the farthest replica that a request must wait for."""
+    """Return the seconds from the first region with clients to the farthest replica that a request must wait for."""
     trips = design.tables.trips
-    shortest_trips = (trips[0][:, None] + trips).min(axis=0)  # the way through a leader's region may be shorter
+    clients = int((design.tables.clients > 0).argmax())
+    shortest_trips = (trips[clients][:, None] + trips).min(axis=0)  # the way through a leader's region may be shorter
     replica_regions = [region for region, copies in enumerate(design.held.values()) for _ in range(copies)]
     seconds = 0.0
-    for count, needed_region in route.needs[0]:
+    for count, needed_region in route.needs[clients]:
         replica_trips = sorted(shortest_trips[region] for region in replica_regions if needed_region in (-1, region))
         seconds = max([seconds, *replica_trips[:count]])
     return float(seconds)
