@@ -48,3 +48,12 @@ def test_python_prints_names_as_text_and_keeps_them_as_they_are(tmp_path):
         assert_is_only_text(text)
     assert r"A\x1b]0;t\x07" in str(verdict)
     assert plan.title == "A\x1b]0;t\x07\x9b\r\n::error::ev"
+
+
+@pytest.mark.parametrize("form", ["text", "github", "markdown"])
+def test_a_check_of_several_plans_prints_the_names_in_their_errors_as_text(tmp_path, form):
+    (tmp_path / "overloaded.toml").write_text(CLUSTER.replace("3.0", "30.0"), encoding="utf-8")
+    (tmp_path / "unreadable.toml").write_text(CLUSTER.replace("3.0", '"soon"'), encoding="utf-8")
+    result = CliRunner().invoke(main, ["check", str(tmp_path), "--output-format", form], catch_exceptions=False)
+    assert result.output.endswith("1 unreadable, 1 failed\n")
+    assert_is_only_text(re.sub(r"(?m)^::\w+ file=", "", result.output))

@@ -50,7 +50,7 @@ class Command(click.Command):
 
 def _show_warning(message: Warning | str, *_: Any, **__: Any) -> None:
     """Print a warning without its line of Python code."""
-    _print_problem(f"warning: {message}")
+    print_problem(f"warning: {message}")
 
 
 @contextmanager
@@ -85,11 +85,12 @@ def on_interrupt(handler: Any) -> Iterator[None]:
 
 def refuse(sentence: str) -> NoReturn:
     """Print an error about bad input, and exit with status 2."""
-    _print_problem(sentence)
+    print_problem(sentence)
     sys.exit(2)
 
 
-def _print_problem(sentence: str) -> None:
+def print_problem(sentence: str) -> None:
+    """Print an error or a warning."""
     if len(sentence) > LONGEST:  # keep the key at the start and the advice at the end
         sentence = f"{sentence[: LONGEST // 2]} ... {sentence[-LONGEST // 4 :]}"
     message = f"scalemodel: {sentence}"

@@ -5,7 +5,7 @@ import tomllib
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
-from ..._base.terminal import wrap
+from ..._base.terminal import escaped_lines, wrap
 from ..._io.files import toml_text
 from ..._io.toml import printable
 from ...errors import InputError
@@ -112,7 +112,7 @@ def _annotations(review: Review) -> Iterator[str]:
     file = _escaped(path_in_repository(review.path), ",:")
 
     def annotation(level: str, text: str, line: int) -> str:
-        return f"::{level} file={file},line={line},title=Capacity plan::{_escaped(text)}"
+        return f"::{level} file={file},line={line},title=Capacity plan::{_escaped(escaped_lines(text))}"
 
     if review.error:
         message = review.error.removeprefix(str(review.path))
