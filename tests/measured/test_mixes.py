@@ -92,3 +92,16 @@ def test_in_an_access_log_paths_with_numbers_are_one_kind_and_refusals_another(t
     assert log.kind[0] == log.kind[1]
     assert len(set(log.kind)) == 3
     assert set(log.labels) == {"GET /item/1", "GET /item/b2", "GET /cart"}
+
+
+@pytest.mark.parametrize(("low", "high"), [(0.0, np.inf), (0.5, 0.5)], ids=["without latencies", "with latencies"])
+def test_a_production_log_whose_mix_drifts_served_its_peak(low, high):
+    rng = np.random.default_rng(0)
+    rates = np.outer(1 - 0.7 * np.cos(np.arange(12) * np.pi / 6), 5 / np.arange(1, 31)) * rng.lognormal(
+        0, 0.2, (12, 30)
+    )
+    stage, kind = np.divmod(np.repeat(np.arange(rates.size), rng.poisson(600 * rates).ravel()), 30)
+    times = 600 * (stage + rng.random(len(stage)))
+    log = Measurement(np.full(len(times), low), times, label=kind.astype(str), high=high)
+    busiest_minute = np.bincount((times // 60).astype(int)).max() / 60
+    assert rates.sum(axis=1).max() <= capacity(log) <= 1.02 * busiest_minute

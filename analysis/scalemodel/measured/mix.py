@@ -49,3 +49,17 @@ def main_kinds(kind: Ints, count: Floats, seconds: Floats, windows: int) -> Bool
     order = np.argsort(-np.bincount(kind, seconds), kind="stable")
     last = np.searchsorted(np.cumsum(np.bincount(kind, count)[order]), MIN_REQUESTS_OF_KIND * windows)
     return np.isin(kind, order[: last + 1])
+
+
+def common_share(part: Floats, whole: Floats, seconds: Floats) -> float:
+    """Return the share of a log's work that the mix of a part of it has too, given the requests of each kind.
+
+    The work of a kind is its total seconds. In a log without latencies, it is its number of requests.
+
+    Examples
+    --------
+    >>> common_share(np.array([10.0, 0]), np.array([90.0, 10]), seconds=np.array([1.0, 3]))
+    0.25
+    """
+    relative_shares = part / max(part.sum(), 1e-9) / (whole / whole.sum()).clip(1e-12)
+    return float(np.average(relative_shares.clip(max=1), weights=seconds if seconds.any() else whole))
