@@ -77,6 +77,12 @@ def test_calls_in_progress_count_against_the_default_limit_of_connections():
     assert advised(plan)
 
 
+def test_the_default_limit_plays_no_part_while_it_is_far_away_or_raised():
+    assert "connections" not in str(slow_calls().replace(rate=1_000).evaluate())
+    overloaded = slow_calls().replace(machine="r6i.large", rate=40_000, max_connections=1_000)
+    assert list(advised(overloaded)) == ["cluster.machine"]
+
+
 @pytest.mark.parametrize(("rate", "holds"), [(6_000, True), (4_000, False)])
 def test_a_limit_of_connections_that_the_observed_load_exceeds_has_been_raised(rate, holds):
     observed = {"rate": rate, "nodes": 3, "machine": "r6i.4xlarge", "cpu": "20%"}

@@ -23,6 +23,7 @@ from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
+from ..system_model.connections import is_described
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
 from ..system_model.model import SystemModel
@@ -138,6 +139,8 @@ class SystemEvaluation(Verdict[SystemModel]):
                     component_checks.append(check)
             elif target.metric != COST and not target.implicit:
                 request_checks.append(check)
+            elif target.metric == CONNECTIONS and not is_described(self.system, self.system.parts[target.subject]):
+                other_checks += [check] if any(other.target == target for other in self.missed) else []
             elif check.value is not None:
                 other_checks.append(check)
         component_checks.sort(key=lambda check: self.planned.demand.situations.index(check.situation))

@@ -30,7 +30,7 @@ from ...services.queue_rules import QueueRules
 from ...services.regions import seen_from
 from ...services.traffic import skipped_after_timeouts
 from ..cluster_model.design.connections import POOL
-from ..cluster_model.design.design import DEFAULT_CONNECTIONS, Design
+from ..cluster_model.design.design import UNCHECKED_CONNECTIONS, Design
 from ..cluster_model.design.machine_choice import is_undersized
 from ..cluster_model.design.search_space import choose
 from ..cluster_model.model import ClusterModel
@@ -157,7 +157,7 @@ class SystemModel(MeasuredSystem):
                     choose(cluster.design, zones=part.rules.spreads_to) if part.rules.spreads_to else cluster.design
                 )
                 if is_pooled(self.system, part) or not machine_limits_connections(design):
-                    design = replace(design, connections=DEFAULT_CONNECTIONS)  # only the system knows the pools
+                    design = replace(design, connections=UNCHECKED_CONNECTIONS)  # only the system knows the pools
                 members[name] = ClusterModel.of(design, cluster.workload, cluster.stated_targets)
             elif has_hardware_moves(part):
                 members[name] = broker_cluster(self.system, name)

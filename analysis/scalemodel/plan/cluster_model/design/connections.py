@@ -51,6 +51,8 @@ class Connections:
         The concurrent calls of the client processes, to all nodes together. They open no connections.
     observed : ObservedConnections, optional
         Without pools, the connections grow from this measurement with the node's load.
+    is_checked : bool
+        False for a step of a search that leaves the connections to another step.
     """
 
     limit: int | None = None
@@ -58,6 +60,7 @@ class Connections:
     pooler: Pools | None = None
     in_flight: Pools | None = None
     observed: ObservedConnections | None = None
+    is_checked: bool = True
 
     @property
     def pooled(self) -> int | None:
@@ -123,7 +126,7 @@ def connection_limit(settings: Connections, system: str, memory: float | None) -
     """
     if settings.limit is not None:
         return ConnectionLimit(settings.limit)
-    default = default_connection_limit(system)
+    default = default_connection_limit(system) if settings.is_checked else None
     connections = None if default is None else default.on(memory)
     if default is None or connections is None:
         return None

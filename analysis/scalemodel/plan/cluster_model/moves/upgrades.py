@@ -32,7 +32,7 @@ from ...values.managed_machines import system_machine, system_machines
 from ..checks.measurements import MeasuredCluster
 from ..checks.targets import Targets
 from ..design.connections import CONNECTIONS
-from ..design.design import DEFAULT_CONNECTIONS, Design
+from ..design.design import UNCHECKED_CONNECTIONS, Design
 from ..design.machine_choice import adds_undersized_nodes, candidate_machines, is_undersized, objection_to
 from ..design.machine_families import family_of
 from ..design.node import Node
@@ -136,7 +136,7 @@ def upgrades(cluster: UpgradedCluster, choice: MoveChoice, max_cost: float) -> I
     """
     if not any(map(choice.allows, hardware_moves(cluster.design))):
         return
-    without_connections = cluster.having(replace(cluster.design, connections=DEFAULT_CONNECTIONS))
+    without_connections = cluster.having(replace(cluster.design, connections=UNCHECKED_CONNECTIONS))
     yield from _upgrades(without_connections, choice, max_cost)
     targets = [target for target in cluster.targets if target.metric.name == CONNECTIONS]
     if machine_limits_connections(cluster.design) and (choice.shrink or not holds(cluster, targets)):
@@ -191,7 +191,7 @@ def _upgrades(
 
 def _unlimited(cluster: UpgradedCluster) -> UpgradedCluster:
     """Return a cluster on nodes that are faster and larger than any machine."""
-    design = replace(cluster.design, connections=DEFAULT_CONNECTIONS)
+    design = replace(cluster.design, connections=UNCHECKED_CONNECTIONS)
     return cluster.having(
         replace(design, machine="", node=Node(), capacity=MAX_SPEEDUP * design.capacity, disk=MAX_DISK)
     )

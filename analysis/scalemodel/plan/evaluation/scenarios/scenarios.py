@@ -295,7 +295,7 @@ class Scenarios:
             if name in RATE_QUOTAS:
                 sampled_peaks = self._relative_to_median(lambda workload: workload.load.peak())
                 use = use * self._peak_load / sampled_peaks
-            elif name in ("max_data", "max_volume"):
+            elif name in ("max_data", "advised_data", "max_volume"):
                 use = use * self.data_factor / self._median_data_factor
             if name not in PER_NODE_QUOTAS:
                 use = np.where(use > 1 + 1e-9, math.inf, 0.0)
