@@ -78,7 +78,7 @@ def test_calls_in_progress_count_against_the_default_limit_of_connections():
 
 
 def test_the_default_limit_plays_no_part_while_it_is_far_away_or_raised():
-    assert "connections" not in str(slow_calls().replace(rate=1_000).evaluate())
+    assert "connections" not in slow_calls().replace(rate=1_000).evaluate()._head_text()
     overloaded = slow_calls().replace(machine="r6i.large", rate=40_000, max_connections=1_000)
     assert list(advised(overloaded)) == ["cluster.machine"]
 
