@@ -13,6 +13,7 @@ from matplotlib.mathtext import math_to_image
 from nbconvert import HTMLExporter
 
 from scalemodel.plan import read_plan
+from scalemodel.plan.report.notebooks import without_manual_links
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
 BUILD = NOTEBOOKS.parent / "build" / "report"
@@ -22,7 +23,7 @@ PLAN = NOTEBOOKS / "orders.toml"
 STYLE = """
 body { font: 16px/1.55 system-ui, sans-serif; color: #1a1a1a; max-width: 62rem; margin: 2rem auto; padding: 0 1rem }
 h1 { font-size: 1.7rem; line-height: 1.25 } h2 { font-size: 1.4rem; margin-top: 3rem } h3 { margin: 0 0 .3rem }
-a { color: #0173b2 } img { max-width: 100%; height: auto }
+a { color: #0173b2 } :not(pre) > code { overflow-wrap: anywhere } img { max-width: 100%; height: auto }
 table { display: block; overflow-x: auto; border-collapse: collapse; font-size: .9rem; margin: .8rem 0 }
 th, td { padding: .25rem .7rem; text-align: right; border: 0; border-bottom: 1px solid #ddd }
 pre { background: #f6f6f6; padding: .7rem; overflow-x: auto; font-size: .85rem }
@@ -39,7 +40,7 @@ blockquote { border-left: 4px solid #0173b2; margin-left: 0; padding-left: 1rem 
   .gallery { grid-template-columns: 1fr; gap: 2rem }
   .card { border: 0; padding: 0 } .card img { aspect-ratio: auto }
   table { font-size: .8rem } th, td { padding: .25rem .35rem }
-  blockquote { margin-right: 0 } p code { overflow-wrap: anywhere }
+  blockquote { margin-right: 0 }
 }
 """
 
@@ -51,10 +52,12 @@ FOLDED = """{%- extends 'basic/index.html.j2' -%}
 """
 """Folds the cells that JupyterLab folds."""
 
+BACK = '<p><a href="index.html">All notebooks</a></p>'
+
 PAGE = """<!doctype html><html lang="en"><meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1"><title>{{ title }}</title>
 <style>{{ style | safe }}</style>
-<p><a href="index.html">All notebooks</a></p>
+{{ back | safe }}
 {{ body | safe }}
 </html>
 """
@@ -107,7 +110,8 @@ def report() -> Path:
         old.unlink()
     write_notebook_pages()
     plan = read_plan(PLAN)
-    plan.report(BUILD / f"{PLAN.stem}.html")
+    page = plan.report(BUILD / f"{PLAN.stem}.html")
+    page.write_text(page.read_text(encoding="utf-8").replace("<main>", f"<main>{BACK}", 1), encoding="utf-8")
     index = BUILD / "index.html"
     index.write_text(render(INDEX, sections=gallery(), report=PLAN.stem, title=plan.title), encoding="utf-8")
     return index
@@ -115,7 +119,7 @@ def report() -> Path:
 
 def render(template: str, **values: object) -> str:
     """Return the HTML of a page."""
-    return jinja2.Environment(autoescape=True).from_string(template).render(style=STYLE, **values)
+    return jinja2.Environment(autoescape=True).from_string(template).render(style=STYLE, back=BACK, **values)
 
 
 def write_notebook_pages() -> None:
@@ -129,6 +133,9 @@ def write_notebook_pages() -> None:
     )
     for path in sorted(NOTEBOOKS.glob("*.ipynb")):
         book = nbformat.read(path, as_version=4)
+        for cell in book.cells:
+            if cell.cell_type == "markdown":
+                cell.source = without_manual_links(cell.source)
         body = FORMULA.sub(formula, exporter.from_notebook_node(book)[0])
         body = with_report_links(body)
         text = render(PAGE, title=title_of(book), body=body)

@@ -134,7 +134,7 @@ def test_a_widget_is_displayed_without_the_methods_of_ipywidgets_8(monkeypatch):
     del expected["text/plain"]
     monkeypatch.delattr("ipywidgets.Widget._repr_mimebundle_")
     box._ipython_display_()
-    assert displayed == [expected]
+    assert displayed[1:] == [expected]
 
 
 @pytest.mark.slow
@@ -143,6 +143,8 @@ def test_a_moved_slider_shows_its_result_and_leaves_the_stored_outputs_alone():
     book = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(MOVED)])
     NotebookClient(book, timeout=120, kernel_name="python3").execute()
     stored = [output.data for output in book.cells[0].outputs if "data" in output]
+    assert all("Run this cell" in style["text/html"] for style in stored[::4]), "for a notebook without its kernel"
+    del stored[::4]
     assert len(stored) == 9
     assert [list(box) for box in stored[::3]] == [["application/vnd.jupyter.widget-view+json"]] * 3  # no text
     assert stored[1:3] == stored[4:6] == stored[7:9]

@@ -537,3 +537,18 @@ def test_a_finding_does_not_repeat_the_failure_as_the_reason_why_nodes_do_not_he
     finding = plan.evaluate().finding
     assert finding.count("lose their quorum") == 1
     assert finding.endswith("Adding nodes does not help.")
+
+
+@pytest.mark.parametrize(("rate", "fails_when_healthy"), [(1800, False), (2400, True)])
+def test_a_miss_during_a_failure_does_not_hide_one_with_all_nodes_up(rate, fails_when_healthy):
+    """Three nodes serve 2,100 reads per second at their limit, and two serve 1,400."""
+    plan = Plan.of(
+        system="cassandra",
+        workload={"rate": rate, "peak": 1, "read_fraction": 1},
+        cluster={"nodes": 3, "zones": 3, "capacity": 1000},
+        consistency={"reads": "ONE", "writes": "ONE"},
+        targets={"utilisation": "70%", "tolerate": "zone"},
+    )
+    finding = plan.evaluate().finding
+    assert "with one node down" in finding
+    assert ("with all nodes up" in finding) == fails_when_healthy

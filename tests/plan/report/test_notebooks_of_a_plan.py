@@ -177,3 +177,10 @@ def test_the_notebook_on_forecasts_has_the_orders_of_a_whole_system(tmp_path, mo
     assert not names["lesson"].is_example
     assert names["components"]["nodes of web"].iloc[-1] == 15  # 4,000 * 1.5 ** (11.5 / 12) / 420
     assert names["budget"]["orders"].iloc[-1] == pytest.approx(15 * 100)
+
+
+def test_a_copy_names_the_pages_of_the_manual(tmp_path):
+    assert copied(tmp_path, "8").exit_code == 0
+    text = (tmp_path / "asked" / "08_cache_sizing.ipynb").read_text("utf-8")
+    assert "../docs" not in text
+    assert "(`guides/your-own` in the scalemodel manual)" in text

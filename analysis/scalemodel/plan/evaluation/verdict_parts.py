@@ -7,6 +7,7 @@ from ..._base.terminal import table_text
 from ..._io.toml import toml
 from ..forecasting.step_wording import left_out, shown_step_columns, summary_steps
 from ..forecasting.wording import deciding_spikes, short_trend
+from ..values.text import joined
 from .decision import Decision
 from .display import wording
 from .display.summary_wording import outcome_clauses
@@ -32,6 +33,17 @@ def clients_text(decision: Decision[Any]) -> str:
         "Every region is assumed to have clients. If one has none, as a standby region, first set "
         f"workload.regions = {toml(decision.standby_shares)}."
     )
+
+
+def healthy_miss_text(decision: Decision[Any]) -> str:
+    """Say that the plan also fails with all nodes up, if its largest miss is during a failure."""
+    if decision.largest_miss is None or not decision.largest_miss.situation.lost:
+        return ""
+    metrics = [(check.target.metric, check.situation) for check in decision.missed]
+    situations = [situation for metric, situation in metrics if metric.per_situation and not metric.yearly]
+    healthy = [situation for situation in situations if not (situation.lost or situation.cold or situation.event)]
+    mildest = min(healthy, key=lambda situation: situation.load, default=None)
+    return "" if mildest is None else joined("It also fails", mildest.when, "with all nodes up.")
 
 
 def until_event_text(decision: Decision[Any]) -> str:

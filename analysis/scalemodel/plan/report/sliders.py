@@ -49,7 +49,11 @@ MAX_CACHED_EVALUATIONS = 256
 DROPDOWN_KEYS = ("consistency", "cluster.machine")
 """Keys whose values have no order."""
 
-STYLE = "<style>.scalemodel-sliders :is(th, td) {padding: 0 0.6em; text-align: right; white-space: nowrap}</style>"
+STYLE = (
+    "<style>.scalemodel-sliders :is(th, td) {padding: 0 0.6em; text-align: right; white-space: nowrap} "
+    ".scalemodel-sliders .widget-html-content {background: white; color: black; padding: 0 0.6em}</style>"
+)
+"""The verdict's colours need a white background, which a dark theme lacks."""
 
 
 class Control(NamedTuple):
