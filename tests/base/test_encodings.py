@@ -54,7 +54,6 @@ def test_a_remark_blocks_nothing(saved):
     assert price(saved("machine,vcpu,memory,price,Prüfer\na,2,8,500,Jörg\n")) == 500
     [samples] = history(saved("month,rps,Prüfer\n2026-01,5,Jörg\n2026-02,6,\n2026-03,7,für März\n"))
     assert samples.values.tolist() == [5, 6, 7]
-    assert read_plan(saved(PLAN, "plan.toml")).title == r"Gr\xf6\xdfe"
 
 
 @pytest.mark.parametrize(
@@ -101,9 +100,24 @@ def test_the_microseconds_of_a_report_are_refused(saved, report):
         sm.measured.read(saved(REPORTS[report].format("150µs"), "run.txt"))
 
 
-def test_a_quantity_of_a_plan_is_refused(saved):
-    with pytest.raises(InputError, match=ADVICE):
-        read_plan(saved(PLAN + '[targets]\nread_p99 = "900 µs"\n', "plan.toml"))
+@pytest.mark.parametrize(
+    "text",
+    [
+        PLAN,
+        PLAN.replace('"Größe"', "'Größe'"),
+        PLAN.replace('"Größe"', "“Größe”"),
+        PLAN.replace("rate = ", "rate\xa0= "),
+        PLAN.replace("rate = 1000", 'history = "Übersicht.csv"'),
+        PLAN + 'price = "500 €/month"\n',
+        PLAN + '[targets]\nread_p99 = "900 µs"\n',
+    ],
+    ids=range(7),
+)
+def test_a_plan_in_windows_1252_opens_whole(saved, text):
+    saved("month,rps\n" + "".join(f"2026-{month:02},900\n" for month in range(1, 13)), "Übersicht.csv")
+    plan = read_plan(saved(text, "plan.toml"))
+    assert plan.title == "Größe"
+    assert plan == read_plan(saved(text.encode(), "twin.toml"))
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])

@@ -2,6 +2,7 @@ r"""Decodes users' files: UTF-8, or the UTF-16 that a byte-order mark declares.
 
 Any other byte is kept as an escape, such as ``\xe9``. So it blocks nothing in a remark, and different keys stay
 different. A reader calls `check_decoded` on the numbers, dates and headers that it interprets.
+A plan has no escapes, because its format includes Windows-1252.
 """
 
 import codecs
@@ -20,6 +21,7 @@ ESCAPE = re.compile(r"\\x[89a-f][0-9a-f]")
 SAVE_AS_UTF8 = 'save the file as UTF-8 (in Excel, as "CSV UTF-8")'
 
 _ESCAPE_FOR_STRINGS = "scalemodel.escape_for_strings"
+_AS_WINDOWS_1252 = "scalemodel.as_windows_1252"
 
 
 def _escape_for_strings(error: UnicodeError) -> tuple[str, int]:
@@ -27,11 +29,16 @@ def _escape_for_strings(error: UnicodeError) -> tuple[str, int]:
     return str(escapes).replace("\\", "\\\\"), end
 
 
+def _as_windows_1252(error: Any) -> tuple[str, int]:
+    return error.object[error.start : error.end].decode("cp1252", "replace"), error.end
+
+
 codecs.register_error(_ESCAPE_FOR_STRINGS, _escape_for_strings)
+codecs.register_error(_AS_WINDOWS_1252, _as_windows_1252)
 
 
 def decoder(*, has_strings: bool = False) -> Any:
-    r"""Return an incremental decoder. The strings of JSON and TOML need the backslash of an escape doubled.
+    r"""Return an incremental decoder. The strings of JSON need the backslash of an escape doubled.
 
     Examples
     --------
@@ -39,6 +46,11 @@ def decoder(*, has_strings: bool = False) -> Any:
     caf\xe9 "caf\\xe9"
     """
     return IncrementalDecoder("utf-8", _ESCAPE_FOR_STRINGS if has_strings else "backslashreplace")
+
+
+def decode_plan(content: bytes) -> str:
+    """Return the text of a plan. Stored plans must open whole, and some are in Windows-1252."""
+    return str(IncrementalDecoder("utf-8", _AS_WINDOWS_1252).decode(content, final=True))
 
 
 def check_decoded(texts: Iterable[str]) -> None:
