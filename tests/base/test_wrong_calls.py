@@ -117,6 +117,7 @@ def test_plan_of_shows_every_table_of_a_file():
 
     *keywords, _ = inspect.signature(sm.Plan.of).parameters
     assert set(keywords) == set(map(current_name, [*PlanTables.model_fields, *SystemTables.model_fields]))
+    assert "title: str = ..., " in str(inspect.signature(sm.Plan.of))
 
 
 def test_the_truth_of_a_verdict_warns_and_stays_true(names):
