@@ -6,7 +6,6 @@ then add to the recommendation, and do not each propose another way to meet the 
 
 import re
 from collections.abc import Mapping
-from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
@@ -81,9 +80,9 @@ def page(plan: BaseDescription, ask: Ask) -> str:
 
 def page_parts(plan: BaseDescription, ask: Ask) -> dict[str, Any]:
     """Return everything that the template shows."""
-    with suppress(ModuleNotFoundError):
-        # One question needs numba anyway. Once it is imported, the other questions also use their compiled kernels.
-        import numba  # noqa: F401
+    # One question needs numba anyway. Once it is imported, the other questions also use their compiled kernels.
+    import numba  # noqa: F401
+
     verdict = shared_evaluation(plan)
     subject = _subject(plan, ask, verdict)
     remaining = shared_evaluation(subject.plan) if subject.change else verdict
