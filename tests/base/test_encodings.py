@@ -63,7 +63,10 @@ def test_a_remark_blocks_nothing(saved):
         (sm.measured.read, "time,count,latency_µs\n1,1,150\n2,1,250\n"),
         (sm.measured.read, "latency_ms;name\n1\xa0500;a\n2\xa0500;b\n"),
         (Trace.read, "key;count\na;1\xa0500\nb;7\n"),
+        (Trace.read, "key,ttl\na,1\xa0500\nb,5\n"),
         (Trace.read, "key,time_µs\na,1\nb,2\n"),
+        (Trace.read, "Schlüssel\nuser:1\nuser:2\nuser:1\n"),
+        (price, "machine,vcpu,memory,price,disk\xa0(GB)\na,2,8,500,900\n"),
         (Trace.read, "key,time\na,1 Mar 2026\nb,2 März 2026\n"),
         (price, "machine,vcpu,memory,price\na,2,8,1\xa0500\n"),
         (price, "machine,vcpu,memory,price\na,2,8,€500\n"),
@@ -79,6 +82,11 @@ def test_a_number_a_date_or_a_used_header_is_refused(saved, read, text):
 
     with pytest.raises(InputError, match=ADVICE):
         read(saved(text))
+
+
+def test_the_name_of_a_used_json_field_is_refused(saved):
+    with pytest.raises(InputError, match=ADVICE):
+        Trace.read(saved('{"key": "a", "time_µs": 1}\n{"key": "b", "time_µs": 2000000}\n', "keys.jsonl"))
 
 
 LOG_LINE = '::1 - - [22/Dec/2026:09:00:0{} +0000] "GET / HTTP/1.1" 200 5 "-" "Müller/1.0" {}\n'

@@ -298,7 +298,7 @@ def _is_data(rows: Sequence[tuple[int, tuple[str, ...]]], width: int) -> bool:
         return False
     shapes = Counter(_character_pattern(row[0]) for row in later_rows)
     if _character_pattern(first_row[0]) != shapes.most_common(1)[0][0]:
-        return not re.fullmatch(r"[^\W\d][\w .()/-]*", first_row[0])
+        return not re.fullmatch(r"[^\W\d][\w .()/-]*", ESCAPE.sub("", first_row[0]))
     if re.search(r"[\d:/]", first_row[0]):
         return True
     raise AmbiguousHeader(
