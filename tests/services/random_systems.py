@@ -17,7 +17,6 @@ from scalemodel import streams
 from scalemodel.latency import Constant, Exponential, Latency, from_percentiles
 from scalemodel.services import Call, Part, Request, System, simulate
 from scalemodel.services.situations import situations
-from scalemodel.services.spot_check import differences
 
 CLOSE = 0.05
 
@@ -98,7 +97,9 @@ def _sized(part: Part, rate: float, chance: Chance) -> Part:
     law: Latency = from_percentiles({0.5: mean / usual.mean(), 0.99: mean / usual.mean() * slowest})
     if kind < 0.4:
         law = Exponential(mean) if kind < 0.3 else Constant(mean)
-    return replace(part, nodes=nodes, workers=workers, latency=law)
+    return replace(
+        part, nodes=nodes, workers=workers, latency=law, routing="least" if part.kind == "service" else "key"
+    )
 
 
 class Compared(NamedTuple):
@@ -107,7 +108,6 @@ class Compared(NamedTuple):
     modelled: list[float]
     simulated: list[float]
     reach: list[float]
-    warned: bool
 
     @property
     def errors(self) -> tuple[float, ...]:
@@ -141,13 +141,13 @@ def compare(system: System, calls: float, most: float = 0.0) -> Compared:
     """
     today = situations(system)[0]
     state = today.of(system)
-    names, warned = [each.name for each in system.requests], bool(differences(system, today, [state]))
+    names = [each.name for each in system.requests]
     modelled = [state.response(name).quantile(share) for name in names for share in (0.5, 0.99)]
     while True:
-        simulated = simulate(system, duration=calls / sum(calls_of(state.asked).values()), progress=False)
+        simulated = simulate(system, duration=calls / sum(map(state.rate, system.parts)), progress=False)
         percentiles = [simulated.percentile(name, share) for name in names for share in (0.5, 0.99)]
         low, middle, high = map(np.array, zip(*percentiles, strict=True))
-        found = Compared(modelled, middle.tolist(), ((high - low) / 2).tolist(), warned)
+        found = Compared(modelled, middle.tolist(), ((high - low) / 2).tolist())
         longer = found.longer
         if max(map(abs, found.errors)) > CLOSE and calls < SHORT:
             longer = max(longer, 3.1)
@@ -165,7 +165,7 @@ def main() -> None:
     options.add_argument("--users", action="store_true", help="let users wait for answers")
     options.add_argument("--types", action="store_true", help="two or three types of requests in each system")
     given = options.parse_args()
-    errors, warned, surely = [], [], []
+    errors, surely = [], []
     print("system  parts  p50 ms  error        p99 ms  error")
     for seed in range(given.first, given.first + given.systems):
         system = random_system(seed)
@@ -175,28 +175,24 @@ def main() -> None:
         except (ArithmeticError, ValueError, np.linalg.LinAlgError) as error:  # counts as a miss
             print(f"{seed:6}  {len(system.parts):5} {type(error).__name__}: {error}", flush=True)
             errors.append(np.full(2, np.inf))
-            warned.append(False)
             surely.append(True)
             continue
         errors.append(np.abs(found.errors).reshape(-1, 2).max(axis=0))
-        warned.append(found.warned)
         surely.append(found.surely_off)
         columns = [
             f"{1e3 * truth:7.4g}  {error:+6.1%} ± {reach / truth:4.1%}"
             for truth, error, reach in zip(found.simulated, found.errors, found.reach, strict=True)
         ]
-        print(f"{seed:6}  {len(system.parts):5} {' '.join(columns)}{'  warns' * found.warned}", flush=True)
+        print(f"{seed:6}  {len(system.parts):5} {' '.join(columns)}", flush=True)
         if given.systems == 1:
             print(*system.parts.values(), sep="\n")
     worst = np.array(errors)
     print(
         f"within {CLOSE:.0%}: p50 {np.mean(worst[:, 0] <= CLOSE):.0%}, p99 {np.mean(worst[:, 1] <= CLOSE):.0%}", end=""
     )
-    off, told = worst.max(axis=1) > CLOSE, np.array(warned)
+    off = worst.max(axis=1) > CLOSE
     print(f", both {np.mean(~off):.0%} of {len(worst)} systems")
-    sure = np.array(surely)
-    print(f"warned: {told[off].sum()} of {off.sum()} that are further off, {told[~off].sum()} of {(~off).sum()} others")
-    print(f"further off by more than the simulation's interval: {sure.sum()}, warned: {told[sure].sum()}")
+    print(f"further off by more than the simulation's interval: {sum(surely)}")
 
 
 if __name__ == "__main__":

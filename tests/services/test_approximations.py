@@ -1,17 +1,14 @@
 """Each approximation of the service model, in a small system whose latency it decides, against the simulation."""
 
 import pytest
-from inline_snapshot import snapshot
 from services.systems import calls, page, system
 
 from scalemodel.latency import Constant, Exponential, Gamma
 from scalemodel.services import Call, Part, Request, System, simulate
-from scalemodel.services.spot_check import caveat_of
 from scalemodel.services.state import SystemState
 
 WORK = Exponential(0.01)
 REGULAR = Constant(0.01)
-VARIABLE = Gamma(0.4, 0.01)
 
 
 def store(name="db", latency=WORK, **keys):
@@ -39,11 +36,11 @@ SYSTEMS = {
     "parallel batches": page(
         [Call("db", times=4), Call("log", times=4)], rate=30, parts=[store(nodes=2), store("log", workers=2)]
     ),
-    "balanced with downstream calls": system(300, web("db", nodes=4), store(nodes=2, workers=2)),
-    "balanced batches": page(Call("web", times=6), rate=60, parts=[web(nodes=3, workers=2)]),
+    "balanced with downstream calls": system(300, web("db", nodes=4, routing="least"), store(nodes=2, workers=2)),
+    "balanced batches": page(Call("web", times=6), rate=60, parts=[web(nodes=3, workers=2, routing="least")]),
     "copies in one pool": system(50, web(Call("db", times=4), workers=8, pools={"db": 4}), store(workers=50)),
     "few threads": system(200, web("db", nodes=2, workers=4, threads=3), store(workers=50)),
-    "users behind a balancer": closed(110, web(nodes=3, workers=2)),
+    "users behind a balancer": closed(110, web(nodes=3, workers=2, routing="least")),
     "users beside open requests": closed(22, store(nodes=2), rate=60),
     "users behind threads by key": closed(
         50, web("db", nodes=2, workers=4, threads=3, routing="key"), store(workers=50)
@@ -71,33 +68,5 @@ def test_the_model_is_within_five_percent_of_the_simulation(name):
     ],
 )
 def test_the_tail_behind_a_regular_worker(design):
-    """The median is 9% too high here, so the latency must also have a caveat."""
+    """The median is 9% too high here."""
     assert_as_simulated(design, (0.95,))
-    assert caveat_of(SystemState(design), design.requests[0]).reason == snapshot(
-        "busy upstream workers smooth the calls to db"
-    )
-
-
-@pytest.mark.parametrize(
-    ("design", "reason"),
-    [
-        (page(*["db"] * 30, rate=3.5, parts=[store(nodes=2)]), "a request queues at db more than once"),
-        (
-            page(["db", "web"], rate=30, parts=[store(), web("db", workers=8)]),
-            "parallel calls queue behind each other at db",
-        ),
-        (
-            page(Call("web", times=3), rate=30, parts=[store(), web("db", workers=8, hits=0.4)]),
-            "parallel calls queue behind each other at db",
-        ),
-        (system(280, web(nodes=4, latency=VARIABLE)), "web has one worker per node and highly variable service times"),
-        (closed(18, store(latency=REGULAR)), "the model is approximate where a fixed number of callers queue at db"),
-        (
-            closed(20, web("db", workers=4, threads=3), store()),
-            "the model is approximate where a fixed number of callers queue at db",
-        ),
-    ],
-)
-def test_a_latency_that_is_known_to_be_off_has_a_caveat(design, reason):
-    """The p50 or the p95 of these systems is 7 to 17% below the simulated one."""
-    assert caveat_of(SystemState(design), design.requests[0]).reason == reason

@@ -9,7 +9,7 @@ from scipy import stats
 from services.systems import calls, page, system
 
 from scalemodel.latency import Constant, Erlang, Exponential
-from scalemodel.services import Call, Part, Request, System, correlated_waits, spot_check, traffic
+from scalemodel.services import Call, Part, Request, System, correlated_waits, traffic
 from scalemodel.services.availability import availability
 from scalemodel.services.burstiness import Burstiness, Pool, _gamma, erlang_c
 from scalemodel.services.closed_network import _anderson_step, _fixed_point
@@ -69,7 +69,10 @@ def test_retries_add_calls_and_failures_skip_the_later_steps():
     write = Call("db", write=True, share=0.4, times=2, latency=Constant(0.001))
     web = Part("web", timeout=1.0, attempts=2, calls=calls(write, "log"))
     shop = system(40, web, Part("db", "store", timeout=1.0, attempts=3), Part("log"))
-    failures = {"web": traffic.FailureRates(0.25, 0.0625), "db": traffic.FailureRates(0.5, 0.125)}
+    failures = {
+        traffic.Way("web"): traffic.FailureRates(0.25, 0.0625),
+        traffic.Way("db"): traffic.FailureRates(0.5, 0.125),
+    }
     arrivals = traffic.arrivals(shop, 2.0, dict.fromkeys(shop.parts, 1), failures)
     db = arrivals["db"]
     assert (db.rate, db.writes, db.by_call[write]) == pytest.approx((140, 140, 140))
@@ -195,30 +198,3 @@ def test_the_solvers_of_a_closed_network():
     assert _anderson_step(history[:1]) == pytest.approx([2.4])
     assert _anderson_step(history) == pytest.approx([3])  # exact for a linear map
     assert _anderson_step([*history, (np.array([9.0]), np.array([5.0]))]) == pytest.approx([2.4 + 0.24 / 2])
-
-
-@pytest.mark.parametrize(
-    ("modelled", "margin", "significant", "inconclusive"),
-    [(0.216, 0.005, True, False), (0.184, 0.02, True, True), (0.216, 0.04, False, True), (0.202, 0.02, False, False)],
-)
-def test_a_difference_from_a_simulated_200_ms(modelled, margin, significant, inconclusive):
-    difference = spot_check.LatencyDifference(None, "p99", modelled, 0.2, margin)
-    assert (difference.significant, difference.inconclusive) == (significant, inconclusive)
-
-
-def test_the_expected_error_of_repeated_visits_is_a_share_of_their_wait():
-    """M/M/1 at 60% waits 15 ms."""
-    db = Part("db", "store", latency=Exponential(0.01))
-    state = SystemState(page(Call("db", share=0.8), Call("db", share=0.7), rate=40, parts=[db]))
-    caveat = spot_check.caveat_of(state, state.system.requests[0])
-    assert (caveat.component, caveat.reason) == ("db", "a request queues at db more than once")
-    seconds = caveat.error * state.response("GET /").quantile(0.5)
-    assert seconds == pytest.approx(spot_check.REVISIT_ERROR * 0.8 * 0.015, rel=0.01)
-
-
-def test_the_expected_error_of_balanced_batches_is_a_share_of_the_wait_for_the_peers():
-    """Six workers have 360 calls/s to spare, and a call has 3 peers."""
-    api = Part("api", nodes=3, workers=2, latency=Exponential(0.01))
-    state = SystemState(page(Call("api", share=0.8, times=4), rate=75, parts=[api]))
-    seconds = spot_check.caveat_of(state, state.system.requests[0]).error * state.response("GET /").quantile(0.5)
-    assert seconds == pytest.approx(spot_check.BALANCED_BURST_ERROR * 0.8 * 3 / 360)

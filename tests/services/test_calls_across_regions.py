@@ -4,7 +4,6 @@ import pytest
 
 from scalemodel.plan import Plan
 from scalemodel.services import simulate
-from scalemodel.services.regions import seen_from
 from scalemodel.services.state import SystemState
 
 US, EU, WEST = "us-east-1", "eu-west-1", "us-west-2"
@@ -26,9 +25,9 @@ def plan_of(store, calls=("db",), web=(), tables=REGIONS, services=(), **more_ta
 
 
 def p99s(plan):
-    """Return the p99 in the first and in the second region."""
-    state = SystemState(plan.system)
-    return [state.seen_from(region).response("page").quantile(0.99) for region in (0, 1)]
+    """Return the p99 in the first and in the last region with clients."""
+    responses = list(SystemState(plan.system).responses("page").values())
+    return [responses[region].quantile(0.99) for region in (0, -1)]
 
 
 def trips(plan, alone):
@@ -76,8 +75,7 @@ def test_a_call_goes_to_the_nearest_region_of_its_callee():
     pairs = {(US, EU): TRIP, (US, WEST): 3 * TRIP, (EU, WEST): 2 * TRIP}
     round_trips = [{"between": list(pair), "seconds": seconds} for pair, seconds in pairs.items()]
     plan = plan_of(PLAIN | {"regions": 2}, tables={"regions": [US, EU, WEST], "round_trips": round_trips})
-    p99 = SystemState(plan.system).seen_from(2).response("page").quantile(0.99)
-    assert p99 - p99s(plan)[0] == pytest.approx(2 * TRIP, rel=0.01)
+    assert p99s(plan)[1] - p99s(plan)[0] == pytest.approx(2 * TRIP, rel=0.01)
 
 
 @pytest.mark.parametrize(
@@ -132,21 +130,25 @@ def test_the_advice_has_enough_threads_for_the_remote_region():
 
 
 def test_the_details_list_the_regions_whose_latency_differs():
-    assert plan_of(PLAIN | {"regions": 1}).evaluate().all_figures[0]["request"].tolist() == ["page", f"page in {EU}"]
+    assert plan_of(PLAIN | {"regions": 1}).evaluate().all_figures[0]["request"].tolist() == [
+        "page",
+        f"page in {US}",
+        f"page in {EU}",
+    ]
     assert plan_of(PLAIN).evaluate().all_figures[0]["request"].tolist() == ["page"]
 
 
-@pytest.mark.parametrize(("keys", "is_unchecked"), [({"regions": 1}, True), ({}, False)])
-def test_an_unknown_round_trip_is_not_checked(keys, is_unchecked):
+@pytest.mark.parametrize(("keys", "is_confirmed"), [({"regions": 1}, False), ({}, True)])
+def test_an_unknown_round_trip_confirms_no_latency_that_needs_it(keys, is_confirmed):
     plan = plan_of(PLAIN | keys, tables={"regions": ["north", "south"]})
     assert p99s(plan) == pytest.approx(p99s(plan_of(PLAIN, tables={})), rel=0.01)
-    assert any("round trip" in note for note in plan.notes) == is_unchecked
+    assert plan.replace(**{"requests.page.p99": "50 ms"}).evaluate().confirmed == is_confirmed
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("keys", [{}, {"timeout": "73 ms", "attempts": 2}], ids=["patient", "retrying"])
 def test_the_simulation_makes_the_same_round_trips(keys):
-    system = seen_from(plan_of(PLAIN | {"regions": 1} | keys, web={"threads": 16}).system, 1)
+    system = plan_of(PLAIN | {"regions": 1} | keys, web={"threads": 16}).system
     state = SystemState(system)
     simulated = simulate(system, calls=5e5, progress=False)
     assert simulated.percentile("page", 0.5)[1] == pytest.approx(state.response("page").quantile(0.5), rel=0.05)

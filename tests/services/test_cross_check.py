@@ -47,7 +47,7 @@ def test_overloaded_requests_have_no_latency_in_model_or_simulation():
 def test_a_difference_is_marked_and_the_simulated_values_are_recommended():
     """Calls in turn to nodes behind a load balancer find other queues than the model has."""
     web = Part("web", nodes=3, workers=4, latency=Exponential(0.0002), calls=((Call("db"),),) * 5)
-    db = Part("db", nodes=4, latency=Constant(0.002))
+    db = Part("db", nodes=4, latency=Constant(0.002), routing="least")
     found = cross_check(system(320, web, db), duration=300)
     off = {pair.measure for pair in found.pairs if pair.differs}
     assert "p50" in off

@@ -35,6 +35,14 @@ def test_one_worker_per_node_has_a_closed_form(routing, in_turn):
     assert p99_of(api_plan(routing=routing).system) == pytest.approx(erlang_p99(in_turn, 0.8), rel=0.002)
 
 
+def test_the_default_is_round_robin():
+    """nginx gives 1,307 ms with its default, and passes 700 ms only with more workers or with `least_conn`."""
+    assert p99_of(api_plan().system) == pytest.approx(erlang_p99(12, 0.8), rel=0.002)
+    assert not api_plan().evaluate().holds
+    assert api_plan(workers=16).evaluate().holds
+    assert Part("api").routing == "round robin"
+
+
 def test_round_robin_deals_to_the_nodes_that_are_left():
     system = api_plan(rate=64, routing="round robin").system
     assert p99_of(system, ("zone",)) == pytest.approx(erlang_p99(8, 0.8), rel=0.002)
@@ -88,7 +96,7 @@ def test_the_advice_has_the_fewest_nodes_of_the_closed_form(routing, nodes):
 
 
 @pytest.mark.parametrize(
-    ("keys", "is_estimate"), [({}, True), ({"routing": "least"}, False), ({"p99": "3 s"}, False)], ids=str
+    ("keys", "is_estimate"), [({"p99": "1.5 s"}, True), ({"routing": "least"}, False), ({"p99": "3 s"}, False)], ids=str
 )
 def test_the_routing_is_a_guess_that_is_named_only_where_it_decides(keys, is_estimate):
     verdict = api_plan(**keys).evaluate()
@@ -111,6 +119,6 @@ def test_the_key_is_refused_where_it_has_no_effect(table):
         Plan.of(requests={"page": {"rate": 1, "service": "web", "calls": ["db", "jobs"]}}, **tables)
 
 
-def test_an_unknown_routing_draws_a_warning():
-    with pytest.warns(UserWarning, match="round robin"):
-        assert Part("api", routing="ip_hash").routing == "random"
+def test_a_misspelt_routing_is_refused():
+    with pytest.raises(InputError, match="round robin"):
+        Part("api", routing="round-robin")

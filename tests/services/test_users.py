@@ -199,7 +199,7 @@ def test_a_target_that_one_user_misses():
 
 
 def test_saturation_by_users_misses_no_target():
-    found = plan(users=400, think_time="3 s").evaluate()
+    found = plan(users=400, think_time="3 s").replace(**{"services.web.routing": "least"}).evaluate()
     assert found.holds
     assert says(found.verdict, snapshot("more users would only wait longer"))
     assert found.to_dict()["requests"][0]["p99"] < 10

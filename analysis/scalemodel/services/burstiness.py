@@ -144,7 +144,11 @@ def _gamma(frequencies: Floats, mean: float, scv: float) -> Spectrum:
 
 
 def burstiness_by_component(
-    system: System, load: float, nodes: Mapping[str, int], rates: Mapping[str, float], miss_ratios: Mapping[str, float]
+    system: System,
+    load: float,
+    pools: Mapping[str, Pool | None],
+    rates: Mapping[str, float],
+    miss_ratios: Mapping[str, float],
 ) -> dict[str, Burstiness]:
     """Return the burstiness of the calls to each component.
 
@@ -153,18 +157,19 @@ def burstiness_by_component(
     system : System
     load : float
         As a multiple of the mean.
-    nodes : mapping of str to int
-        Nodes that are up, by component.
+    pools : mapping of str to Pool
+        The workers that are up, by component.
     rates : mapping of str to float
         Calls per second.
     miss_ratios : mapping of str to float
         Share of the calls that cause downstream calls.
     """
-    pools = {name: Pool.of(part, nodes[name], rates[name]) for name, part in system.parts.items()}
     time_scales = [time for pool in pools.values() if pool for time in (pool.work, pool.relaxation_time(0))]
+    if not time_scales:
+        return {}
     steps = {name: _steps(system, name, load, rates[name], miss_ratios[name]) for name in system.order}
     step_count = len(system.requests) + sum(len(sequence) for _, calls in steps.items() for _, sequence in calls)
-    if not time_scales or step_count > MAX_STEPS:
+    if step_count > MAX_STEPS:
         return {}
     return _Spectra(system, pools, steps, step_count, (0.02 / max(time_scales), 30 / min(time_scales))).propagate(
         load, rates

@@ -37,6 +37,8 @@ class CallFlow(NamedTuple):
     """The component whose pool the calls use; empty without a pool."""
     trip: float = 0.0
     """The round trip from that component to the callee's region."""
+    region: int = 0
+    """The region of a store with its own rules that receives the calls."""
 
 
 def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[CallFlow]:
@@ -46,7 +48,12 @@ def flows_to(part: Part, calls: Arrivals, lost: tuple[Level, ...] = ()) -> list[
         read_latency, write_latency = part.rules.idle_latencies(lost)
     flows = [
         CallFlow(
-            rate, call.latency or (write_latency if call.write else read_latency), call.write, call.caller, call._trip
+            rate,
+            call.latency or (write_latency if call.write else read_latency),
+            call.write,
+            call.caller,
+            call._trip,
+            call._region,
         )
         for call, rate in calls.by_call.items()
     ]

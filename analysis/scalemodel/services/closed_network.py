@@ -7,7 +7,7 @@ networks.
 """
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from functools import cache, cached_property
 from typing import Any
@@ -17,17 +17,22 @@ import numpy as np
 from .._base.arrays import Floats
 from .._base.special import root
 from .burstiness import service_scv
-from .components import Level, Part, System
+from .components import FULL, Part, System
 from .finite_source import FiniteSourceQueue, finite_source_queue, thread_queue
 from .grid import ServiceTime, Transform, discretize, sums
+from .network import Network
 from .pools import PoolLoad
 from .queueing import WorkerQueue, isolated_queue
-from .response_times import FULL, ResponseTimes, SharedResults
-from .traffic import Arrivals
+from .response_times import ResponseTimes, SharedResults
+from .store_calls import store_use
+from .traffic import Arrivals, arrivals
 from .users import MIN_CYCLE_SECONDS, ArrivalSource, Callers, users_at
 
 MAX_OPEN_UTILISATION = 0.98
 """The open queue is computed for at most this utilisation; the queue of a busier component is derived from it."""
+
+MAX_RANDOM_UTILISATION = 0.9
+"""Up to this utilisation, a store with its own rules answers users as it would answer random arrivals."""
 
 EXTRA_QUEUE_LENGTH = 1000
 """Waiting calls that are modelled beyond those of the users, if there are also open arrivals."""
@@ -98,19 +103,14 @@ class ClosedResponseTimes(ResponseTimes):
             self._views[kind] = ClosedResponseTimes(self._callers, self._mean_times, kind, *self._arguments)
         return self._views[kind]
 
-    def _alone(self, system: System, arrivals: Mapping[str, Arrivals]) -> "ClosedResponseTimes":
-        """Return the distributions of a system with one of the components, for the same users."""
-        arguments = system, arrivals, (), self.width, SharedResults()
-        return ClosedResponseTimes(self._callers, self._mean_times, self._kind, *arguments)
-
     def means(self) -> dict[tuple[str, str], float]:
         """Return the `MeanTimes` of these distributions."""
         means = {}
         for name, part in self.system.parts.items():
-            if self.arrivals[name].rate and part.rules is None and part.latency.mean() and self.nodes[name]:
-                means[name, "worker"] = self.mean(self.wait(part)) + self.occupied(part).mean
+            if self.arrivals[name].rate and self._has_queue(part) and part.latency.mean():
+                means[name, "worker"] = self.mean(self.worker_wait(part)) + self.occupied(part).mean
                 means[name, "below"] = self._mean_downstream(part)
-            if part.threads is not None and self.nodes[name]:
+            if part.threads is not None and self.nodes[name] and name not in self._threaded_consumers:
                 means[name, "thread"] = self.mean(self._thread_wait(part)) + self.shared.held[name]
                 means[name, "held"] = self.shared.held[name]
         for load in self.pools.values():
@@ -202,12 +202,33 @@ class ClosedResponseTimes(ResponseTimes):
             return super()._utilisation(part)
         return max(load for load, _ in super().loads(part)) / self.groups(part)[1]
 
+    def _has_queue(self, part: Part) -> bool:
+        return self._workers(part).rules is None and self.nodes[part.name] > 0
+
+    def open_share(self, part: Part) -> float:
+        """Return the share of a component's calls whose rate does not fall when they are slow."""
+        return self._callers.open_share(part.name)
+
     def keeps_up(self, part: Part) -> bool:
         """Return whether a component can serve all calls, because the open arrivals alone do not overload it."""
-        if part.rules is not None or not self.nodes[part.name]:
+        if not self._has_queue(part):
             return False
-        open_rate = self._callers.calls[part.name][np.isinf(self._callers.max_concurrent[part.name])].sum()
-        return bool(open_rate < FULL * part.node_rate * self.nodes[part.name])
+        workers = self._workers(part)
+        nodes = self.nodes[part.name] if workers is part else workers.nodes
+        return self.open_share(part) * self.arrivals[part.name].rate < FULL * workers.node_rate * nodes
+
+    def random_share(self, part: Part) -> float:
+        """Return the share of a store's load at which its own model, which assumes random arrivals, is evaluated.
+
+        Near saturation that model has no limit, but the users have. So their queue takes its place. A store that
+        rejects calls has no queue, and its utilisation shows how many calls the users would make.
+        """
+        utilisation = self.utilisation(part)
+        open_share = self.open_share(part)
+        if not MAX_RANDOM_UTILISATION < utilisation < math.inf or open_share == 1 or open_share * utilisation >= FULL:
+            return 1.0
+        remaining_share = max(1 - utilisation, 0.0) / (1 - MAX_RANDOM_UTILISATION) if self._has_queue(part) else 1.0
+        return remaining_share * MAX_RANDOM_UTILISATION / utilisation
 
     def queues(self, part: Part) -> list[tuple[float, WorkerQueue]]:
         """Return the queues of a component, each with the share of the calls that it receives."""
@@ -231,7 +252,10 @@ class ClosedResponseTimes(ResponseTimes):
         if np.isinf(self._callers.max_concurrent[part.name][self._callers.calls[part.name] > 0]).all():
             return [(1.0, queue)]
         previous_seconds = self._mean_times.get((part.name, "worker"), work)
-        threads = {name: (self.system.parts[name].threads or 1) * self.nodes[name] for name in rates_holding_thread}
+        threads = {name: (self.system.parts[name].threads or 1.0) * self.nodes[name] for name in rates_holding_thread}
+        spread = dict.fromkeys(threads, groups)  # the queues that the calls of these threads may reach
+        if part.name in threads:  # its own threads stay on their node
+            threads[part.name], spread[part.name] = threads[part.name] / groups, 1.0
         max_concurrent = sum(threads.values()) if sum(rates_holding_thread.values()) > 0.999 * calls else math.inf
 
         def queue_for(source: ArrivalSource, kind: int | None = None) -> FiniteSourceQueue:
@@ -249,7 +273,7 @@ class ClosedResponseTimes(ResponseTimes):
         for name, rate in rates_holding_thread.items():
             if thread_waiter_share := self._mean_times.get((name, "full"), 0.0) * rate / calls:
                 time_away = self._mean_times[name, "held"] * self._callers.calls[name].sum() / rate - previous_seconds
-                return_rate = np.array([1 / max(time_away, 1e-3 * previous_seconds) / groups])
+                return_rate = np.array([1 / max(time_away, 1e-3 * previous_seconds) / spread[name]])
                 queues.append(
                     (
                         thread_waiter_share,
@@ -258,29 +282,30 @@ class ClosedResponseTimes(ResponseTimes):
                 )
         return [(1 - sum(share for share, _ in queues), usual_queue), *queues]
 
-    def wait(self, part: Part) -> Transform:
+    def worker_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a worker."""
         if part.name not in self._waits and self.utilisation(part) >= FULL and self.keeps_up(part):
             work = self.occupied(part)
             self._waits[part.name] = np.sum([share * queue.wait(work) for share, queue in self.queues(part)], axis=0)
-        return super().wait(part)
+        return super().worker_wait(part)
 
     def _thread_queue(self, part: Part, holding_time: ServiceTime) -> WorkerQueue | None:
         """Return the queue for threads with the given holding time; None if there are too few threads."""
         calls = self._callers.calls[part.name]
         if np.isinf(self._callers.max_concurrent[part.name][calls > 0]).all():
             return super()._thread_queue(part, holding_time)
-        groups = self.nodes[part.name] if part._has_separate_queues else 1
+        # A load balancer keeps the nodes in step, because they wait for the same components.
+        groups = self.nodes[part.name] if part.routing in ("random", "key") else 1
         threads = (part.threads or 1) * self.nodes[part.name] // groups
         reached = {part.name: 1.0}
         for step in (*part.calls, *(step for _, steps in self.request_calls(part) for step in steps)):
             reached |= self.reached(step)
         busiest = max((self.system.parts[name] for name in reached), key=self.utilisation)
-        bottleneck_seconds = self.utilisation(busiest) / float(calls.sum()) * groups
+        bottleneck_seconds = self.utilisation(busiest) / float(calls.sum())  # one node may use all of it
         if math.isinf(bottleneck_seconds):
             return None  # the busiest component has no nodes, so threads are held forever
-        bottleneck_wait = reached[busiest.name] * self.mean(self.wait(busiest))
-        scv = holding_time.scv if bottleneck_seconds * threads < holding_time.mean else service_scv(busiest)
+        bottleneck_wait = reached[busiest.name] * self.mean(self.worker_wait(busiest))
+        scv = holding_time.scv if bottleneck_seconds * threads * groups < holding_time.mean else service_scv(busiest)
         previous_seconds = self._mean_times.get((part.name, "thread"), holding_time.mean)
 
         def queue_for(seconds: float, kind: int | None = None) -> FiniteSourceQueue:
@@ -352,36 +377,50 @@ class ClosedNetwork:
 
     Attributes
     ----------
-    system : System
+    network : Network
         With the request rates of the current iteration.
     has_users : bool
         Whether any request type has users.
     """
 
-    def __init__(self, system: System, load: float, nodes: Mapping[str, int], cold: frozenset[str]) -> None:
-        self.system = system
+    def __init__(self, network: Network, load: float, cold: frozenset[str]) -> None:
+        self.network = network
         self._load = load
-        self._nodes = nodes
         self._cold = cold
-        self.has_users = any(request.users for request in system.requests)
-        users = [users_at(request, load) if request.users else (math.inf, 0.0) for request in system.requests]
-        self._users, self._think_times = np.array(users).T
+        requests = network.system.requests
+        self.has_users = any(request.users for request in requests)
+        users = [users_at(request, load) if request.users else (math.inf, 0.0) for request in requests]
+        self._users, self._think_times = np.array(users).reshape(-1, 2).T
+        self._users *= [end - start for start, end in (request._user_range for request in requests)]
         self._response_times = np.zeros(len(users))
         self._mean_times = dict[tuple[str, str], float]()
         self._width_factor = 1.0
         self._history = list[tuple[Floats, Floats]]()
         if self.has_users:
             self._update_rates()
-            calls = self._callers().calls
-            utilisations = [
-                calls[name].sum() / part.node_rate / max(nodes[name], 1) for name, part in system.parts.items()
-            ]
-            self._response_times += self._think_times * max(max(utilisations) / INITIAL_UTILISATION - 1, 0.0)
+            self._response_times += self._think_times * max(self._highest_utilisation() / INITIAL_UTILISATION - 1, 0.0)
             self._update_rates()
+
+    @property
+    def system(self) -> System:
+        """The system of `network`."""
+        return self.network.system
+
+    def _highest_utilisation(self) -> float:
+        """Return the utilisation of the busiest component that is up."""
+        nodes = self.network.nodes
+        calls = arrivals(self.system, self._load, nodes, {}, self._cold)
+        utilisations = (
+            calls[name].rate / part.node_rate / max(nodes[name], 1)
+            if part.rules is None
+            else store_use(part, calls[name], self.network.lost)[0]
+            for name, part in self.system.parts.items()
+        )
+        return max(filter(math.isfinite, utilisations), default=0.0)
 
     def _callers(self) -> Callers:
         rates = np.array([self._load * request.rate for request in self.system.requests])
-        return Callers(self.system, rates, self._users, self._nodes, self._cold)
+        return Callers(self.system, rates, self._users, self.network.nodes, self._cold)
 
     def _update_rates(self) -> None:
         """Set the users' request rates from the current response times."""
@@ -391,18 +430,17 @@ class ClosedNetwork:
         requests = tuple(
             replace(request, rate=rate) if request.users else request for request, rate in requests_with_rates
         )
-        self.system = replace(self.system, requests=requests)
+        self.network = replace(self.network, system=replace(self.system, requests=requests))
 
     def response_times(
         self,
         calls: Mapping[str, Arrivals],
-        lost: tuple[Level, ...],
         width: float,
         shared: SharedResults,
-        instant: str = "",
+        instant: Collection[str] = (),
     ) -> ResponseTimes:
         """Return the response time distributions of the current iteration."""
-        arguments = self.system, calls, lost, width, shared, self._cold, instant
+        arguments = self.network, calls, width, shared, self._cold, instant
         if not self.has_users:
             return ResponseTimes(*arguments)
         return ClosedResponseTimes(self._callers(), self._mean_times, None, *arguments)
@@ -410,6 +448,10 @@ class ClosedNetwork:
     def keeps_up(self, model: ResponseTimes, name: str) -> bool:
         """Return whether a component can serve all calls because users wait for it."""
         return isinstance(model, ClosedResponseTimes) and model.keeps_up(self.system.parts[name])
+
+    def open_share(self, model: ResponseTimes, name: str) -> float:
+        """Return the share of a component's calls whose rate does not fall when they are slow."""
+        return model.open_share(self.system.parts[name]) if isinstance(model, ClosedResponseTimes) else 1.0
 
     def seen_by(self, model: ResponseTimes, request: str) -> ResponseTimes:
         """Return the distributions as one request type sees them."""

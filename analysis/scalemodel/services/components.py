@@ -26,6 +26,9 @@ Routing = Literal["least", "round robin", "random", "key", "shared"]
 Level = Literal["node", "zone", "region"]
 
 
+FULL = 0.999
+"""A component counts as overloaded from this utilisation on, because a steady state would take hours."""
+
 MAX_CALL_DEPTH = 100
 """Components in a chain of calls."""
 
@@ -59,6 +62,8 @@ class Call:
         The component whose pool the call uses. A `System` sets it from the `pools` of its components.
     _trip : float
         The round trip in seconds, if the callee runs in another region than the caller.
+    _region : int
+        For a store with its own rules, the position among its regions of the one that receives the call.
     """
 
     to: str
@@ -69,6 +74,7 @@ class Call:
     latency: Latency | None = None
     caller: str = ""
     _trip: float = field(default=0.0, repr=False)
+    _region: int = field(default=0, repr=False)
 
     def __post_init__(self) -> None:
         vars(self).update(write=flag_of(self.write, "write"), every_node=flag_of(self.every_node, "every_node"))
@@ -111,6 +117,10 @@ class Request:
         The number of users in a closed workload. Each waits for the response, thinks, and sends the next request.
     think_time : float
         Mean seconds from an answer to the next request of the same user.
+    _trip : float
+        The round trip in seconds, if `service` does not run in the region of the clients.
+    _user_range : (float, float)
+        The users that are in this region, as a range of the shares from 0 to 1.
     """
 
     name: str
@@ -120,6 +130,8 @@ class Request:
     targets: Targets = Targets()
     users: int | None = None
     think_time: float = 0.0
+    _trip: float = field(default=0.0, repr=False)
+    _user_range: tuple[float, float] = field(default=(0.0, 1.0), repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "calls", tuple(map(tuple, self.calls)))
@@ -240,9 +252,9 @@ class Part:
     partitions : int, optional
         The partitions of a queue, each read in order by one worker. By default, all workers share one queue.
     routing : {"least", "round robin", "random", "key", "shared"}, optional
-        How calls are routed. One load balancer picks the node with the fewest open requests (default for services),
-        each node in turn, or a node at random. Stores, caches and queues route by key, and the consumers of a queue
-        without partitions share one queue.
+        How calls are routed. One load balancer picks the node with the fewest open requests, each node in turn
+        (default for services), or a node at random. Stores, caches and queues route by key, and the consumers of
+        a queue without partitions share one queue.
     price : float, optional
         Yearly price of a node.
     down : float, optional
@@ -276,6 +288,8 @@ class Part:
         The replay that gives the `hits` of a cache.
     _skew : KeySkew, optional
         How unequal the keys are by which calls are routed. By default, all nodes receive the same load.
+    _has_fills : bool
+        Whether each miss of a cache causes another operation, which stores the item. No request waits for it.
     """
 
     name: str
@@ -311,6 +325,7 @@ class Part:
     _on_demand_ratio: float = field(default=1.0, compare=False, repr=False)
     _trace: TracedCache | None = field(default=None, compare=False, repr=False)
     _skew: KeySkew | None = field(default=None, repr=False)
+    _has_fills: bool = field(default=False, repr=False)
 
     def __post_init__(self) -> None:
         for name in ("latency", "usual_latency", "delivery_delay"):
@@ -329,13 +344,9 @@ class Part:
         _check.share(self.hits, f"hits of {self.name}")
         object.__setattr__(self, "calls", tuple(map(tuple, self.calls)))
         if self.routing is None:
-            object.__setattr__(self, "routing", "least" if self.kind == "service" else "key")
-        elif self.routing not in get_args(Routing):
-            _check.warn(
-                f"the routing of {self.name} is {self.routing!r}, which is read as 'random': choose from "
-                f"{', '.join(map(repr, get_args(Routing)))}"
-            )
-            object.__setattr__(self, "routing", "random")
+            object.__setattr__(self, "routing", "round robin" if self.kind == "service" else "key")
+        else:
+            _check.known(self.routing, get_args(Routing), f"routing {self.routing!r} of {self.name}")
 
     @property
     def _has_separate_queues(self) -> bool:
@@ -372,10 +383,14 @@ class Part:
     @property
     def step(self) -> int:
         """Nodes by which the component grows."""
-        return 1 if self.rules is None else self.rules.step
+        if self.rules is not None:
+            return self.rules.step
+        return 1 if self.hosted else self.regions
 
     def grown(self, nodes: int) -> int:
         """Return the smallest valid node count that is at least `nodes`."""
+        if self.rules is None:
+            return math.ceil(nodes / self.step) * self.step
         return self.nodes + math.ceil((nodes - self.nodes) / self.step) * self.step
 
     def with_nodes(self, nodes: int) -> "Part":
@@ -390,10 +405,14 @@ class Part:
 
 
 class Regions(NamedTuple):
-    """The names of a system's regions, and the round trips in seconds between them; None where one is unknown."""
+    """The names of a system's regions, and the round trips in seconds between them; None where one is unknown.
+
+    `clients` has the share of the requests from each region, if the plan states them.
+    """
 
     names: tuple[str, ...] = ()
     trips: tuple[tuple[float | None, ...], ...] = ()
+    clients: tuple[float, ...] = ()
 
     def trip(self, start: int, end: int) -> float | None:
         """Return the round trip between two regions, given their positions."""
@@ -403,6 +422,27 @@ class Regions(NamedTuple):
 
 
 NO_REGIONS = Regions()
+
+
+class Collapse(NamedTuple):
+    """A component that a simulation has overloaded, the utilisation that it survived, and the attempts of the calls."""
+
+    component: str
+    utilisation: float
+    attempts: tuple[tuple[str, int], ...]
+
+
+class Corrections(NamedTuple):
+    """What simulations have found where the model is too optimistic. They apply to other sizes of the system too.
+
+    `ratios` has the simulated over the modelled latency, by the names of the metric, its subject and the situation.
+    """
+
+    ratios: tuple[tuple[tuple[str, str, str], float], ...] = ()
+    collapses: tuple[Collapse, ...] = ()
+
+
+NO_CORRECTIONS = Corrections()
 
 
 @summarised("title", "peak", "order")
@@ -462,6 +502,7 @@ class System:
     _billed_share: float = field(default=1.0, repr=False)
     """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
     _regions: Regions = field(default=NO_REGIONS, repr=False)
+    _corrections: Corrections = field(default=NO_CORRECTIONS, repr=False)
 
     def __post_init__(self) -> None:
         for name in ("parts", "events", "down", "once", "survive_during"):
@@ -522,13 +563,6 @@ class System:
             for call in self.called_by(caller):
                 callers[call.to].append((caller, call))
         return callers
-
-    @cached_property
-    def _longest_trips(self) -> Mapping[str, float]:
-        """The longest round trip of a call to each component that is called from another region."""
-        calls = [call for request in self.requests for call in _calls_in(request.calls)]
-        calls += [call for part in self.parts.values() for call in self.called_by(part)]
-        return {call.to: call._trip for call in sorted(calls, key=lambda call: call._trip) if call._trip}
 
     def _is_consumer(self, name: str) -> bool:
         """Return whether a component receives messages from queues, and no other calls."""

@@ -261,3 +261,9 @@ def split_wait(wait: Transform, share: float) -> tuple[Transform, Transform]:
     log_transform: NDArray[np.complex128] = np.log(np.abs(wait)) + 1j * phase
     common = np.exp(share * log_transform)
     return common, np.exp((1 - share) * log_transform)
+
+
+def wait_beyond(wait: Transform, included_wait: Transform) -> Transform:
+    """Return the independent wait that must be added to an included one, so that the sum has the tail of `wait`."""
+    cdf = np.clip(cumulative(wait / included_wait), 0.0, 1.0)
+    return from_cumulative(np.minimum.accumulate(cdf[::-1])[::-1])

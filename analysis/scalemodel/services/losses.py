@@ -33,17 +33,10 @@ def call_copies(call: Call, callee: Part, nodes: int) -> int:
     return call.times * (callee.nodes if nodes and is_search else nodes)
 
 
-def regions_left(part: Part, lost: tuple[Level, ...]) -> int:
-    """Return the number of regions in which a component still has nodes; at least 1."""
-    return max(min(part.regions - lost.count("region"), nodes_left(part, lost)), 1)
-
-
-def busiest_share(part: Part, lost: tuple[Level, ...]) -> float:
-    """Return the share of a component's calls that the busiest of its remaining nodes receives."""
-    nodes = max(nodes_left(part, lost), 1)
-    if part._skew is None or part.routing != "key":
-        return 1 / nodes
-    return part._skew.busiest_share(nodes, regions_left(part, lost))
+def busiest_share(part: Part, nodes: int) -> float:
+    """Return the share of a component's calls that the busiest of its remaining nodes in one region receives."""
+    nodes = max(nodes, 1)
+    return 1 / nodes if part._skew is None or part.routing != "key" else part._skew.busiest_share(nodes)
 
 
 def nodes_for_rate(part: Part, rate: float) -> float:

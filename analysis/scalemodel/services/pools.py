@@ -15,6 +15,7 @@ from .call_mix import CallFlow, flows_to, in_flight, mixed_latency, on_busiest_n
 from .components import Level, Part, Steps, System
 from .queueing import WorkerQueue, balanced_queue, isolated_queue
 from .regions import RegionalRules
+from .round_robin import round_robin_queue
 from .traffic import Arrivals, miss_ratio
 
 PoolName = tuple[str, str]
@@ -85,7 +86,9 @@ def pool_loads(
 
 def _from_its_region(flow: CallFlow, store: Part, lost: tuple[Level, ...]) -> CallFlow:
     """Return some calls with the time for which they hold a connection, which includes the way to other regions."""
-    seconds = flow.trip + (store.rules.detours(lost)[flow.write] if isinstance(store.rules, RegionalRules) else 0.0)
+    seconds = flow.trip + (
+        store.rules.detours(flow.region, lost)[flow.write] if isinstance(store.rules, RegionalRules) else 0.0
+    )
     return flow._replace(latency=flow.latency + Constant(seconds)) if seconds else flow
 
 
@@ -108,7 +111,7 @@ def pool_queue(system: System, arrivals: Mapping[str, Arrivals], load: PoolLoad,
     """Return the queue of one pool with `busy` connections in use on average.
 
     A load balancer evens out the open requests of the callers, and so their pools, unless these requests spend most
-    of their time elsewhere.
+    of their time elsewhere. Round robin spaces out the calls of a node, as far as each request makes one.
     """
     owner = system.parts[load.owner]
     is_pooler = load.owner == load.store
@@ -118,8 +121,14 @@ def pool_queue(system: System, arrivals: Mapping[str, Arrivals], load: PoolLoad,
             batch_rates[load.copies(call.times)] += rate / load.copies(call.times)
     total = sum(batch_rates.values())
     batch_sizes = {size: rate / total for size, rate in batch_rates.items()} if total else {1: 1.0}
-    if is_pooler or owner.routing != "least" or max(batch_sizes) > 1 or not load.busy:
+    if is_pooler or owner.routing not in ("least", "round robin") or max(batch_sizes) > 1 or not load.busy:
         return isolated_queue(load.pools.size, busy, batch_sizes)
+    if owner.routing == "round robin":
+        calling_share = load.rate / arrivals[owner.name].rate
+        in_turn = round(1 / (1 - calling_share * (1 - 1 / load.pools.processes))) if calling_share < 1 + 1e-9 else 1
+        return round_robin_queue(
+            in_turn, load.pools.size, busy, load.holding_time.var() / load.holding_time.mean() ** 2
+        )
     elsewhere_ratio = max(_open_requests(system, arrivals, owner) / load.busy - 1, 0.0)
     return balanced_queue(load.pools.processes, load.pools.size, busy, elsewhere_ratio)
 

@@ -15,8 +15,7 @@ from ..stores.kafka import Kafka
 from ..stores.queues import DISK, PARTITION_LIMIT, Brokers, LeaderQueue, VendorQueue
 from ..stores.quotas import QuotaUse
 from ..units import years
-from .components import Level, Part, StoreResponse
-from .response_times import FULL
+from .components import FULL, Level, Part, StoreResponse
 
 UNLIMITED_RATE = 1e9
 """Messages per second of a queue without a limit."""
@@ -39,6 +38,8 @@ class QueueRules:
         The rate of the retained messages over the current rate. A forecast varies the two separately.
     failovers_per_year : float
         How often the leader of a partition or queue fails or restarts.
+    rate_ratio : float
+        For the copy in one region, the rate of all clusters over its own.
     """
 
     queue: VendorQueue
@@ -47,6 +48,7 @@ class QueueRules:
     handling: float = 0.0
     retained_ratio: float = 1.0
     failovers_per_year: float = FAILOVERS_PER_YEAR
+    rate_ratio: float = 1.0
 
     def __post_init__(self) -> None:
         if isinstance(self.queue, Brokers) and self.queue.nodes < self.fewest:
@@ -73,7 +75,7 @@ class QueueRules:
 
     def under(self, reads: float, writes: float, lost: tuple[Level, ...]) -> StoreResponse:
         """Return the utilisation and latency at the given messages per second, with the given failures."""
-        utilisation = max(self.through(reads + writes, lost).values(), default=0.0)
+        utilisation = max(self.through(self.rate_ratio * (reads + writes), lost).values(), default=0.0)
         latency = self.latency if utilisation < FULL else None
         return StoreResponse(utilisation, latency, latency)
 

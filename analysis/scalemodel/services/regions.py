@@ -1,11 +1,9 @@
-"""The round trips that the calls of a request make between regions, as seen from the region that receives it."""
+"""The regions of a system: where each component runs, which region a call goes to, and where the clients are."""
 
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from typing import NamedTuple, Protocol, runtime_checkable
+from collections.abc import Collection, Sequence
+from typing import Protocol, runtime_checkable
 
-from .burstiness import callers_first
-from .components import Call, Level, Part, Rules, Steps, System
+from .components import Level, Part, Rules, System
 
 
 @runtime_checkable
@@ -19,58 +17,13 @@ class RegionalRules(Protocol):
     def called_from(self, region: int) -> Rules:
         """Return the store with the latencies for callers in one of its regions; itself if it has them."""
 
-    def detours(self, lost: tuple[Level, ...]) -> tuple[float, float]:
-        """Return the mean seconds by which a read and a write take longer than from its first region."""
-
-
-class _Crossing(NamedTuple):
-    """A call from one region to another, by their positions."""
-
-    callee: str
-    start: int
-    end: int
-
-
-def seen_from(system: System, region: int) -> System:
-    """Return a system whose calls have the round trips of the requests that arrive in a region.
-
-    A call stays in its caller's region if the callee runs there, and otherwise goes to the callee's nearest region.
-    """
-    if region_count(system) == 1:
-        return system
-    places = _places(system, region)
-
-    def with_trip(call: Call, caller: str) -> Call:
-        _, start, end = _crossing(system, call.to, places[caller])
-        trip = system._regions.trip(start, end) or 0.0
-        return call if trip == call._trip else replace(call, _trip=trip)
-
-    def with_trips(steps: Steps, caller: str) -> Steps:
-        return tuple(tuple(with_trip(call, caller) for call in step) for step in steps)
-
-    def placed(part: Part) -> Part:
-        calls = with_trips(part.calls, part.name)
-        consumer = part.consumer and with_trip(part.consumer, part.name)
-        rules = part.rules
-        if rules is not None and isinstance(rules, RegionalRules):
-            rules = rules.called_from(_regions_of(system, part)[places[part.name]])
-        is_same = calls == part.calls and consumer is part.consumer and rules is part.rules
-        return part if is_same else replace(part, calls=calls, consumer=consumer, rules=rules)
-
-    parts = {name: placed(part) for name, part in system.parts.items()}
-    requests = tuple(replace(request, calls=with_trips(request.calls, request.service)) for request in system.requests)
-    is_same = requests == system.requests and all(part is system.parts[name] for name, part in parts.items())
-    return system if is_same else replace(system, requests=requests, parts=parts)
+    def detours(self, region: int, lost: tuple[Level, ...]) -> tuple[float, float]:
+        """Return the mean seconds by which a read and a write take longer from a region than from its first."""
 
 
 def region_count(system: System) -> int:
     """Return the number of regions, also of a system that names none."""
     return max([len(system._regions.names), *(part.regions for part in system.parts.values())])
-
-
-def entry_regions(system: System, service: str) -> list[int]:
-    """Return the positions of the regions in which a component receives requests from clients."""
-    return sorted(_regions_of(system, system.parts[service]))
 
 
 def region_name(system: System, region: int) -> str:
@@ -79,55 +32,56 @@ def region_name(system: System, region: int) -> str:
     return names[region] if region < len(names) else f"region {region + 1}"
 
 
-def callees_without_trip(system: System) -> list[str]:
-    """Return the components that some call reaches in another named region, over an unknown round trip."""
-    named_regions = range(len(system._regions.names))
-    crossings = (crossing for region in named_regions for crossing in _crossings(system, region))
-    unknown_crossings = (
-        callee
-        for callee, start, end in crossings
-        if start in named_regions and system._regions.trip(start, end) is None
-    )
-    return list(dict.fromkeys(unknown_crossings))
+def regions_of(system: System, part: Part) -> dict[int, int]:
+    """Return the position of each region of a component in its own order, by the position in the system's.
+
+    A store's regions match by name, and by position if the system lacks that name. A component with fewer nodes than
+    regions runs in the first ones.
+    """
+    names = system._regions.names
+    if part.rules is None:
+        count = part.regions if part.hosted else min(part.regions, part.nodes)
+        return {position: position for position in range(count)}
+    if not names or not isinstance(part.rules, RegionalRules):
+        return {position: position for position in range(part.regions)}
+    own_names = list(enumerate(part.rules.region_names))
+    by_position = {position: position for position, name in own_names if name not in names}
+    return by_position | {names.index(name): position for position, name in own_names if name in names} or {0: 0}
 
 
-def _crossings(system: System, region: int) -> Iterator[_Crossing]:
-    for name, place in _places(system, region).items():
-        for call in system.calls_of(system.parts[name]):
-            yield _crossing(system, call.to, place)
-
-
-def _crossing(system: System, callee: str, start: int) -> _Crossing:
-    """Return the way to the nearest region of a component. A region with an unknown round trip comes last."""
+def nearest(system: System, start: int, regions: Collection[int]) -> list[int]:
+    """Return those of some regions that are nearest to another. A region with an unknown round trip comes last."""
+    if start in regions:
+        return [start]
 
     def distance(end: int) -> tuple[bool, float]:
         trip = system._regions.trip(start, end)
         return trip is None, trip or 0.0
 
-    regions = _regions_of(system, system.parts[callee])
-    return _Crossing(callee, start, start if start in regions else min(regions, key=distance))
+    shortest = min(map(distance, regions))
+    return [end for end in sorted(regions) if distance(end) == shortest]
 
 
-def _places(system: System, region: int) -> dict[str, int]:
-    """Return the region in which each component works on the requests of a region. That one wins if there are two."""
-    places = {request.service: _crossing(system, request.service, region).end for request in system.requests}
-    for name in callers_first(system):
-        place = places.setdefault(name, _crossing(system, name, region).end)
-        for call in system.calls_of(system.parts[name]):
-            end = _crossing(system, call.to, place).end
-            if call.to not in places or end == region:
-                places[call.to] = end
-    return places
+def client_shares(system: System, service: Part) -> dict[int, float]:
+    """Return the share of a service's requests by the region of the clients; by default equal where it runs."""
+    if stated_shares := system._regions.clients:
+        return {region: share / sum(stated_shares) for region, share in enumerate(stated_shares) if share}
+    regions = sorted(regions_of(system, service))
+    return dict.fromkeys(regions, 1 / len(regions))
 
 
-def _regions_of(system: System, part: Part) -> dict[int, int]:
-    """Return the position of each region of a component in its own order, by the position in the system's.
-
-    A store's regions match by name, and by position if the system lacks that name.
-    """
-    names = system._regions.names
-    if not names or part.rules is None or not isinstance(part.rules, RegionalRules):
-        return {position: position for position in range(part.regions)}
-    own_names = list(enumerate(part.rules.region_names))
-    by_position = {position: position for position, name in own_names if name not in names}
-    return by_position | {names.index(name): position for position, name in own_names if name in names} or {0: 0}
+def callees_without_trip(system: System) -> list[str]:
+    """Return the components that some call reaches in another named region, over an unknown round trip."""
+    entries = [system.parts[request.service] for request in system.requests]
+    calls = [(entry, start) for entry in entries for start in client_shares(system, entry)]
+    for caller in system.parts.values():
+        calls += [
+            (system.parts[call.to], start) for call in system.calls_of(caller) for start in regions_of(system, caller)
+        ]
+    callees = (
+        callee.name
+        for callee, start in calls
+        if start < len(system._regions.names)
+        and system._regions.trip(start, nearest(system, start, regions_of(system, callee))[0]) is None
+    )
+    return list(dict.fromkeys(callees))

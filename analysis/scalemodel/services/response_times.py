@@ -1,7 +1,7 @@
 """The response time of each component of a system, including its queues and its downstream calls."""
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property, reduce
 
@@ -9,7 +9,7 @@ import numpy as np
 
 from ..latency import Constant, Latency
 from .burstiness import service_scv
-from .components import Call, Level, Part, Request, Steps, System
+from .components import FULL, Call, Part, Request, Steps
 from .correlated_waits import (
     common_downstream_wait,
     correct_for_repeated_visits,
@@ -17,9 +17,10 @@ from .correlated_waits import (
     parallel_outcome,
     repeat_rates,
 )
-from .fork_join import dealt, last_of_balanced, last_of_group, likely_counts, slowest_node, split_wait
+from .fork_join import dealt, last_of_balanced, last_of_group, likely_counts, slowest_node, split_wait, wait_beyond
 from .grid import CELLS, NEVER, NO_DELAY, ServiceTime, Transform, discretize, from_masses, masses, sums
-from .losses import busiest_share, call_copies, nodes_left, regions_left
+from .losses import busiest_share, call_copies
+from .network import Network
 from .outcomes import NO_CALL, OVERLOADED, Outcome, all_of_identical, cumulative, from_cumulative, no_faster_than
 from .pools import PoolLoad, PoolName, pool_loads, pool_queue, pools_prevent_queueing
 from .queueing import (
@@ -31,11 +32,8 @@ from .queueing import (
     open_requests,
 )
 from .round_robin import round_robin_queue
-from .store_calls import as_workers, store_latency, store_use
-from .traffic import Arrivals, common_wait_share, dispersion_factor, miss_ratio, never_queues, regularity_factor
-
-FULL = 0.999
-"""A component counts as overloaded from this utilisation on, because a steady state would take hours."""
+from .store_calls import store_latency, store_use
+from .traffic import Arrivals, Way, common_wait_share, dispersion_factor, miss_ratio, never_queues, regularity_factor
 
 IN_ORDER_SHARE = 0.8
 """Share of the wait in a shared downstream queue that hides nothing from a load balancer. Fitted to simulations."""
@@ -71,35 +69,32 @@ class ResponseTimes:
 
     Parameters
     ----------
-    system : System
+    network : Network
     arrivals : mapping of str to Arrivals
-    lost : tuple of {"node", "zone", "region"}
-        The failures, which apply to every component.
     width : float
     shared : SharedResults
         Results from a wider grid; missing ones are added.
     cold : set of str
         Caches that are empty.
-    instant : str
-        A component whose own service and wait take no time. Its downstream calls still do.
+    instant : collection of str
+        Components whose own service and wait take no time. Their downstream calls still do.
     """
 
     def __init__(
         self,
-        system: System,
+        network: Network,
         arrivals: Mapping[str, Arrivals],
-        lost: tuple[Level, ...],
         width: float,
         shared: SharedResults,
         cold: frozenset[str] = frozenset(),
-        instant: str = "",
+        instant: Collection[str] = (),
     ) -> None:
-        self.system = system
+        self.system = network.system
         self.arrivals = arrivals
         self.width = width
         self.shared = shared
-        self.nodes = {name: nodes_left(part, lost) for name, part in system.parts.items()}
-        self._lost = lost
+        self.nodes = dict(network.nodes)
+        self._lost = network.lost
         self.cold = cold
         self._instant = instant
         self._step = width / CELLS
@@ -107,6 +102,7 @@ class ResponseTimes:
         self._downstream: dict[str, Outcome] = {}
         self._utilisations: dict[str, float] = {}
         self._waits: dict[str, Transform] = {}
+        self._added_waits: dict[str, Transform] = {}
         self._thread_waits: dict[str, Transform] = {}
         self._handling_times: dict[str, ServiceTime] = {}
         self._pool_queues: dict[PoolName, WorkerQueue | None] = {}
@@ -117,7 +113,7 @@ class ResponseTimes:
     def request(self, request: Request) -> Outcome:
         """Return the outcome for a client, including retries."""
         part = self.system.parts[request.service]
-        return self._attempts(part, self._node(part, request.calls, part.usual_latency))
+        return self._attempts(part, self._node(part, request.calls, part.usual_latency), request._trip)
 
     def lag(self, queue: Part) -> Outcome:
         """Return the time from publishing a message to a queue until it has been handled."""
@@ -136,7 +132,7 @@ class ResponseTimes:
             outcome = all_of_identical(self._attempts(part, self._store_outcome(part, call), call._trip), call.times)
         elif call.times == 1 and not call.every_node:
             outcome = self._attempts(part, self._single_call(part), call._trip)
-        elif math.isfinite(part.timeout) or part.name == self._instant:  # each copy is retried separately
+        elif math.isfinite(part.timeout) or part.name in self._instant:  # each copy is retried separately
             outcome = self._attempts(part, self._single_call(part), call._trip)
             outcome = all_of_identical(outcome, call_copies(call, part, self.nodes[part.name]))
         else:
@@ -152,7 +148,7 @@ class ResponseTimes:
         outcome = self._attempts(part, outcome, call._trip)
         copies = call_copies(call, part, self.nodes[part.name]) if part.rules is None else call.times
         loads = [self.pools[name] for name in ((part.name, part.name), (call.caller, part.name)) if name in self.pools]
-        for load in loads if part.name != self._instant else ():
+        for load in loads if part.name not in self._instant else ():
             if (queue := self._queue_of_pool(load)) is None:
                 return OVERLOADED
             holding_time = discretize(load.holding_time, self.width)
@@ -162,24 +158,25 @@ class ResponseTimes:
                 copies = math.ceil(copies / copies_per_pool)
             outcome = outcome.delayed_by(queue.wait(holding_time))
         outcome = all_of_identical(outcome, copies) if copies > 1 else outcome
-        if loads and outcome.failed is None and (last_copy := self._at_store_workers(part, call)) is not None:
+        if loads and outcome.failed is None and (last_copy := self._last_at_store(part, call)) is not None:
             return no_faster_than(outcome, last_copy)  # a pool spreads the copies, but the store still serves them all
         return outcome
 
-    def attempt(self, name: str, *, write: bool = False) -> Outcome:
-        """Return the outcome of one attempt to call a component, or to write to a store with its own rules."""
-        part = self.system.parts[name]
-        outcome = self._store_outcome(part, Call(name, write=True)) if write else self._single_call(part)
-        return self._after_trip(part, outcome, self.system._longest_trips.get(name, 0.0)).with_timeout(
-            part.timeout, self._step
-        )
+    def attempt(self, way: Way) -> Outcome:
+        """Return the outcome of one attempt to call a component."""
+        part = self.system.parts[way.to]
+        if part.rules is None:
+            outcome = self._single_call(part)
+        else:
+            outcome = self._store_outcome(part, Call(way.to, write=way.write, _region=way.region))
+        return self._after_trip(part, outcome, way.trip).with_timeout(part.timeout, self._step)
 
     def _attempts(self, part: Part, outcome: Outcome, trip: float = 0.0) -> Outcome:
         """Return the outcome for a caller that is a round trip away, and retries after a timeout."""
         return self._after_trip(part, outcome, trip).with_timeout(part.timeout, self._step).with_retries(part.attempts)
 
     def _after_trip(self, part: Part, outcome: Outcome, trip: float) -> Outcome:
-        is_local = not trip or part.name == self._instant
+        is_local = not trip or part.name in self._instant
         return outcome if is_local else outcome.delayed_by(discretize(Constant(trip), self.width).transform)
 
     def _steps(self, steps: Steps) -> Outcome:
@@ -202,30 +199,30 @@ class ResponseTimes:
 
     def _store_outcome(self, part: Part, call: Call) -> Outcome:
         """Return the outcome of one copy of a call to a store with its own rules."""
-        latency = store_latency(part, self.arrivals[part.name], self._lost, call.latency, write=call.write)
+        latency = store_latency(part, self.arrivals[part.name], self._lost, call, self.random_share(part))
         if latency is None:
             return OVERLOADED
-        if part.name == self._instant:
+        if part.name in self._instant:
             return NO_CALL
         outcome = Outcome(discretize(latency, self.width).transform)
-        last_copy = self._at_store_workers(part, call)
-        return outcome if last_copy is None else no_faster_than(outcome, last_copy, call.times)
+        last_copy = self._last_at_store(part, call)
+        return (
+            outcome.delayed_by(self.wait(part)) if last_copy is None else no_faster_than(outcome, last_copy, call.times)
+        )
 
-    def _at_store_workers(self, part: Part, call: Call) -> Outcome | None:
-        """Return the last copy of a call in the queue of a store with rules; None if no parallel calls form one."""
+    def _last_at_store(self, part: Part, call: Call) -> Outcome | None:
+        """Return the last of the parallel copies of a call in the queue of a store with rules; None without either."""
         calls = self.arrivals[part.name]
-        if (workers := as_workers(part, calls, self._lost, call.latency, write=call.write)) is None:
+        if call.times == 1 or calls.workers is None or part.name in self._instant:
             return None
-        queueing = self._alone(System("", (), {part.name: workers}), {part.name: calls.in_batches()})
-        return queueing.call(Call(part.name, times=call.times))
+        latency = store_latency(part, calls, self._lost, call, load_share=0.0)
+        if latency is None or not self.worker_wait(part).any():
+            return OVERLOADED
+        return Outcome(self._slowest_copy(part, Call(part.name, times=call.times), NO_DELAY, latency))
 
-    def _alone(self, system: System, arrivals: Mapping[str, Arrivals]) -> "ResponseTimes":
-        """Return the distributions of a system with one of the components, for the same callers."""
-        return ResponseTimes(system, arrivals, (), self.width, SharedResults())
-
-    def bottleneck(self, part: Part) -> str:
-        """Return the busiest resource of a store whose nodes have several, or an empty text."""
-        return "" if part.rules is None else store_use(part, self.arrivals[part.name], self._lost)[1]
+    def random_share(self, part: Part) -> float:
+        """Return the share of a store's load at which its own model, which assumes random arrivals, is evaluated."""
+        return 1.0
 
     def _single_call(self, part: Part) -> Outcome:
         """Return the outcome of one call without a timeout."""
@@ -240,7 +237,7 @@ class ResponseTimes:
             return Outcome(NEVER, NO_DELAY)
         downstream = self._steps((*part.calls, *extra_steps)) if extra_steps else self.downstream(part)
         downstream = downstream.with_probability(miss_ratio(part, part.name in self.cold))
-        if part.name == self._instant:
+        if part.name in self._instant:
             return downstream
         wait_transform = self._thread_wait(part) * self.wait(part)  # a product of transforms adds the two waits
         is_overloaded = not wait_transform.any()  # no wait ever ends
@@ -256,15 +253,22 @@ class ResponseTimes:
 
     # ---- queues
 
+    def _workers(self, part: Part) -> Part:
+        """Return the component itself, or the queue of a store with its own rules."""
+        return self.arrivals[part.name].workers or part
+
     def occupied(self, part: Part) -> ServiceTime:
         """Return the time for which a request occupies a worker."""
         if self._blocking_factor(part) > 1:
             return self.handling_time(part)
+        part = self._workers(part)
         factor = part.occupied
         return discretize(part.latency if abs(factor - 1) < OCCUPANCY_TOLERANCE else part.latency * factor, self.width)
 
     def groups(self, part: Part) -> tuple[int, int]:
         """Return the number of worker groups that have their own queue, and the workers per group."""
+        if (workers := self.arrivals[part.name].workers) is not None:
+            return workers.nodes, workers.workers
         nodes = self.nodes[part.name]
         if part.name in self._partitioned:
             return nodes * part.workers, 1
@@ -282,10 +286,11 @@ class ResponseTimes:
     def loads(self, part: Part) -> list[tuple[float, float]]:
         """Return the mean busy workers of each kind of group, with the share of the calls that such groups receive."""
         calls = self.arrivals[part.name]
+        part = self._workers(part)
         busy_workers = calls.rate / part.node_rate * part.workers
         if part._skew is None or (nodes := self.nodes[part.name]) < 2 or part.name in self._partitioned:
             return self._dealt(part, busy_workers)
-        share = calls.broadcast_share / nodes + (1 - calls.broadcast_share) * busiest_share(part, self._lost)
+        share = calls.broadcast_share / nodes + (1 - calls.broadcast_share) * busiest_share(part, nodes)
         return [(busy_workers * share, share), (busy_workers * (1 - share) / (nodes - 1), 1 - share)]
 
     def _dealt(self, part: Part, busy_workers: float) -> list[tuple[float, float]]:
@@ -350,18 +355,41 @@ class ResponseTimes:
         return repeat_rates(self)
 
     def _in_turn(self, part: Part) -> int:
-        """Return the number of nodes that receive calls in turn, which are those of a region; 1 without round robin."""
+        """Return the number of nodes that receive calls in turn; 1 without round robin."""
         is_round_robin = part.routing == "round robin" and part.name not in self._partitioned
-        return self.nodes[part.name] // regions_left(part, self._lost) if is_round_robin else 1
+        return self.nodes[part.name] if is_round_robin else 1
 
     def wait(self, part: Part) -> Transform:
+        """Return the transform of the wait that a call has beyond the latency of its component."""
+        if part.rules is None:
+            return self.worker_wait(part)
+        if part.name not in self._added_waits:
+            self._added_waits[part.name] = self._added_wait(part)
+        return self._added_waits[part.name]
+
+    def _added_wait(self, store: Part) -> Transform:
+        """Return the wait at a store beyond that of single, random arrivals, which its own latency includes."""
+        calls = self.arrivals[store.name]
+        random_share = self.random_share(store)
+        if calls.workers is None or (max(calls.batches, default=1) == 1 and random_share == 1):
+            return NO_DELAY
+        wait = self.worker_wait(store)
+        if not wait.any() or not random_share:
+            return wait
+        load = random_share * calls.rate / calls.workers.nodes / calls.workers.node_rate * calls.workers.workers
+        included_wait = isolated_queue(calls.workers.workers, load, {1: 1.0}).wait(self.occupied(store))
+        return wait_beyond(wait, included_wait)
+
+    def worker_wait(self, part: Part) -> Transform:
         """Return the transform of the wait for a worker."""
         if part.name not in self._waits:
-            if not self.arrivals[part.name].rate or not part.latency.mean() or part.rules is not None:
+            if not self.arrivals[part.name].rate or not part.latency.mean() or self._workers(part).rules is not None:
                 self._waits[part.name] = NO_DELAY
             elif self._blocking_factor(part) * self.utilisation(part) >= FULL:
                 self._waits[part.name] = NEVER
-            elif never_queues(self.system, self.nodes, part) or self._pools_prevent_queueing(part):
+            elif part.rules is None and (
+                never_queues(self.system, self.nodes, part) or self._pools_prevent_queueing(part)
+            ):
                 self._waits[part.name] = NO_DELAY
             else:
                 work = self.occupied(part)
@@ -372,7 +400,7 @@ class ResponseTimes:
 
     def request_calls(self, part: Part) -> list[tuple[float, Steps]]:
         """Return the calls that a component makes for individual request types, with each type's share of its load."""
-        rate = self.arrivals[part.name].rate
+        rate = self.arrivals[part.name].rate - self.arrivals[part.name].fills
         own_requests = [request for request in self.system.requests if request.service == part.name and request.calls]
         total_rate = sum(request.rate for request in self.system.requests if request.service == part.name)
         client_share = self.arrivals[part.name].clients / rate if rate else 0.0
@@ -554,13 +582,13 @@ class ResponseTimes:
         served_share = (1 - miss_share * float(masses(downstream.failed).sum())) ** copies
         return Outcome(last_response * served_share, last_response * (1 - served_share))
 
-    def _slowest_copy(self, part: Part, call: Call, downstream: Transform) -> Transform:
+    def _slowest_copy(self, part: Part, call: Call, downstream: Transform, latency: Latency | None = None) -> Transform:
         """Return the transform of the slowest copy of a call, given the downstream time of each copy."""
         groups = self.groups(part)[0]
-        wait = self.wait(part)
+        wait = self.worker_wait(part)
         work = self.occupied(part)
         queue = self.queues(part)[0][1]
-        own_latency = discretize(part.latency, self.width).transform
+        own_latency = discretize(latency or part.latency, self.width).transform
         node_counts = []  # of calls that are dealt evenly, the nodes that receive each number
         if call.every_node or groups == 1 or self._in_turn(part) > 1:
             calls_at_node, node_counts = map(list, zip(*dealt(self._copies(part, call), groups), strict=True))
@@ -592,5 +620,5 @@ class ResponseTimes:
 
     def wait_correlation(self, name: str) -> float:
         """Return the share of the wait that simultaneous calls to a component have in common."""
-        groups = self.groups(part := self.system.parts[name])[0]
+        groups = max(self.groups(part := self.system.parts[name])[0], 1)
         return 1 / groups + (1 - 1 / groups) * common_wait_share(part, self.arrivals[name], groups)

@@ -50,7 +50,7 @@ class SystemRun:
     @property
     def call_rate(self) -> float:
         """The calls per second that all components get."""
-        return float(self.tables.rates.sum())
+        return self.tables.call_rate
 
     def __call__(self, seed: int) -> tuple[Tally, Floats]:
         """Return the counts per time slice, and each component's jobs per second, busy workers and held threads."""

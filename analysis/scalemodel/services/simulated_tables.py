@@ -1,31 +1,33 @@
 """The input of the simulation kernel: tables of components, operations, calls and nodes."""
 
 import math
-from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base import check as _check
 from .._base.arrays import Floats
 from ..errors import InputError
 from ..latency import Exponential, Latency
 from ..latency.draws import quantile_tables
 from ._kernels import requests as kernels
-from .call_mix import own_store_latency
-from .components import Call, Part, Steps, System
-from .losses import busiest_share, call_copies, nodes_left, regions_left
+from .components import Call, Part, Steps
+from .losses import busiest_share, call_copies
+from .network import original_name
+from .network_state import NetworkState
 from .pools import PoolName, pool_loads
-from .situations import SystemSituation
-from .store_calls import as_workers
-from .traffic import Arrivals, arrivals
-from .users import users_at
+from .store_calls import as_workers, store_latency, store_use
+from .store_times import LATE_SHARES, time_map
+from .traffic import arrivals
+from .users import users_at, users_in_region
 
 MAX_NODES = 1_000_000
+
+MAX_STORE_WORKERS = 1_000_000
+"""A store with its own rules that has more workers is simulated without a queue."""
 
 _UNLIMITED_WORKERS = 2**40
 
@@ -47,12 +49,10 @@ class _Operation(NamedTuple):
     """The queue whose messages the operation handles."""
     node: int = -1
     """The only node that performs the operation; -1 for any node."""
-    write: bool = False
-    """Whether the operation is a write to a store with its own rules."""
-    latency: Latency | None = None
-    """The latency that the call states."""
-    trip: float = 0.0
-    """The round trip to the component's region."""
+    call: Call = Call("")
+    """What the call states besides its callee and its number: its side, latency, round trip and region."""
+    is_fill: bool = False
+    """Whether the operation stores an item in a cache."""
 
 
 class _Pool(NamedTuple):
@@ -64,7 +64,7 @@ class _Pool(NamedTuple):
 
 
 class SimulationTables:
-    """The tables of a system in a situation, optionally with an outage.
+    """The tables of a network at a load, optionally with an outage.
 
     Attributes
     ----------
@@ -75,12 +75,20 @@ class SimulationTables:
         Last comes one for each queue with a delivery delay, or with partitions that share their workers.
     """
 
-    def __init__(self, system: System, situation: SystemSituation, outage: Outage | None = None) -> None:
-        self.system = system
-        self.situation = situation
+    def __init__(self, state: NetworkState, outage: Outage | None = None) -> None:
+        has_users = any(request.users for request in state.system.requests)
+        system = self.system = state.response_times.system if has_users else state.system  # with the users' rates
+        self.network = state.network
+        self.load = state.load
         self.outage = outage
-        if outage is not None:
-            _check.known(outage.component, system.parts, f"component {outage.component!r}")
+        self._cold = state.cold
+        workers_of = partial(as_workers, lost=state.network.lost)
+        self._arrivals = arrivals(system, state.load, state.network.nodes, {}, state.cold, workers_of)
+        self._random_shares = {
+            name: state.response_times.random_share(part) if has_users else 1.0
+            for name, part in system.parts.items()
+            if part.rules is not None
+        }
         consumer_calls = {name: part.consumer for name, part in system.parts.items() if part.consumer}
         self._readers = {call.to: system.parts[name] for name, call in consumer_calls.items()}
         self.pools = {name: self._pool(part) for name, part in system.parts.items()}
@@ -92,13 +100,20 @@ class SimulationTables:
             raise InputError(f"the system has more than {MAX_NODES:,} nodes; simulate a part of it")
         self.groups = (*(request.name for request in system.requests), *consumer_calls)
         self._operations = [
-            _Operation(request.service, (*system.parts[request.service].calls, *request.calls))
+            _Operation(
+                request.service,
+                (*system.parts[request.service].calls, *request.calls),
+                call=Call("", _trip=request._trip),
+            )
             for request in system.requests
         ]
         self._operations += [
             _Operation("", (*self._add_delivery(system.parts[name]), (call,)), name)
             for name, call in consumer_calls.items()
         ]
+        filled_caches = [name for name, part in system.parts.items() if part._has_fills]
+        self._fills = {name: len(self._operations) + i for i, name in enumerate(filled_caches)}
+        self._operations += [_Operation(name, (), is_fill=True) for name in filled_caches]
         self._numbers: dict[_Operation, int] = {}
         self._spans: list[tuple[int, int]] = []
         calls: list[tuple[float, int, int, bool]] = []
@@ -116,7 +131,7 @@ class SimulationTables:
         if part.rules is not None:
             workers = self._store_workers(part)
             return _Pool(1, _UNLIMITED_WORKERS, 0) if workers is None else _Pool(workers.nodes, workers.workers, 0)
-        nodes = nodes_left(part, self.situation.lost)
+        nodes = self.network.nodes[part.name]
         threads = part.threads or 0
         queue = self._readers.get(part.name)
         if queue is not None and queue.partitions is not None:
@@ -127,25 +142,18 @@ class SimulationTables:
             return _Pool(min(nodes, 1), nodes * part.workers, nodes * threads)
         return _Pool(nodes, part.workers, threads)
 
-    @cached_property
-    def _arrivals(self) -> dict[str, Arrivals]:
-        """The calls that each component receives if none fails."""
-        nodes = {name: nodes_left(part, self.situation.lost) for name, part in self.system.parts.items()}
-        cold_caches = frozenset(self.system.parts if self.situation.cold else ())
-        return arrivals(self.system, self.situation.load, nodes, {}, cold_caches)
-
-    def _store_workers(self, store: Part, latency: Latency | None = None, *, write: bool = False) -> Part | None:
-        """Return the workers of a store with its own rules, if it receives parallel calls."""
-        return as_workers(store, self._arrivals[store.name], self.situation.lost, latency, write=write)
+    def _store_workers(self, store: Part) -> Part | None:
+        """Return the queue of a store with its own rules, if it has one."""
+        workers = self._arrivals[store.name].workers
+        return workers if workers is not None and workers.nodes * workers.workers <= MAX_STORE_WORKERS else None
 
     def _add_connection_pools(self) -> None:
         """Add a component for the pools from each caller to each store, with a node for each pool."""
         system = self.system
         if not system.has_pools:
             return
-        nodes = {name: nodes_left(part, self.situation.lost) for name, part in system.parts.items()}
-        calls = arrivals(system, self.situation.load, nodes, {})
-        for (owner, store), load in pool_loads(system, calls, nodes, self.situation.lost).items():
+        network = self.network
+        for (owner, store), load in pool_loads(system, self._arrivals, network.nodes, network.lost).items():
             name = self.connection_pools[owner, store] = f"{owner}\0{store}"  # no component has such a name
             pools_per_process = max(round(1 / load.node_share), 1) if load.node_share else 1
             self.parts[name] = Part(name, routing="key")
@@ -176,7 +184,7 @@ class SimulationTables:
             self.pools[name] = _Pool(partitions, 1, 1)
             return _Operation(name, ((inner_call,),))
         return _Operation(
-            call.to, part.calls, queue, node, call.write and part.rules is not None, call.latency, call._trip
+            call.to, part.calls, queue, node, replace(inner_call, to="", write=call.write and part.rules is not None)
         )
 
     def _rows(self, call: Call, queue: str, caller: str) -> Iterator[tuple[float, int, int]]:
@@ -195,7 +203,7 @@ class SimulationTables:
         callee = self.parts[call.to]
         if not call.every_node or (callee.rules is not None and self.pools[call.to].queues > 1):
             return [-1]
-        nodes = nodes_left(callee, self.situation.lost)
+        nodes = self.network.nodes[call.to]
         lost_shards = call_copies(call, callee, nodes) // call.times - nodes
         return [*range(self.pools[call.to].queues), *[-1] * lost_shards]
 
@@ -215,7 +223,8 @@ class SimulationTables:
             row["work"] = -1
             row["message"] = -1
             row["think"] = -1
-            row["floor"] = -1
+            row["time_map"] = -1
+            row["fill"] = -1
             row["occupied"] = 1
             if not operation.part:
                 continue
@@ -223,8 +232,9 @@ class SimulationTables:
             pool = self.pools[operation.part]
             row["work"] = part_indices[operation.part]
             row["occupied"] = part.occupied
-            row["trip"] = operation.trip
-            row["hits"] = 0.0 if self.situation.cold else part.hits
+            row["trip"] = operation.call._trip
+            row["hits"] = 0.0 if part.name in self._cold else part.hits
+            row["fill"] = -1 if operation.is_fill else self._fills.get(part.name, -1)
             if part.consumer:
                 row["message"] = self.groups.index(part.name)
                 row["handed"] = part.consumer.share
@@ -243,49 +253,51 @@ class SimulationTables:
                 row["nodes"] = 1
                 row["partitions"] = 0
             elif part.routing == "round robin":
-                row["balancers"] = regions_left(part, self.situation.lost)
+                row["in_turn"] = True
             elif part._skew is not None and pool.queues > 1:
-                row["hot"] = (busiest_share(part, self.situation.lost) * pool.queues - 1) / (pool.queues - 1)
+                row["hot"] = (busiest_share(part, pool.queues) * pool.queues - 1) / (pool.queues - 1)
         return rows
 
-    @cached_property
-    def rates(self) -> Floats:
-        """The rate of each operation per second, if no call fails."""
-        rows = self.operations
-        calls = self._calls
-        requests = self.system.requests
-        calling_operation = np.repeat(np.arange(len(rows)), np.diff(self._spans, axis=1)[:, 0])
-        share = calls["share"].copy()
-        for i in np.flatnonzero(share < 0):
-            share[i] = share[i - 1]
-        request_rates = np.zeros(len(rows))
-        request_rates[: len(requests)] = [self.situation.load * request.rate for request in requests]
-        rates = request_rates
-        previous_rates = np.zeros(len(rows))
-        publishing_operations = np.flatnonzero(rows["message"] >= 0)
-        while (rates != previous_rates).any():  # each round propagates the rates one call deeper
-            previous_rates = rates
-            call_rates = ((1 - rows["hits"]) * rates)[calling_operation] * share * calls["times"]
-            rates = request_rates + np.bincount(calls["operation"], call_rates, len(rows))
-            rates += np.bincount(
-                rows["message"][publishing_operations],
-                (rows["handed"] * previous_rates)[publishing_operations],
-                len(rows),
-            )
-        return rates
+    @property
+    def call_rate(self) -> float:
+        """The calls per second to all components, if none fails."""
+        return math.fsum(calls.rate for calls in self._arrivals.values())
 
     @cached_property
-    def store_responses(self) -> dict[str, Any]:
-        """The modelled utilisation and latencies of stores with their own rules, which are not simulated."""
-        rates: Counter[tuple[str, bool]] = Counter()
-        for operation, rate in zip(self._operations, self.rates.tolist(), strict=True):
-            rates[operation.part, operation.write] += rate
-        lost = self.situation.lost
+    def store_utilisations(self) -> dict[str, float]:
+        """The modelled utilisation of the stores and queues with their own rules, whose nodes are not simulated."""
+        parts = self.system.parts
         return {
-            name: part.rules.under(rates[name, False], rates[name, True], lost)
-            for name, part in self.system.parts.items()
-            if part.rules is not None
+            name: store_use(parts[name], self._arrivals[name], self.network.lost)[0] for name in self._random_shares
         }
+
+    @cached_property
+    def _times(self) -> tuple[NDArray[Any], list[Latency], Floats]:
+        """The operations with the positions of their latencies and time maps, and those two tables."""
+        operations = self.operations.copy()
+        latencies = [part.usual_latency or part.latency for part in self.parts.values()]
+        time_maps = list[tuple[Floats, Floats]]()
+        for row, operation in zip(operations, self._operations, strict=True):
+            latency = operation.call.latency
+            if operation.part in self._random_shares:
+                store = self.parts[operation.part]
+                calls = self._arrivals[store.name]
+                random_share = self._random_shares[store.name]
+                latency = store_latency(store, calls, self.network.lost, operation.call, random_share)
+                row["nodes"] *= latency is not None
+                if latency is not None and (workers := self._store_workers(store)) is not None:
+                    if operation.call.latency is not None and operation.call.latency.mean():
+                        workers = replace(workers, latency=operation.call.latency)
+                    utilisation = random_share * calls.rate / workers.nodes / workers.node_rate
+                    queue_times, response_times, row["included_wait"] = time_map(workers, utilisation, latency)
+                    row["time_map"] = len(time_maps)
+                    time_maps.append((queue_times, response_times))
+                    row["occupied"] = workers.occupied
+                    latency = workers.latency
+            if latency is not None:
+                row["work"] = len(latencies)
+                latencies.append(latency)
+        return operations, latencies, np.array(time_maps, float).reshape(-1, 2, len(LATE_SHARES))
 
     def initial_state(self, random: int) -> kernels.System:
         """Return the initial state of the simulation, with empty job tables."""
@@ -298,7 +310,7 @@ class SimulationTables:
             _, row["workers"], row["threads"] = self.pools[part.name]
             row["timeout"] = part.timeout
             row["attempts"] = part.attempts
-            if self.outage is not None and part.name == self.outage.component:
+            if self.outage is not None and original_name(part.name) == self.outage.component and "\0" not in part.name:
                 row["stall"] = self.outage.start
                 row["resume"] = self.outage.start + self.outage.seconds
         nodes = np.zeros(sum(pool.queues for pool in self.pools.values()), kernels.NODE)
@@ -307,38 +319,21 @@ class SimulationTables:
         clock = np.zeros(1, kernels.CLOCK)
         clock["random"] = random
         clock["unused"] = -1
-        operations = self.operations.copy()
-        latencies = [part.usual_latency or part.latency for part in parts]
-        for row, operation in zip(operations, self._operations, strict=True):
-            if operation.part in self.store_responses:
-                latency = (
-                    self.store_responses[operation.part].writes
-                    if operation.write
-                    else self.store_responses[operation.part].reads
-                )
-                if latency is not None and operation.latency is not None:
-                    store = self.parts[operation.part]
-                    lost = self.situation.lost
-                    latency = own_store_latency(store, operation.latency, latency, lost, write=operation.write)
-                row["nodes"] *= latency is not None
-                row["work"] = len(latencies)
-                latencies += [latency] if latency is not None else []
-                workers = self._store_workers(self.parts[operation.part], operation.latency, write=operation.write)
-                if latency is not None and workers is not None:  # the store's latency already has the other waits
-                    row["floor"] = row["work"]
-                    row["work"] = len(latencies)
-                    row["occupied"] = workers.occupied
-                    latencies.append(workers.latency)
-            elif operation.latency is not None:
-                row["work"] = len(latencies)
-                latencies.append(operation.latency)
+        booked_workers = [
+            pool.workers if name in self._random_shares and pool.workers < _UNLIMITED_WORKERS else 0
+            for name, pool in self.pools.items()
+        ]
+        workers_by_node = np.repeat(booked_workers, [pool.queues for pool in self.pools.values()])
+        nodes["first_worker"] = np.cumsum(workers_by_node) - workers_by_node
+        operations, latencies, time_maps = self._times
+        operations, latencies = operations.copy(), list(latencies)
         event_times = [np.zeros(0)]
         event_targets = [np.zeros(0, np.int64)]
         for kind, request in enumerate(self.system.requests):
             if request.users:
-                users, think_time = users_at(request, self.situation.load)
+                users = users_in_region(request, self.load)
                 operations["think"][kind] = len(latencies)
-                latencies.append(Exponential(think_time))
+                latencies.append(Exponential(users_at(request, self.load)[1]))
                 # Every user starts at the beginning of a think time.
                 event_times.append(latencies[-1].quantile((np.arange(users) + 0.5) / users))
                 event_targets.append(np.full(users, kernels.ASK + kind))
@@ -346,7 +341,8 @@ class SimulationTables:
         clock["events"] = len(order)
         events = np.concatenate(event_times)[order], np.concatenate(event_targets)[order]
         dynamic_tables = np.zeros(0, kernels.JOB), *events, clock, np.zeros(0, kernels.ENDED)
-        return kernels.System(table, operations, self._calls, quantile_tables(tuple(latencies)), nodes, *dynamic_tables)
+        time_tables = quantile_tables(tuple(latencies)), time_maps, np.zeros(workers_by_node.sum())
+        return kernels.System(table, operations, self._calls, *time_tables, nodes, *dynamic_tables)
 
     @cached_property
     def max_new_jobs(self) -> int:
@@ -357,4 +353,4 @@ class SimulationTables:
             if len(step_ends)
             else np.zeros(1)
         )
-        return int(calls_per_step.max()) + len(self.parts) + 2
+        return int(calls_per_step.max()) + 2 * len(self.parts) + 2

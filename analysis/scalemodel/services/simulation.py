@@ -16,16 +16,15 @@ from ..capacity.simulated import Interval, Simulated
 from ..capacity.simulated_run import simulated
 from ..display import Shown, format_count, format_share
 from ..workload import ConstantLoad
-from .components import System
+from .components import FULL, System
+from .network import networks, original_name
+from .network_state import NetworkState
 from .simulated_run import MAX_JOBS, SystemRun
 from .simulated_tables import Outage, SimulationTables
-from .situations import SystemSituation, adapted
+from .situations import SystemSituation, adapted, cold_caches
 
 DEFAULT_CALLS = 10_000_000
 """Mean number of calls in a run."""
-
-FULL = 0.999
-"""From this utilisation on, a queue grows for as long as the load lasts."""
 
 PERCENTILES = {"p50": 0.5, "p99": 0.99, "p999": 0.999}
 
@@ -41,7 +40,7 @@ class SimulatedSystem(Shown):
     name : str
         The system and the situation.
     requests : mapping of str to Simulated
-        The responses to each type of request.
+        The responses to each type of request, in the region where its p99 is highest.
     lags : mapping of str to Simulated
         For each queue, the time from publishing a message until it has been handled.
     components : DataFrame
@@ -53,6 +52,7 @@ class SimulatedSystem(Shown):
     requests: Mapping[str, Simulated]
     lags: Mapping[str, Simulated]
     components: "pd.DataFrame"
+    _answered: int = 0
 
     def percentile(self, name: str, p: float) -> Interval:
         """Return a latency percentile of all requests in seconds, between the bounds of its confidence interval.
@@ -82,9 +82,8 @@ class SimulatedSystem(Shown):
     def title(self) -> str:
         """What was simulated, and which component is the busiest."""
         utilisations = self.components.set_index("component").filter(["utilisation", "threads", "pool"]).max(axis=1)
-        served_count = sum(result.answered for result in self.requests.values())
         return (
-            f"{self.name}: {format_count(served_count)} requests served, "
+            f"{self.name}: {format_count(self._answered)} requests served, "
             f"busiest component {utilisations.idxmax()} at {format_share(utilisations.max())}"
         )
 
@@ -115,9 +114,9 @@ def simulate(
     """Simulate every request of a system, with every call, queue, timeout and retry.
 
     Requests arrive as a Poisson process. Work on a call continues after its timeout, including downstream calls.
-    Stores with their own rules respond as their model predicts, unless parallel calls wait longer for their workers.
-    The round trips are those of the requests in the first region. Autoscaled consumers have the nodes that the load
-    needs throughout the run.
+    Stores with their own rules respond as their model predicts, plus the wait that parallel calls add. Each region has
+    its own nodes, and the results are those of the slowest or busiest region. Autoscaled consumers have the nodes that
+    the load needs throughout the run.
 
     Users pause for an exponentially distributed time. A call goes to the node that the `routing` of its component
     picks. By key, that is a random node, and the node with the hot key of a cache's trace more often. With
@@ -154,15 +153,61 @@ def simulate(
     >>> low < 0.230 < high  # M/M/1: 10 ms x ln(100) / (1 - 0.8)
     True
     """
+    if outage is not None:
+        _check.known(outage.component, system.parts, f"component {outage.component!r}")
     system = adapted(system, situation)
-    if any(request.users for request in system.requests):
-        system = situation.of(system).asked
-    tables = SimulationTables(system, situation, outage)
+    states = [
+        NetworkState(network, situation.load, cold_caches(system, situation))
+        for network in networks(system, situation.lost, joins_routes=False)
+    ]
+    state = max(states, key=_highest_utilisation) if len(states) > 1 else states[0]
+    tables = SimulationTables(state, outage)
     if duration is None:
-        duration = calls / float(tables.rates.sum()) + (outage.start + outage.seconds if outage else 0.0)
-    rate = situation.load * sum(request.rate for request in system.requests if not request.users)
-    source = Source.of((rate or 1.0) if outage is None else ConstantLoad(rate or 1.0), duration)
-    run = SystemRun(source, tables, most)  # the source generates the open arrivals only
+        duration = calls / tables.call_rate + (outage.start + outage.seconds if outage else 0.0)
+    result = simulate_copies(tables, duration, most, seeds, executor, progress=progress)
+    return replace(_of_worst_regions(result, state), name=f"{system.title} {situation.when}")
+
+
+def _highest_utilisation(state: NetworkState) -> float:
+    return max(map(state.busy, state.system.parts))
+
+
+def _of_worst_regions(result: SimulatedSystem, state: NetworkState) -> SimulatedSystem:
+    """Return the results of each request and component, given those of their copies."""
+    network = state.network
+
+    def slowest(results: Mapping[str, Simulated], names: list[str]) -> Simulated:
+        used_names = [name for name in names if results[name].answered or results[name].timed_out] or names
+        if len(used_names) == 1:
+            return results[used_names[0]]
+        return results[max(used_names, key=lambda name: result.percentile(name, 0.99)[1])]
+
+    figures = result.components.drop(columns="component")
+    by_component = figures.groupby(result.components["component"].map(original_name), sort=False)
+    components = by_component.max().assign(calls_per_s=by_component["calls_per_s"].sum())
+    copies = {name: [origin.name for origin in origins] for name, origins in network.origins.items()}
+    return replace(
+        result,
+        requests={name: slowest(result.requests, names) for name, names in copies.items()},
+        lags={name: slowest(result.lags, names) for name, names in network.copies.items() if name in result.lags},
+        components=components.reset_index(),
+    )
+
+
+def simulate_copies(
+    tables: SimulationTables,
+    duration: float,
+    max_jobs: int,
+    seeds: int | Iterable[int],
+    executor: Executor | None = None,
+    *,
+    progress: bool = False,
+) -> SimulatedSystem:
+    """Simulate a network, and return the results of its copies. See `simulate`."""
+    system = tables.system
+    rate = tables.load * sum(request.rate for request in system.requests if not request.users)
+    source = Source.of((rate or 1.0) if tables.outage is None else ConstantLoad(rate or 1.0), duration)
+    run = SystemRun(source, tables, max_jobs)  # the source generates the open arrivals only
     result = simulated(run, system.title, seeds, executor, progress)
     counters = result.utilisation.reshape(3, -1)
     call_rates, busy_workers, held_threads = counters[:, : len(system.parts)]
@@ -171,14 +216,14 @@ def simulate(
         worker_use = busy_workers / (queues * workers)
         thread_use = np.where(threads > 0, held_threads / (queues * threads), np.nan)
     for i, name in enumerate(system.parts):
-        if name in tables.store_responses:
-            worker_use[i] = tables.store_responses[name].utilisation
+        worker_use[i] = tables.store_utilisations.get(name, worker_use[i])
     groups = {  # their utilisation still holds the raw counters
         name: replace(group, utilisation=np.where(np.isnan(worker_use), 0.0, worker_use))
         for name, group in (result.parts or {tables.groups[0]: result}).items()
     }
     return SimulatedSystem(
-        name=f"{system.title} {situation.when}",
+        name=system.title,
+        _answered=sum(groups[request.name].answered for request in system.requests),
         requests={request.name: groups[request.name] for request in system.requests},
         lags={name: groups[name] for name in tables.groups[len(system.requests) :]},
         components=pd.DataFrame(

@@ -69,8 +69,12 @@ def demand_of(system: System) -> Demand:
 
 def state_in(system: System, situation: planner.Situation) -> SystemState:
     """Return the state of a system in a situation."""
-    cold_caches = frozenset(name for name, part in system.parts.items() if part.hits and situation.cold)
-    return SystemState(adapted(system, situation), situation.load, situation.lost, cold_caches)
+    return SystemState(adapted(system, situation), situation.load, situation.lost, cold_caches(system, situation))
+
+
+def cold_caches(system: System, situation: planner.Situation) -> frozenset[str]:
+    """Return the caches that are empty in a situation."""
+    return frozenset(name for name, part in system.parts.items() if part.hits and situation.cold)
 
 
 def adapted(system: System, situation: planner.Situation) -> System:
@@ -85,7 +89,7 @@ def scaled(system: System, load: float, lost: tuple[Level, ...] = ()) -> System:
     state = SystemState(system, load)
     limit = min(system.utilisation or TARGET_UTILISATION, TARGET_UTILISATION)
     needed_nodes = {
-        name: state.rate(name) / consumed_rate(system, part, load, lost) / limit
+        name: state.even_rate(name) / consumed_rate(system, part, load, lost) / limit
         for name, part in system.parts.items()
         if part.scale
     }
@@ -112,7 +116,7 @@ def consumed_rate(system: System, part: Part, load: float, lost: tuple[Level, ..
     """Return the calls per second that each node adds. The threads of a consumer also wait for its own calls."""
     if part.threads is None or part._has_thread_per_partition or not system._is_consumer(part.name):
         return part.node_rate
-    seconds = SystemState(system, load, lost).response_times.handling_time(part).mean
+    seconds = SystemState(system, load, lost).handling_seconds(part.name)
     return min(part.node_rate, part.threads / seconds) if seconds else part.node_rate
 
 
@@ -132,13 +136,21 @@ def _nodes(system: System, part: Part, needed_nodes: float, lost: tuple[Level, .
         nodes_for_partitions(part, needed_nodes, partitions) for partitions in partitions_for(system, part)
     ]
     needed_after_failures = min(max(needed_nodes, *partition_needs, 0.0), max_nodes(system, part))
-    nodes = max(part.nodes, math.ceil(needed_after_failures - 1e-9))
+    whole_nodes = math.ceil(needed_after_failures - 1e-9)
+    nodes = max(part.nodes, min(part.grown(whole_nodes), max_nodes(system, part)))
     is_consumer = any(queue.consumer is not None and queue.consumer.to == part.name for queue in system.parts.values())
     if not is_consumer and not nodes_left(replace(part, nodes=nodes), lost):
         return nodes  # messages wait for a new node, but requests fail
-    while nodes_left(replace(part, nodes=nodes), lost) < needed_after_failures - 1e-9 and "region" not in lost:
+    while "region" not in lost and _even_nodes_left(part, nodes, lost) < needed_after_failures - 1e-9:
         nodes += 1
     return nodes
+
+
+def _even_nodes_left(part: Part, nodes: int, lost: tuple[Level, ...]) -> int:
+    """Return the nodes that remain if every region has as few as the one with the failures."""
+    if not lost:
+        return nodes
+    return part.regions * nodes_left(replace(part, nodes=max(nodes // part.regions, 1), regions=1), lost)
 
 
 def max_nodes(system: System, part: Part) -> int:

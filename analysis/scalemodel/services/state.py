@@ -1,89 +1,28 @@
 """A system under load: the utilisation of each component and the response time of each request."""
 
 import math
-from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, replace
-from functools import cached_property, lru_cache
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
 
-import numpy as np
-
-from .._base.arrays import Floats
-from ..latency import Latency
-from .availability import reached
-from .closed_network import ClosedNetwork
-from .components import Call, Level, Part, Request, Steps, System
-from .grid import CELLS, masses
+from .components import FULL, Level, Steps, System
 from .losses import nodes_left
-from .outcomes import Outcome
+from .network import Network, networks, original_name
+from .network_state import NetworkState, ResponseTime
 from .pools import PoolLoad, PoolName
-from .queue_rules import scarcest_limit
-from .regions import region_count, seen_from
-from .response_times import FULL, ResponseTimes, SharedResults
-from .store_calls import IDLE_RATE
-from .traffic import Arrivals, FailureRates, arrivals
+from .queue_rules import QueueRules, scarcest_limit
+from .response_times import ResponseTimes
+from .store_calls import store_use
+from .traffic import Arrivals, FailureRates
 
-MAX_SHARE_BEYOND_GRID = 1e-3
-"""Share of the responses that may lie beyond the grid from which percentiles are read."""
-
-WIDTH_FACTOR = 4.0
-"""The factor between the widths of successive grids."""
-
-MIN_GRID_USE = 1 / (1.5 * WIDTH_FACTOR)
-"""A distribution that covers a smaller share of its grid is read from a narrower grid."""
-
-MIN_PERCENTILE_CELLS = 8
-"""A percentile within fewer cells, such as the median of a latency with long pauses, is read from a narrower grid."""
-
-MAX_GRID_CHANGES = 14
-MAX_ITERATIONS = 60
-"""Limit of the fixed-point iteration for failure rates and users."""
-
-TOLERANCE = 1e-5
-
-MIN_SERVED_SHARE = 1e-6
-"""A smaller share of served requests counts as none."""
-
-
-@dataclass(frozen=True, eq=False)
-class ResponseTime:
-    """The response time distribution of served requests, on a grid.
-
-    Attributes
-    ----------
-    step : float
-        Seconds between two grid points.
-    ended : float64[CELLS]
-        Probability that a request has been served by each grid point.
-    failed : float
-        Share of the requests that fail.
-    _start : ResponseTime, optional
-        The start of the distribution on a narrower grid.
-    """
-
-    step: float
-    ended: Floats
-    failed: float
-    _start: "ResponseTime | None" = None
-
-    @property
-    def served(self) -> float:
-        """Share of the requests that are served; 0 if a component is overloaded."""
-        return max(1 - self.failed, 0.0) if self.ended[-1] > MIN_SERVED_SHARE else 0.0
-
-    def quantile(self, share: float) -> float:
-        """Return the time within which a share of all requests is served; infinite if fewer are ever served."""
-        index = int(np.searchsorted(self.ended, share))
-        if index >= len(self.ended):
-            return math.inf
-        if index < MIN_PERCENTILE_CELLS and self._start is not None:
-            return self._start.quantile(share)
-        low = self.ended[index - 1] if index else 0.0
-        fraction = (share - low) / (self.ended[index] - low)
-        return float(max((index - 0.5 + fraction) * self.step, 0.0))
+MIN_REQUEST_RATE = 1e-6
+"""Users whose responses never arrive have a rate below this, which counts as none."""
 
 
 class SystemState:
     """A system at a given load, with given failures.
+
+    A figure is that of the region where it is worst, and with the failures in the region where they hurt most.
 
     Parameters
     ----------
@@ -111,75 +50,123 @@ class SystemState:
         self.cold = cold
         self.lost = lost
         self.nodes = {name: nodes_left(part, lost) for name, part in system.parts.items()}
-        self.after_outage = after_outage
-        self._network = ClosedNetwork(system, load, self.nodes, cold)
-        self._responses: dict[str, ResponseTime] = {}
-        self._lags: dict[str, ResponseTime] = {}
-        self._savings: dict[tuple[str, float], dict[str, float]] = {}
+        self.placements = [
+            NetworkState(network, load, cold, after_outage=after_outage) for network in networks(system, lost)
+        ]
+        self._requests = {request.name: request for request in system.requests}
+        self._utilisations: dict[str, float] = {}
 
-    # ---- results
+    def _copies(self, name: str) -> list[tuple[NetworkState, str]]:
+        """Return the copies of a component in all regions, for each placement of the failures."""
+        return [(state, copy) for state in self.placements for copy in state.network.copies[name]]
+
+    @property
+    def response_times(self) -> ResponseTimes:
+        """The response time distributions of the first placement."""
+        return self.placements[0].response_times
+
+    # ---- loads
+
+    @cached_property
+    def arrivals(self) -> dict[str, Arrivals]:
+        """The calls that each component receives in all regions together."""
+        placements = [joined_arrivals(state.network, state.arrivals) for state in self.placements]
+        return {
+            name: max((calls[name] for calls in placements), key=lambda own: own.rate) for name in self.system.parts
+        }
 
     def rate(self, name: str) -> float:
         """Calls per second of a component."""
         return self.arrivals[name].rate
 
-    @property
-    def asked(self) -> System:
-        """The system with the request rates that its users achieve."""
-        return self.response_times.system
+    def even_rate(self, name: str) -> float:
+        """Return the calls per second that a component would receive if each region had as many as the busiest."""
+        return max(len(state.network.copies[name]) * state.arrivals[copy].rate for state, copy in self._copies(name))
 
-    @property
+    @cached_property
     def requests(self) -> dict[str, float]:
         """Requests per second of each type. The rates of users depend on the response times."""
-        return {
-            request.name: self.load * request.rate if request.rate > 1e-6 else 0.0 for request in self.asked.requests
-        }
+        rates = {name: self.load * request.rate for name, request in self._requests.items()}
+        for name in (name for name, request in self._requests.items() if request.users):
+            rates[name] = min(
+                math.fsum(state.requests[origin.name] for origin in state.network.origins[name])
+                for state in self.placements
+            )
+        return {name: rate if rate > MIN_REQUEST_RATE * self.load else 0.0 for name, rate in rates.items()}
+
+    @cached_property
+    def failure_rates(self) -> dict[str, FailureRates]:
+        """The highest failure rates of each component that has a timeout."""
+        rates = [(own, way.to) for state in self.placements for way, own in state.failure_rates.items()]
+        return {original_name(copy): own for own, copy in sorted(rates)}
+
+    @cached_property
+    def fixed_rates(self) -> dict[str, float]:
+        """The calls per second that each component must serve. Users only wait if it has fewer nodes."""
+        return {name: self.rate(name) * self._open_share(name) for name in self.system.parts}
+
+    def _open_share(self, name: str) -> float:
+        return max((state.open_share(copy) for state, copy in self._busy_copies(name)), default=1.0)
+
+    def _busy_copies(self, name: str) -> list[tuple[NetworkState, str]]:
+        copies = self._copies(name)
+        return [(state, copy) for state, copy in copies if state.arrivals[copy].rate] or copies[:1]
 
     def is_asked_by_users(self, name: str) -> bool:
         """Return whether a component serves all calls even when saturated, because its users wait for it."""
-        return self._network.keeps_up(self.response_times, name)
+        return all(state.is_asked_by_users(copy) for state, copy in self._busy_copies(name))
+
+    # ---- utilisation
+
+    def worker_utilisation(self, name: str) -> float:
+        """Return the share of its throughput that a component needs."""
+        if name not in self._utilisations:
+            if isinstance((part := self.system.parts[name]).rules, QueueRules):
+                utilisation = store_use(part, Arrivals(self._queue_rate(name)), self.lost)[0]
+            else:
+                utilisation = max(state.utilisation(copy) for state, copy in self._copies(name))
+            self._utilisations[name] = utilisation
+        return self._utilisations[name]
+
+    def _queue_rate(self, name: str) -> float:
+        """Return the rate of a vendor's queue. Its rules spread that rate evenly over its clusters."""
+        rules = self.system.parts[name].rules
+        return self.even_rate(name) if isinstance(rules, QueueRules) and rules.clusters > 1 else self.rate(name)
 
     def utilisation(self, name: str) -> float:
         """Share of its capacity that a component needs; above 1 it is overloaded."""
-        return max(self.response_times.utilisation(self.system.parts[name]), self.scarcest(name)[1])
+        return max(self.worker_utilisation(name), self.scarcest(name)[1])
 
     def scarcest(self, name: str) -> tuple[str, float]:
         """Return the vendor limit that a queue is closest to, and the share used; no name for other components."""
-        rate = self.rate(name)
-        return scarcest_limit(self.system.parts[name], rate, rate / self.load if self.load else 0.0, self.lost)
+        mean_rate = self.rate(name) / self.load if self.load else 0.0
+        return scarcest_limit(self.system.parts[name], self._queue_rate(name), mean_rate, self.lost)
 
     def threads(self, name: str) -> float | None:
-        """Share of its threads that are held, in the region where that is highest; None without a limit."""
-        return None if self.system.parts[name].threads is None else self._with_most_threads(name)._held(name)
+        """Share of its threads that are held; None without a limit."""
+        if self.system.parts[name].threads is None:
+            return None
+        return max(state.held(copy) for state, copy in self._copies(name))
 
-    def _held(self, name: str) -> float:
-        return self.response_times.held(self.system.parts[name])
-
-    def _with_most_threads(self, name: str) -> "SystemState":
-        return max((self, *self._other_regions.values()), key=lambda state: state._held(name))
-
-    def seen_from(self, region: int) -> "SystemState":
-        """Return the state with the round trips of the requests that arrive in a region, given its position."""
-        return self._other_regions.get(region, self)
+    def handling_seconds(self, name: str) -> float:
+        """Return the mean time of a consumer's work and calls for one message."""
+        return max(
+            state.response_times.handling_time(state.system.parts[copy]).mean for state, copy in self._busy_copies(name)
+        )
 
     @cached_property
-    def _other_regions(self) -> dict[int, "SystemState"]:
-        """The states of the regions whose calls have other round trips."""
-        states: dict[int, SystemState] = {}
-        for region in range(1, region_count(self.system)):
-            if (system := seen_from(self.system, region)) is not self.system:
-                states[region] = _RegionState(system, self.load, self.lost, self.cold, self.after_outage)
-        return states
-
-    @property
     def pools(self) -> Mapping[PoolName, PoolLoad]:
-        """The load of each pool and pooler, in the region where it is highest."""
-        pools = dict(self.response_times.pools)
-        for state in self._other_regions.values() if pools else ():
-            pools |= {
-                name: load for name, load in state.pools.items() if name in pools and load.share > pools[name].share
-            }
-        return pools
+        """The load of each pool and pooler, as if it were everywhere as full as in the region where it is fullest."""
+        fullest: dict[PoolName, PoolLoad] = {}
+        for load in (load for state in self.placements for load in state.response_times.pools.values()):
+            owner, store = original_name(load.owner), original_name(load.store)
+            if (owner, store) not in fullest or load.share > fullest[owner, store].share:
+                pools = load.pools if owner == store else load.pools._replace(processes=max(self.nodes[owner], 1))
+                factor = pools.processes / load.pools.processes
+                fullest[owner, store] = load._replace(
+                    owner=owner, store=store, pools=pools, busy=factor * load.busy, rate=factor * load.rate
+                )
+        return fullest
 
     def fullest_pool(self, name: str) -> PoolLoad | None:
         """Return the fullest pool of a component, or its pooler; None if it has none that receives calls."""
@@ -193,36 +180,22 @@ class SystemState:
 
     def busy(self, name: str) -> float:
         """Return the highest utilisation of workers, threads and pools, ignoring a queue's retained data."""
-        worker_utilisation = self.response_times.utilisation(self.system.parts[name])
-        return max(worker_utilisation, self.threads(name) or 0.0, self.pool(name) or 0.0)
+        return max(self.worker_utilisation(name), self.threads(name) or 0.0, self.pool(name) or 0.0)
 
-    @property
-    def rates(self) -> dict[str, float]:
-        """Calls per second of each component."""
-        return {name: calls.rate for name, calls in self.arrivals.items()}
-
-    @property
+    @cached_property
     def held_nodes(self) -> dict[str, float]:
-        """The nodes whose threads or pools each component of a fixed size needs, unless these are overloaded."""
-        shares = [(load.owner, load.share) for load in self.response_times.pools.values() if load.owner != load.store]
-        shares += [(name, self._held(name)) for name, part in self.system.parts.items() if part.threads]
+        """The nodes whose threads or pools the `fixed_rates` need, unless these are overloaded or autoscaled."""
+        shares = [(load.owner, load.share) for load in self.pools.values() if load.owner != load.store]
+        shares += [(name, self.threads(name) or 0.0) for name, part in self.system.parts.items() if part.threads]
         shares = [(name, share) for name, share in shares if share < FULL and self.system.parts[name].scale is None]
-        return {name: self.nodes[name] * share for name, share in sorted(shares)}  # the largest share comes last
+        return {  # the largest share comes last
+            name: self.nodes[name] * share * self._open_share(name) for name, share in sorted(shares)
+        }
 
     def lacks_threads(self, name: str) -> bool:
         """Return whether threads are scarcer than workers, not counting threads that only wait for a worker."""
-        part = self.system.parts[name]
-        nodes = max(self.nodes[name], 1)
-        if part.threads is None:
-            return False
-        if (state := self._with_most_threads(name)) is not self:
-            return state.lacks_threads(name)
-        if name in self.response_times._threaded_consumers:
-            return self.response_times.held(part) > self.utilisation(name)
-        waiting_share = (
-            self.rate(name) * self.response_times.mean(self.response_times.wait(part)) / (part.threads * nodes)
-        )
-        return self.response_times.held(part) - waiting_share > self.utilisation(name)
+        state, copy = max(self._copies(name), key=lambda entry: entry[0].held(entry[1]))
+        return state.lacks_threads(copy)
 
     def use(self, name: str) -> float:
         """Return the utilisation of the scarcest resource; an overloaded worker or pool comes before threads."""
@@ -242,7 +215,12 @@ class SystemState:
             return "threads"
         if self.pool(name) == self.use(name):
             return "pool"
-        return self.scarcest(name)[0] or self.response_times.bottleneck(self.system.parts[name])
+        return self.scarcest(name)[0] or self._bottleneck(name)
+
+    def _bottleneck(self, name: str) -> str:
+        """Return the busiest resource of a store whose nodes have several, or an empty text."""
+        part = self.system.parts[name]
+        return "" if part.rules is None else store_use(part, self.arrivals[name], self.lost)[1]
 
     @property
     def busiest(self) -> str:
@@ -268,227 +246,78 @@ class SystemState:
         callees = {call.to for step in steps for call in step}
         return callees.union(*(self._waits_for(self.system.parts[name].calls) for name in callees))
 
+    # ---- times
+
+    def _origins(self, request: str) -> list[tuple[NetworkState, str]]:
+        return [(state, origin.name) for state in self.placements for origin in state.network.origins[request]]
+
     def response(self, request: str) -> ResponseTime:
         """Return the end-to-end response time of a request type."""
-        if request not in self._responses:
-            request_type = _request_named(self.system, request)
-            self._responses[request] = self._read(
-                lambda model: self._network.seen_by(model, request).request(request_type)
-            )
-        return self._responses[request]
+        return _slowest([state.response(name) for state, name in self._origins(request)])
+
+    def responses(self, request: str) -> dict[int, ResponseTime]:
+        """Return the response time of a request type in each region with clients, by the region's position."""
+        by_region: dict[int, list[ResponseTime]] = {}
+        for state in self.placements:
+            for origin in state.network.origins[request]:
+                by_region.setdefault(origin.region, []).append(state.response(origin.name))
+        return {region: _slowest(responses) for region, responses in sorted(by_region.items())}
+
+    def served_share(self, request: str) -> float:
+        """Return the share of a request type of which no call fails, over all regions."""
+        return min(
+            math.fsum(origin.share * state.response(origin.name).served for origin in state.network.origins[request])
+            for state in self.placements
+        )
+
+    def _slowest_origin(self, request: str, share: float) -> tuple[NetworkState, str]:
+        return max(self._origins(request), key=lambda entry: entry[0].response(entry[1]).quantile(share))
 
     def time_spent(self, request: str, share: float = 0.99) -> dict[str, float]:
         """Return the share by which a percentile would shrink if each component took no time."""
-        if (request, share) not in self._savings:
-            self._savings[request, share] = self._time_spent(request, share)
-        return dict(self._savings[request, share])
-
-    def _time_spent(self, request: str, share: float) -> dict[str, float]:
-        response = self.response(request)
-        request_type = _request_named(self.system, request)
-        percentile = response.quantile(share)
-        savings = {}
-        for name in reached(self.system, request_type):
-            model = self._network.response_times(
-                self.arrivals, self.lost, response.step * CELLS, self.response_times.shared, name
-            )
-            savings[name] = 1 - _OnGrid(model.request(request_type), model.width).response.quantile(share) / percentile
-        return dict(sorted(savings.items(), key=lambda item: -item[1]))
+        state, name = self._slowest_origin(request, share)
+        return state.time_spent(name, share)
 
     def time_at_once(self, request: str, share: float = 0.99) -> dict[tuple[str, ...], float]:
         """Return the share by which a percentile would shrink without each step of parallel calls, by its callees."""
-        response = self.response(request)
-        request_type = _request_named(self.system, request)
-        sequences = request_type.calls, *(self.system.parts[name].calls for name in reached(self.system, request_type))
-        steps = dict.fromkeys(step for calls in sequences for step in calls)
-        percentile = response.quantile(share)
-        savings = {}
-        for step in steps:
-            if len(names := tuple(dict.fromkeys(call.to for call in step))) > 1:
-                model = self._network.response_times(
-                    self.arrivals, self.lost, response.step * CELLS, self.response_times.shared
-                )
-                model.system = _without_step(self.system, step)
-                changed_request = _request_named(model.system, request)
-                savings[names] = (
-                    1 - _OnGrid(model.request(changed_request), model.width).response.quantile(share) / percentile
-                )
-        return dict(sorted(savings.items(), key=lambda item: -item[1]))
+        state, name = self._slowest_origin(request, share)
+        return state.time_at_once(name, share)
 
     def lag(self, queue: str) -> ResponseTime:
         """Return the time from publishing a message until it has been handled."""
-        if queue not in self._lags:
-            self._lags[queue] = self._read(lambda model: model.lag(self.system.parts[queue]))
-        return self._lags[queue]
-
-    # ---- computation
-
-    @cached_property
-    def _solution(self) -> tuple[dict[str, Arrivals], ResponseTimes, dict[str, FailureRates]]:
-        """The arrivals, response times and failure rates at the fixed point."""
-        system = self.system
-        parts_with_timeout = [part for part in system.parts.values() if math.isfinite(part.timeout)]
-        failures = {part.name: FailureRates(1.0, 1.0) for part in parts_with_timeout} if self.after_outage else {}
-        width = self._first_width(parts_with_timeout)
-        converged = not self._network.has_users
-        for _ in range(MAX_ITERATIONS if parts_with_timeout or not converged else 1):
-            calls = arrivals(self._network.system, self.load, self.nodes, failures, self.cold)
-            model = self._network.response_times(calls, self.lost, self._network.first_width(width), SharedResults())
-            previous_failures = failures
-            failures = {part.name: _failure_rates(part, model) for part in parts_with_timeout}
-            converged = self._network.iterate(model)
-            if converged and all(
-                abs(rates.attempt - previous.attempt) < TOLERANCE
-                for name in failures
-                for rates, previous in zip(
-                    failures[name]._sides, previous_failures.get(name, FailureRates())._sides, strict=True
-                )
-            ):
-                break
-        return calls, model, failures
-
-    def _first_width(self, parts_with_timeout: list[Part]) -> float:
-        """Return a grid width that fits every timeout, and most responses unless waits are long."""
-        longest_p999 = max((_p999(part.latency) for part in self.system.parts.values()), default=1.0)
-        has_threads = any(part.threads for part in self.system.parts.values())
-        means: dict[str, float] = {}
-
-        def mean_of(steps: Steps) -> float:
-            return sum(max(means[call.to] + call._trip for call in step) for step in steps)
-
-        for name in reversed(self.system.order):
-            part = self.system.parts[name]
-            means[name] = part.latency.mean() + mean_of(part.calls)
-            if has_threads and part.rules is not None:  # the time for which they are held is read from this grid
-                means[name] += self._longest_stay(part)
-        slowest_request = max(
-            (means[request.service] + mean_of(request.calls) for request in self.system.requests), default=0.0
-        )
-        return max(
-            [4 * longest_p999, 2 * slowest_request, *(2 * part.timeout * part.attempts for part in parts_with_timeout)]
-        )
-
-    def _longest_stay(self, store: Part) -> float:
-        """Return the seconds that a store with rules adds for other regions, and for the largest batch of calls."""
-        calls = (call for part in self.system.parts.values() for call in self.system.calls_of(part))
-        seconds = (max((call.times for call in calls if call.to == store.name), default=1) - 1) / store.node_rate
-        if store.regions > 1 and store.rules is not None:
-            response = store.rules.under(IDLE_RATE, IDLE_RATE, self.lost)
-            seconds += max((latency.mean() for latency in (response.reads, response.writes) if latency), default=0.0)
-        return seconds
-
-    @property
-    def arrivals(self) -> dict[str, Arrivals]:
-        """The calls that each component receives."""
-        return self._solution[0]
-
-    @property
-    def failure_rates(self) -> dict[str, FailureRates]:
-        """The failure rates of the components that have a timeout."""
-        return self._solution[2]
-
-    @cached_property
-    def _grids(self) -> dict[int, ResponseTimes]:
-        return {0: self._solution[1]}
-
-    @property
-    def response_times(self) -> ResponseTimes:
-        """The response time distributions of all components, on a grid that fits most of them."""
-        return self._grids[0]
-
-    def _grid(self, width_exponent: int) -> ResponseTimes:
-        """Return the distributions on a grid that is `WIDTH_FACTOR ** width_exponent` times as wide as the first."""
-        if width_exponent not in self._grids:
-            first = self._grids[0]
-            shared = first.shared if width_exponent < 0 else SharedResults()
-            width = first.width * WIDTH_FACTOR**width_exponent
-            self._grids[width_exponent] = self._network.response_times(self.arrivals, self.lost, width, shared)
-        return self._grids[width_exponent]
-
-    def _read(self, outcome_of: Callable[[ResponseTimes], Outcome]) -> ResponseTime:
-        """Read a response time from the narrowest grid that fits it."""
-        width_exponent = 0
-        current = self._on_grid(outcome_of, 0)
-        if not current.fits:
-            while not current.fits and width_exponent < MAX_GRID_CHANGES and not current.overloaded:
-                width_exponent += 1
-                current = self._on_grid(outcome_of, width_exponent)
-            return self._with_start(current.response, outcome_of, width_exponent)
-        while width_exponent > -MAX_GRID_CHANGES and current.grid_use < MIN_GRID_USE:
-            shrink_steps = max(1, int(math.log(MIN_GRID_USE / max(current.grid_use, 1 / CELLS), WIDTH_FACTOR)))
-            candidate = self._on_grid(outcome_of, width_exponent - shrink_steps)
-            if not candidate.fits:
-                break
-            width_exponent = width_exponent - shrink_steps
-            current = candidate
-        return self._with_start(current.response, outcome_of, width_exponent)
-
-    def _with_start(
-        self, response: ResponseTime, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int
-    ) -> ResponseTime:
-        """Return a response time with as many narrower grids as its median needs."""
-        if response.ended[MIN_PERCENTILE_CELLS - 1] < 0.5 or width_exponent <= -MAX_GRID_CHANGES:
-            return response
-        start = self._on_grid(outcome_of, width_exponent - 2).response
-        return replace(response, _start=self._with_start(start, outcome_of, width_exponent - 2))
-
-    def _on_grid(self, outcome_of: Callable[[ResponseTimes], Outcome], width_exponent: int) -> "_OnGrid":
-        model = self._grid(width_exponent)
-        return _OnGrid(outcome_of(model), model.width)
+        return _slowest([state.lag(copy) for state, copy in self._busy_copies(queue)])
 
 
-class _RegionState(SystemState):
-    """The state of one region alone."""
-
-    @cached_property
-    def _other_regions(self) -> dict[int, SystemState]:
-        return {}
-
-
-class _OnGrid:
-    """An outcome on one grid."""
-
-    def __init__(self, outcome: Outcome, width: float) -> None:
-        served_cdf = np.cumsum(masses(outcome.served))
-        failed = 0.0 if outcome.failed is None else float(masses(outcome.failed).sum())
-        self.response = ResponseTime(width / CELLS, served_cdf, failed)
-        total = float(served_cdf[-1])
-        self.overloaded = not outcome.served.any()
-        self.fits = total + failed >= 1 - MAX_SHARE_BEYOND_GRID
-        self.grid_use = float(np.searchsorted(served_cdf, (1 - MAX_SHARE_BEYOND_GRID) * total)) / CELLS
+def _slowest(responses: Sequence[ResponseTime]) -> ResponseTime:
+    """Return the response time with the highest p99. Each of its percentiles is the highest of all."""
+    if len(responses) == 1:
+        return responses[0]
+    slowest = max(responses, key=lambda response: (response.quantile(0.99), -response.served))
+    return replace(slowest, _others=tuple(response for response in responses if response is not slowest))
 
 
-def _request_named(system: System, name: str) -> Request:
-    return next(request for request in system.requests if request.name == name)
+def joined_arrivals(network: Network, arrivals: Mapping[str, Arrivals]) -> dict[str, Arrivals]:
+    """Return the calls to each component of a network, given those to its copies."""
+    return {
+        name: arrivals[name] if len(copies) == 1 else _total((arrivals[copy], network.nodes[copy]) for copy in copies)
+        for name, copies in network.copies.items()
+    }
 
 
-def _without_step(system: System, removed_step: tuple[Call, ...]) -> System:
-    """Return the system without a step of calls."""
-    steps = {part.name: tuple(step for step in part.calls if step != removed_step) for part in system.parts.values()}
-    return replace(
-        system,
-        requests=tuple(
-            replace(request, calls=tuple(step for step in request.calls if step != removed_step))
-            for request in system.requests
-        ),
-        parts={name: replace(part, calls=steps[name]) for name, part in system.parts.items()},
-    )
+def _total(copies: Iterable[tuple[Arrivals, int]]) -> Arrivals:
+    """Return the rates of some copies together, given their calls and their nodes."""
+    total = Arrivals()
+    earlier_nodes = 0
+    for calls, nodes in copies:
+        total.rate += calls.rate
+        total.writes += calls.writes
+        for call, rate in calls.by_call.items():
+            total.by_call[call] += rate
+        for size in {*total.broadcasts, *calls.broadcasts}:  # these rates are per node
+            calls_to_all = earlier_nodes * total.broadcasts[size] + nodes * calls.broadcasts.get(size, 0.0)
+            total.broadcasts[size] = calls_to_all / (earlier_nodes + nodes)
+        earlier_nodes += nodes
+    return total
 
 
-@lru_cache(maxsize=512)
-def _p999(latency: Latency) -> float:
-    return latency.quantile(0.999)
-
-
-def _failure_rates(part: Part, model: ResponseTimes) -> FailureRates:
-    def rates_of(outcome: Outcome) -> FailureRates:
-        failed = 0.0 if outcome.failed is None else min(max(float(masses(outcome.failed).sum()), 0.0), 1.0)
-        return FailureRates(failed, failed**part.attempts)
-
-    rates = rates_of(model.attempt(part.name))
-    if part.rules is None or not model.arrivals[part.name].writes:
-        return rates
-    return replace(rates, _writes=rates_of(model.attempt(part.name, write=True)))
-
-
-__all__ = ["FULL", "ResponseTime", "SystemState"]
+__all__ = ["FULL", "ResponseTime", "SystemState", "joined_arrivals"]

@@ -2,10 +2,11 @@
 
 import math
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
-from .burstiness import Burstiness, burstiness_by_component, erlang_c, interpolated_erlang_c, service_scv
+from .burstiness import Burstiness, Pool, burstiness_by_component, erlang_c, interpolated_erlang_c, service_scv
 from .components import Call, Part, Steps, System
 from .fork_join import calls_per_node, dealt
 from .losses import call_copies
@@ -28,6 +29,8 @@ class Arrivals:
     ----------
     rate, writes : float
         Calls per second, and writes per second. A call to every node counts once per node.
+    fills : float
+        The part of `rate` that stores items in a cache after a miss.
     clients : float
         Calls per second that come directly from clients.
     batches : mapping of int to float
@@ -43,10 +46,15 @@ class Arrivals:
         regular arrivals, otherwise 0.
     by_call : mapping of Call to float
         Calls per second of those calls that use a pool or a pooler, or have their own latency.
+    by_region : mapping of int to float
+        For a store with its own rules, the calls per second that each of its regions receives.
+    workers : Part, optional
+        For such a store, the plain component in which the calls wait for each other.
     """
 
     rate: float = 0.0
     writes: float = 0.0
+    fills: float = 0.0
     clients: float = 0.0
     batches: defaultdict[int, float] = field(default_factory=lambda: defaultdict(float))
     broadcasts: defaultdict[int, float] = field(default_factory=lambda: defaultdict(float))
@@ -54,6 +62,8 @@ class Arrivals:
     batch_peers: float = 0.0
     variance_deficit: float = 0.0
     by_call: defaultdict[Call, float] = field(default_factory=lambda: defaultdict(float))
+    by_region: defaultdict[int, float] = field(default_factory=lambda: defaultdict(float))
+    workers: Part | None = None
 
     @property
     def nearby_peers(self) -> float:
@@ -100,10 +110,6 @@ class Arrivals:
         other_calls = sum(size * rate for size, rate in self.batches.items())
         return max(1 - other_calls / self.rate, 0.0) if self.broadcasts and self.rate else 0.0
 
-    def in_batches(self) -> "Arrivals":
-        """Return the same calls with no other burstiness than that of their batches."""
-        return Arrivals(rate=self.rate, batches=self.batches, broadcasts=self.broadcasts)
-
     def apply_burstiness(self, burstiness: Burstiness) -> None:
         """Adjust the batches for calls that arrive close together, or more regularly than Poisson."""
         self.burstiness = burstiness
@@ -125,26 +131,43 @@ class Arrivals:
             self.batches[int(whole_size) + 1] += rate * size * fraction / (whole_size + 1)
 
 
-@dataclass(frozen=True)
-class FailureRates:
+class FailureRates(NamedTuple):
     """The share of attempts that fail, and the share of calls whose last attempt fails."""
 
     attempt: float = 0.0
     call: float = 0.0
-    _writes: "FailureRates | None" = field(default=None, repr=False)
 
-    @property
-    def _sides(self) -> "tuple[FailureRates, FailureRates]":
-        """The rates of reads and of writes. They differ only for a store with its own rules."""
-        return self, self._writes or self
+
+class Way(NamedTuple):
+    """What decides how often the calls of a component exceed its timeout; see `Call`."""
+
+    to: str
+    trip: float = 0.0
+    write: bool = False
+    region: int = 0
+
+    @classmethod
+    def of(cls, system: System, call: Call) -> "Way":
+        """Return the way of a call. Writes differ from reads only at a store with its own rules."""
+        return cls(call.to, call._trip, call.write and system.parts[call.to].rules is not None, call._region)
+
+
+def ways_with_timeout(system: System) -> list[Way]:
+    """Return the ways of all calls and requests that can time out."""
+    if all(math.isinf(part.timeout) for part in system.parts.values()):
+        return []
+    ways = [Way(request.service, request._trip) for request in system.requests]
+    ways += [Way.of(system, call) for part in system.parts.values() for call in system.calls_of(part)]
+    return [way for way in dict.fromkeys(ways) if math.isfinite(system.parts[way.to].timeout)]
 
 
 def arrivals(
     system: System,
     load: float,
     nodes: Mapping[str, int],
-    failure_rates: Mapping[str, FailureRates],
+    failure_rates: Mapping[Way, FailureRates],
     cold: frozenset[str] = frozenset(),
+    workers_of: Callable[[Part, Arrivals], Part | None] | None = None,
 ) -> dict[str, Arrivals]:
     """Return the calls that each component receives at a load.
 
@@ -155,28 +178,32 @@ def arrivals(
         As a multiple of the mean.
     nodes : mapping of str to int
         Nodes that are up, by component.
-    failure_rates : mapping of str to FailureRates
+    failure_rates : mapping of Way to FailureRates
         Failed calls are retried, and the steps after them are skipped.
     cold : set of str
         Caches that are empty.
+    workers_of : callable, optional
+        Returns the queue of a store with its own rules. Without it, the result has only the rates and the batches.
     """
     arrivals_by_component = {name: Arrivals() for name in system.parts}
 
-    def retries(name: str, *, write: bool = False) -> float:
-        failures = failure_rates.get(name, FailureRates())._sides[write]
-        return sum(failures.attempt**k for k in range(1, system.parts[name].attempts))
+    def retries(way: Way) -> float:
+        failures = failure_rates.get(way, FailureRates())
+        return sum(failures.attempt**k for k in range(1, system.parts[way.to].attempts))
 
     def add_calls(steps: Steps, rate: float) -> None:
         for step in steps:
             served_share = 1.0
             for call in step:
-                failures = failure_rates.get(call.to, FailureRates())._sides[call.write]
+                way = Way.of(system, call)
+                failures = failure_rates.get(way, FailureRates())
                 target = arrivals_by_component[call.to]
                 batch_rate = rate * call.share
                 calls = call_copies(call, system.parts[call.to], nodes[call.to])
-                retry_calls = calls * retries(call.to, write=call.write)
+                retry_calls = calls * retries(way)
                 target.rate += batch_rate * (calls + retry_calls)
                 target.writes += batch_rate * (calls + retry_calls) * call.write
+                target.by_region[call._region] += batch_rate * (calls + retry_calls)
                 if call.caller or call.latency or system.parts[call.to].server.pooler:
                     target.by_call[call] += batch_rate * (calls + retry_calls)
                 if not call.every_node:
@@ -191,7 +218,7 @@ def arrivals(
 
     for request in system.requests:
         target = arrivals_by_component[request.service]
-        rate = load * request.rate * (1 + retries(request.service))
+        rate = load * request.rate * (1 + retries(Way(request.service, request._trip)))
         target.rate += rate
         target.clients += rate
         target.batches[1] += rate
@@ -203,7 +230,19 @@ def arrivals(
             add_calls(((part.consumer,),), arrivals_by_component[name].rate)
     rates = {name: calls.rate for name, calls in arrivals_by_component.items()}
     miss_ratios = {name: miss_ratio(part, name in cold) for name, part in system.parts.items()}
-    for name, burstiness in burstiness_by_component(system, load, nodes, rates, miss_ratios).items():
+    pools = {}
+    for name, part in system.parts.items():
+        calls = arrivals_by_component[name]
+        if part._has_fills and calls.rate:
+            calls.fills = miss_ratios[name] * calls.rate
+            calls.rate += calls.fills
+            calls.batches[1] += calls.fills
+            for call in calls.by_call:  # a fill uses the pool of the call that has missed
+                calls.by_call[call] *= 1 + miss_ratios[name]
+        if workers_of is not None:
+            workers = calls.workers = workers_of(part, calls)
+            pools[name] = Pool.of(workers or part, workers.nodes if workers else nodes[name], calls.rate)
+    for name, burstiness in burstiness_by_component(system, load, pools, rates, miss_ratios).items():
         arrivals_by_component[name].apply_burstiness(burstiness)
     return arrivals_by_component
 
@@ -211,7 +250,7 @@ def arrivals(
 def skipped_after_timeouts(system: System) -> set[str]:
     """Return the components that receive fewer calls when an earlier step times out."""
     nodes = {name: part.nodes for name, part in system.parts.items()}
-    failures = {name: FailureRates(call=1.0) for name, part in system.parts.items() if math.isfinite(part.timeout)}
+    failures = dict.fromkeys(ways_with_timeout(system), FailureRates(call=1.0))
     if not failures:
         return set()
     usual_calls, fewest_calls = (arrivals(system, 1.0, nodes, rates) for rates in ({}, failures))

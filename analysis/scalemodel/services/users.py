@@ -23,6 +23,12 @@ def users_at(request: Request, load: float) -> tuple[int, float]:
     return max(round(load * (request.users or 0)), 1), max(request.think_time, MIN_CYCLE_SECONDS)
 
 
+def users_in_region(request: Request, load: float) -> int:
+    """Return the whole number of users that a region's copy of a request has. All copies add up to `users_at`."""
+    start, end = (round(share * users_at(request, load)[0]) for share in request._user_range)
+    return end - start
+
+
 def without_waiting_users(system: System) -> System | None:
     """Return the system with users who never wait for a response, which loads every component at least as much.
 
@@ -86,6 +92,13 @@ class Callers:
             self._add_steps(part, part.calls, miss_share * self.calls[name], self.max_concurrent[name])
             if part.consumer is not None:
                 self._add_steps(part, ((part.consumer,),), self.calls[name], unlimited)
+            if part._has_fills:
+                self.calls[name] = self.calls[name] * (1 + miss_share)
+
+    def open_share(self, name: str) -> float:
+        """Return the share of a component's calls whose rate does not fall when they are slow."""
+        calls = self.calls[name]
+        return float(calls[np.isinf(self.max_concurrent[name])].sum() / calls.sum()) if calls.any() else 1.0
 
     def _add_steps(self, part: Part, steps: Steps, calls: Floats, max_concurrent: Floats) -> None:
         total = self.calls[part.name].sum() or 1.0

@@ -44,8 +44,11 @@ def test_the_fix_meets_the_targets_and_is_minimal(shop):
         assert not changed.with_values({key: nodes - 1}).evaluate().holds
 
 
-def test_responses_of_the_shop(shop):
-    """As a simulation of every request has them: 61 and 720 ms at p99 (standard error 1%)."""
+def test_responses_of_the_shop():
+    """As a simulation of every request has them with least connections: 61 and 720 ms at p99 (standard error 1%)."""
+    plan = read_plan(ROOT / "data/systems/shop.toml")
+    balanced = [name for name, part in plan.system.parts.items() if part.routing == "round robin"]
+    shop = plan.replace(**{f"services.{name}.routing": "least" for name in balanced}).evaluate()
     peak = shop.requests[shop.requests["situation"] == "the peak"].set_index("request")
     assert peak.loc["GET /product", "p99"] == pytest.approx(0.061, rel=0.02)
     assert peak.loc["POST /order", "p99"] == pytest.approx(0.720, rel=0.02)
@@ -134,7 +137,7 @@ def test_nodes_are_added_until_more_survive_a_zone_failure(now, enough):
     plan = Plan.of(
         targets={"tolerate": "zone"},
         requests={"GET /": {"rate": 50 * now, "service": "api", "p99": "60 ms" if now == 3 else "50 ms"}},
-        services={"api": {"nodes": now, "workers": 1, "latency": "10 ms"}},
+        services={"api": {"nodes": now, "workers": 1, "latency": "10 ms", "routing": "least"}},
     )
     answer = plan.evaluate()
     assert answer.change == {"services.api.nodes": enough}

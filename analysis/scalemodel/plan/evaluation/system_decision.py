@@ -1,16 +1,54 @@
-"""What the decision on a whole system adds: a cheaper size for a plan that lasts, and its guesses."""
+"""What the decision on a whole system adds: advice that a simulation confirms, a cheaper size, and its guesses."""
 
 from collections.abc import Iterable
+from dataclasses import replace
+from functools import partial
 
-from ..._planner.fix import Fix
+from ..._planner.fix import Fix, Rebuild, Search
+from ..._planner.interface import Change
+from ..._planner.moves import MoveChoice
+from ...services.components import Corrections
 from ..cluster_model.state.uncertain_defaults import Stated, Variation
+from ..system_model.confirmation import confirm, with_corrections
 from ..system_model.model import SystemModel
 from .decision import Decision
 from .estimates.system_variations import smaller_systems, system_variations
 
+MAX_SEARCHES = 5
+"""The searches for one recommendation. Each has the corrections from the simulations of the earlier ones."""
+
+
+def corrected_rebuild(rebuild: Rebuild[SystemModel] | None, corrections: Corrections) -> Rebuild[SystemModel] | None:
+    """Return the function that reads a plan with other keys, and gives it some corrections."""
+    return rebuild and partial(_rebuilt, rebuild, corrections)
+
+
+def _rebuilt(rebuild: Rebuild[SystemModel], corrections: Corrections, change: Change) -> SystemModel:
+    return with_corrections(rebuild(change), corrections)
+
 
 class SystemDecision(Decision[SystemModel]):
     """The figures of a system's evaluation."""
+
+    def simulated(self, model: SystemModel) -> SystemModel:
+        """Return a design of this plan with the corrections that its simulation finds."""
+        return with_corrections(model, confirm(model).corrections)
+
+    def search_with(self, choice: MoveChoice, horizon: float) -> Search[SystemModel]:
+        """Search in the model, and again with corrections if a simulation refutes the recommendation."""
+        decision = self
+        for _ in range(MAX_SEARCHES):
+            search = Decision.search_with(decision, choice, horizon)
+            corrections = decision.planned.system._corrections
+            fixes = filter(None, (search.recommended, search.fix))
+            models = dict.fromkeys(model for fix in fixes for model in (fix.sized_for, fix.model))
+            simulated_corrections = (confirm(model).corrections for model in models)
+            if (new := next((other for other in simulated_corrections if other != corrections), None)) is None:
+                return search
+            decision = replace(
+                self, planned=with_corrections(self.planned, new), rebuild=corrected_rebuild(self.rebuild, new)
+            )
+        return Search()
 
     @property
     def _optional_fixes(self) -> list[Fix[SystemModel]]:

@@ -11,10 +11,10 @@ from ..._planner.fix import Rebuild
 from ..._planner.situations import MEAN, Situation
 from ...display import format_count
 from ...services.components import Request, System
-from ...services.regions import entry_regions, region_name
+from ...services.regions import region_name
 from ...services.situations import situations
-from ...services.spot_check import differences
-from ...services.state import FULL, SystemState
+from ...services.state import ResponseTime, SystemState
+from ...services.trial import MAX_CALLS
 from ...services.users import users_at
 from ..cluster_model.checks.targets import availability_text
 from ..cluster_model.state.uncertain_defaults import Stated
@@ -23,6 +23,7 @@ from ..cluster_model.wording.transient_warnings import rebuild_note
 from ..file.inputs.code_links import CodeLink
 from ..file.inputs.code_wording import origin_lines
 from ..file.tables.timeline import Timeline
+from ..system_model.confirmation import Confirmation, confirm, with_corrections
 from ..system_model.connections import is_described
 from ..system_model.figures import time_text, utilisation_text
 from ..system_model.measurements import CONNECTIONS, LATENCIES, PERCENTILES, TIMES, UTILISATION
@@ -31,25 +32,19 @@ from ..system_model.notes import resources_of, storage_checks
 from ..system_model.sizes import changed_sizes
 from ..system_model.wording import SystemWording
 from ..values.note import WARNING_KINDS, Note, as_notes, notes_behind, of_kind, texts_of
-from ..values.text import counted, joined, listed, sentence
+from ..values.text import counted, joined, listed
 from .caveats import Caveats
 from .decision import Decision
 from .display.call_graph import draw
 from .display.resource_use import ResourceUse, Use
 from .display.table import TableEntry, text_of
 from .system_caveats import SystemCaveats
-from .system_decision import SystemDecision
+from .system_decision import SystemDecision, corrected_rebuild
 from .verdict import Verdict, finite
 
 Row = dict[str, Any]
 
-PERCENTILES_BY_LABEL = {"p50": 0.5, "p99": 0.99, "p99.9": 0.999}
-"""Percentiles by their usual names."""
-
-MAX_WARNINGS_SHOWN = 2
-
-NEAR_TARGET_MARGIN = 0.1
-"""Share of its limit within which a latency that is in doubt gets a spot check by simulation."""
+MAX_NAMES_SHOWN = 3
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -86,6 +81,7 @@ class SystemEvaluation(Verdict[SystemModel]):
     _links: tuple[CodeLink, ...] = field(default=(), repr=False)
     _unvaried: Decision[SystemModel] | None = field(default=None, repr=False, kw_only=True)
     _origin: Caveats[Any] | None = field(default=None, repr=False, kw_only=True)
+    _is_simulated: bool = field(default=True, repr=False, kw_only=True)
 
     situations_across = True
     _plan_wide_situation = MEAN
@@ -98,8 +94,17 @@ class SystemEvaluation(Verdict[SystemModel]):
 
     @cached_property
     def planned(self) -> SystemModel:
-        """The system behind the planner's interface."""
+        """The system behind the planner's interface, with the corrections of a simulation that refutes its pass."""
+        return with_corrections(self._modelled, self._confirmation.corrections)
+
+    @cached_property
+    def _modelled(self) -> SystemModel:
         return SystemModel(self.system)
+
+    @cached_property
+    def _confirmation(self) -> Confirmation:
+        is_simulated = self._is_simulated and self._unvaried is None
+        return confirm(self._modelled) if is_simulated else Confirmation(self.system._corrections)
 
     @cached_property
     def words(self) -> SystemWording:
@@ -111,7 +116,7 @@ class SystemEvaluation(Verdict[SystemModel]):
         return SystemDecision(
             planned=self.planned,
             words=self.words,
-            rebuild=self._rebuild,
+            rebuild=corrected_rebuild(self._rebuild, self._confirmation.corrections),
             timeline=self._timeline,
             stated=self._stated,
             links=self._links,
@@ -129,6 +134,9 @@ class SystemEvaluation(Verdict[SystemModel]):
     def shown(self) -> list[Check]:
         """The checks of the requests and queues, then those of the busiest component, of the stores and of the cost."""
         busiest = {situation: self.planned.busiest(situation) for situation in self.planned.demand.situations}
+        for collapse in self.planned.system._corrections.collapses:
+            collapsed = (situation for situation in busiest if self.planned.collapses(collapse.component, situation))
+            busiest |= dict.fromkeys(collapsed, collapse.component)
         request_checks = list[Check]()
         component_checks = list[Check]()
         other_checks = list[Check]()
@@ -238,10 +246,22 @@ class SystemEvaluation(Verdict[SystemModel]):
             {"request": request.name, "situation": situation.name, "load": self._load(situation)}
             | {"rate": state.requests[request.name]}
             | ({"users": users_at(request, situation.load)[0]} if request.users else {})
-            | {name: state.response(request.name).quantile(share) for name, share in PERCENTILES.items()}
+            | self._percentiles(request, situation, state.response(request.name))
             | {"availability": self.planned.available(request, situation)}
             for situation, request, state in self._request_states
         ]
+
+    def _percentiles(self, request: Request, situation: Situation, response: ResponseTime) -> dict[str, float]:
+        """Return the percentiles of a request as its checks have them."""
+        return {
+            name: self.planned.simulated_ratio(Target(metric, None, request.name), situation)
+            * response.quantile(PERCENTILES[name])
+            for metric, name in LATENCIES.items()
+        }
+
+    def _percentile_texts(self, request: Request, situation: Situation, response: ResponseTime) -> dict[str, str]:
+        percentiles = self._percentiles(request, situation, response).items()
+        return {name.replace("p999", "p99.9"): time_text(seconds, 1 - response.served) for name, seconds in percentiles}
 
     def _components(self) -> list[Row]:
         loads = {situation: self._load(situation) for situation in situations(self.system)}
@@ -298,7 +318,7 @@ class SystemEvaluation(Verdict[SystemModel]):
                 name: {"cost": None if "nodes" in bill.unpriced else bill.total, **bill.to_dict()}
                 for name, bill in self.planned.bills.items()
             },
-            "warnings": [*self.warnings, *texts_of(of_kind(self._caveats.notes(), *WARNING_KINDS))],
+            "warnings": texts_of(of_kind(self._caveats.notes(), *WARNING_KINDS)),
             "numbers": [{"subject": "system", "name": "cost", "value": self.cost, "unit": "a year"}],
         }
 
@@ -346,36 +366,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         state = self.planned.state_of(name, situation)
         return name, state.use(name), state.used(name)
 
-    @cached_property
-    def warnings(self) -> tuple[str, ...]:
-        """The latencies that may be more than 5% off. They are simulated only if one is near its target."""
-        served_situations = [situation for situation in situations(self.system) if self._busiest(situation)[1] < FULL]
-        if not served_situations:
-            return ()
-        close_calls = [
-            (candidate, name)
-            for candidate in served_situations
-            for name, hardest_situation in self._near_target.items()
-            if hardest_situation == candidate.name
-        ]
-        situation = close_calls[-1][0] if close_calls else served_situations[-1]
-        states = [group.state(situation) for group in self.planned.independent]
-        requests = {name for candidate, name in close_calls if candidate == situation}
-        return tuple(dict.fromkeys(map(str, differences(self.system, situation, states, requests))))
-
-    @cached_property
-    def _near_target(self) -> dict[str, str]:
-        """The requests whose verdict a small error of the model could change, each with its hardest situation."""
-        latency_checks = (check for check in self.checks if check.target.metric in LATENCIES and check.binding)
-        worst_check_by_request = {
-            check.target.subject: check for check in sorted(latency_checks, key=lambda check: check.used)
-        }
-        return {
-            name: check.situation.name
-            for name, check in worst_check_by_request.items()
-            if abs(check.used - 1) <= NEAR_TARGET_MARGIN
-        }
-
     @property
     def to_know(self) -> tuple[str, ...]:
         """Notes on the assumptions and limits of the results."""
@@ -388,13 +378,14 @@ class SystemEvaluation(Verdict[SystemModel]):
     @property
     def _result_notes(self) -> list[Note]:
         notes = as_notes(rebuild_note(store, name) for name, store in self.planned.stores.items())
-        if not self.warnings:
+        if not (unconfirmed := self._confirmation.unconfirmed):
             return notes
-        hidden_count = len(self.warnings) - MAX_WARNINGS_SHOWN
-        remainder_note = f"The same may apply to {hidden_count:,} more request types." if hidden_count > 1 else ""
-        shown_warnings = self.warnings[:MAX_WARNINGS_SHOWN] if remainder_note else self.warnings
-        accuracy_text = joined(*map(sentence, shown_warnings), remainder_note, "See `scalemodel simulate`.")
-        return [*notes, Note(accuracy_text, "risk")]
+        names = [name for name in unconfirmed if name]
+        if len(names) > MAX_NAMES_SHOWN:
+            names[MAX_NAMES_SHOWN - 1 :] = [f"{len(names) - MAX_NAMES_SHOWN + 1:,} others"]
+        subjects = [f"the latency of {listed(names)}"] * bool(names) + ["the effect of retries"] * ("" in unconfirmed)
+        text = f"The model alone decides {' and '.join(subjects)}: a simulation would need over {MAX_CALLS:,} calls."
+        return [*notes, Note(text, "risk")]
 
     @property
     def _design_text(self) -> str:
@@ -408,14 +399,17 @@ class SystemEvaluation(Verdict[SystemModel]):
         for situation, request, state in self._request_states:
             row = {"request": request.name, "situation": situation.label}
             row |= {"requests/s": format_count(state.requests[request.name])}
-            times = _percentile_texts(state, request)
+            times = self._percentile_texts(request, situation, state.response(request.name))
             requests.append(
                 row | times | {"availability": availability_text(self.planned.available(request, situation))}
             )
-            for region in entry_regions(state.system, request.service):
-                if (remote_times := _percentile_texts(state.seen_from(region), request)) != times:
-                    row |= {"request": f"{request.name} in {region_name(state.system, region)}", "requests/s": ""}
-                    requests.append(row | remote_times | {"availability": ""})
+            by_region = {
+                region: self._percentile_texts(request, situation, own)
+                for region, own in state.responses(request.name).items()
+            }
+            for region, own_times in by_region.items() if any(own != times for own in by_region.values()) else ():
+                row |= {"request": f"{request.name} in {region_name(state.system, region)}", "requests/s": ""}
+                requests.append(row | own_times | {"availability": ""})
         for situation, name, state in self._component_states:
             lag = _lag(name, state, "p99")
             row = {"component": name, "situation": situation.label, "requests/s": format_count(state.rate(name))}
@@ -468,13 +462,6 @@ class SystemEvaluation(Verdict[SystemModel]):
         situation = self._drawn_situation
         utilisations = {name: self.planned.utilisation(name, situation) for name in self.system.parts}
         return draw(self.title, self.system, utilisations, self.planned.busiest(situation), ax)
-
-
-def _percentile_texts(state: SystemState, request: Request) -> dict[str, str]:
-    response = state.response(request.name)
-    return {
-        name: time_text(response.quantile(share), 1 - response.served) for name, share in PERCENTILES_BY_LABEL.items()
-    }
 
 
 def _lag(name: str, state: SystemState, percentile: str) -> float | None:

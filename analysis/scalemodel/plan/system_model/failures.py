@@ -60,22 +60,17 @@ def culprits(model: MeasuredSystem, check: Check) -> list[Culprit]:
     situation = model.at_mean(check.situation) if target.metric == AVAILABILITY else check.situation
     state = group.state(situation)
     if target.metric == AVAILABILITY:
-        unavailabilities = downtimes(system, request, state.rates, state.held_nodes)
+        unavailabilities = downtimes(system, request, state.fixed_rates, state.held_nodes)
         candidates = [Culprit(system.parts[name], share, late=False) for name, share in unavailabilities.items()]
     reach_probabilities = reached(system, request)
-    states = model.regional_states(request, situation) if target.metric == AVAILABILITY else [state]
-    late_shares = {
-        name: max(rates.call for view in states for rates in view.failure_rates[name]._sides)
-        for name in state.failure_rates.keys() & reach_probabilities
-    }
+    late_shares = {name: rates.call for name, rates in state.failure_rates.items() if name in reach_probabilities}
     components_timing_out = {name for name, share in late_shares.items() if share > NEGLIGIBLE_FAILURE_RATE}
     if root_causes := sorted(
         name for name in components_timing_out if components_timing_out.isdisjoint(state.below(name))
     ):
         worst = max(root_causes, key=lambda name: reach_probabilities[name] * late_shares[name])
-        served_share = (
-            model.served_share(request, situation) if len(states) > 1 else model.times(target, situation).served
-        )
+        is_of_all_regions = target.metric == AVAILABILITY
+        served_share = state.served_share(request.name) if is_of_all_regions else model.times(target, situation).served
         candidates.append(Culprit(system.parts[worst], 1 - served_share, late=True))
     candidates.sort(key=lambda culprit: -culprit.share)
     allowed_failure_share = 1 - (PERCENTILES[TIMES[target.metric]] if target.metric in TIMES else target.limit or 0.0)

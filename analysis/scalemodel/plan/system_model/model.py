@@ -27,7 +27,6 @@ from ...services.components import Part, System
 from ...services.losses import nodes_left
 from ...services.passed_keys import with_passed_keys
 from ...services.queue_rules import QueueRules
-from ...services.regions import seen_from
 from ...services.traffic import skipped_after_timeouts
 from ..cluster_model.design.connections import POOL
 from ..cluster_model.design.design import UNCHECKED_CONNECTIONS, Design
@@ -103,11 +102,7 @@ class SystemModel(MeasuredSystem):
 
     def having(self, system: System) -> Self:
         """Return the model of a changed system."""
-        return (
-            self
-            if system is self.system
-            else type(self)(seen_from(with_passed_keys(system), 0), only_sizes=self.only_sizes)
-        )
+        return self if system is self.system else type(self)(with_passed_keys(system), only_sizes=self.only_sizes)
 
     def with_parts(self, parts: Mapping[str, Part]) -> Self:
         """Return the model with other versions of some components."""
@@ -216,7 +211,7 @@ class SystemModel(MeasuredSystem):
             parts = group.system.parts.values()
             resizable_parts = [part for part in parts if (part.rules is not None or not part.hosted) and not part.hits]
             smallest_system = group.system.with_nodes(
-                {part.name: 1 if part.rules is None else part.rules.fewest for part in resizable_parts}
+                {part.name: part.step if part.rules is None else part.rules.fewest for part in resizable_parts}
             )
             sized_model, blocked_checks = resize(replace(self.having(smallest_system), only_sizes=True))
             if blocked_checks:

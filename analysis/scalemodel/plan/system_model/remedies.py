@@ -21,7 +21,7 @@ from ..cluster_model.moves import moves as cluster_moves
 from ..cluster_model.moves.changes import MORE_REPLICAS, OTHER_ZONES, ClassedMove, min_in_sync_move
 from ..cluster_model.moves.layouts import MAX_EXTRA_REPLICAS, MIN_REPLICAS_PER_REGION
 from ..cluster_model.moves.quota_remedies import higher_quota, raised_quotas
-from ..values.text import listed
+from ..values.text import counted, listed
 from .failures import culprits, is_about_failures, request_of
 from .measurements import AVAILABILITY, DISK, QUOTA, UTILISATION, MeasuredSystem
 from .sizes import file_key, store_key
@@ -45,6 +45,8 @@ def remedies(model: MeasuredSystem, missed: Check) -> Iterator[Remedy[System]]:
             part = system.parts[target.subject]
             if isinstance(part.rules, StoreRules) or missed.value == math.inf:
                 yield from _redundancy_remedies(model, part)
+            if (collapse := model.collapse_of(part.name)) is not None:
+                yield from _fewer_attempts([system.parts[name] for name, _ in collapse.attempts])
             if "region" in missed.situation.lost:
                 yield from _second_region_remedies([part])
         elif target.metric == QUOTA:
@@ -186,6 +188,12 @@ def attempts_move(part: Part) -> ClassedMove:
     """Return the move to another number of attempts for the calls to a component."""
     tradeoff = f"calls to {part.name} are retried, so they must be idempotent" if part.attempts == 1 else ""
     return ClassedMove(CLIENT_SETTINGS, tradeoff)
+
+
+def _fewer_attempts(parts: Sequence[Part]) -> Iterator[Remedy[System]]:
+    for part in parts:
+        for attempts in range(part.attempts - 1, 0, -1):
+            yield _setting_remedy(part, attempts_move(part), counted(attempts, "attempt"), replace, attempts=attempts)
 
 
 def _retries_and_timeouts(part: Part) -> Iterator[Remedy[System]]:

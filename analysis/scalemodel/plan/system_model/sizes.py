@@ -165,7 +165,7 @@ def _queue_sizes(
             workers = state.rate(consumer.name) / consumer.node_rate * consumer.workers / limit
             yield partitions_of(part), math.ceil(workers - 1e-9)
         if part.scale is not None:
-            needed_nodes = state.rate(name) / consumed_rate(system, part, situation.load, situation.lost) / limit
+            needed_nodes = state.even_rate(name) / consumed_rate(system, part, situation.load, situation.lost) / limit
             partitions = [
                 math.ceil(max(count, needed_nodes * part.workers) - 1e-9) for count in partitions_for(system, part)
             ]

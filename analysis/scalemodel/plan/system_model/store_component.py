@@ -12,10 +12,11 @@ from ..._base.array_cache import array_cache
 from ...capacity.cluster_latency import Smooth
 from ...latency import Histogram, Latency
 from ...services.components import NO_WORK, Level, Part, ServerConnections, StoreResponse, System, without_retries
+from ...services.network import networks
 from ...services.passed_keys import MissedCaches
 from ...services.saturation import without_queueing_delay
-from ...services.state import FULL
-from ...services.traffic import arrivals
+from ...services.state import FULL, joined_arrivals
+from ...services.traffic import Arrivals, arrivals
 from ...workload import ConstantLoad, DiurnalLoad, Empirical, Load, Workload
 from ...workload.model import EarlierCaches
 from ...workload.traced import Traced
@@ -168,11 +169,11 @@ class StoreRules:
         """Return the store with the latencies for callers in one of its regions."""
         return self if region == self._caller_region else replace(self, _caller_region=region)
 
-    def detours(self, lost: tuple[Level, ...]) -> tuple[float, float]:
-        """Return the mean seconds by which a read and a write take longer than from the first region."""
-        if not self._caller_region:
+    def detours(self, region: int, lost: tuple[Level, ...]) -> tuple[float, float]:
+        """Return the mean seconds by which a read and a write take longer from a region than from the first."""
+        if not region:
             return 0.0, 0.0
-        far, near = (store.under(IDLE_READ_RATE, IDLE_READ_RATE, lost) for store in (self, self.called_from(0)))
+        far, near = (self.called_from(start).under(IDLE_READ_RATE, IDLE_READ_RATE, lost) for start in (region, 0))
         read, write = (
             max(remote.mean() - local.mean(), 0.0) if remote and local else 0.0
             for remote, local in ((far.reads, near.reads), (far.writes, near.writes))
@@ -272,15 +273,33 @@ def _as_histogram(latency: Smooth | None) -> Latency | None:
     return Histogram(edges, shares)
 
 
+def _offered_calls(system: System) -> dict[str, Arrivals]:
+    """Return the calls to each component at the mean load, while no call fails."""
+    (network,) = networks(without_queueing_delay(without_retries(system)))
+    return joined_arrivals(network, arrivals(network.system, 1.0, network.nodes, {}))
+
+
 def loads_of(system: System, names: Collection[str]) -> dict[str, dict[str, float]]:
     """Return the mean load of some components while no call fails, as the keys of a workload."""
-    nodes = {name: part.nodes for name, part in system.parts.items()}
-    calls = arrivals(without_queueing_delay(without_retries(system)), 1.0, nodes, {})
+    calls = _offered_calls(system)
     return {
         name: {"rate": calls[name].rate, "read_fraction": 1 - calls[name].writes / calls[name].rate}
         for name in names
         if calls[name].rate
     }
+
+
+def unequal_callers(system: System) -> dict[str, dict[str, float]]:
+    """Return the share of the calls by region, for the stores whose regions receive unequal shares."""
+    stores = {name: part.rules for name, part in system.parts.items() if isinstance(part.rules, StoreRules)}
+    regions_by_store = {name: rules.region_names for name, rules in stores.items() if len(rules.region_names) > 1}
+    calls = _offered_calls(system) if regions_by_store else {}
+    shares = {}
+    for name, regions in regions_by_store.items():
+        rates = [calls[name].by_region[position] for position in range(len(regions))]
+        if not math.isclose(min(rates), max(rates)):
+            shares[name] = {region: rate / sum(rates) for region, rate in zip(regions, rates, strict=True)}
+    return shares
 
 
 def load_shape(rate: float, peak: float) -> Load:

@@ -102,6 +102,8 @@ class SystemWording:
         """Write the sentences that say how a check is missed, and why."""
         target = check.target
         head = fails(check.situation)
+        if target.metric == UTILISATION and (collapse_text := self._collapse(check)):
+            return f"{head}: {collapse_text}"
         if target.metric == UTILISATION:
             state = self.model.state_of(target.subject, check.situation)
             is_pool = state.used(target.subject) == "pool"
@@ -134,7 +136,22 @@ class SystemWording:
                 f"{head}: {format_share(check.measured.failed)} of {subject} fail.", self._failure_causes(check)
             )
         head = head if target.metric.per_situation else "Fails"
+        if (ratio := self.model.simulated_ratio(target, check.situation)) > 1 and check.value is not None:
+            value = f"{value} in a simulation, and {value_text(target, check.value / ratio)} in the model"
         return joined(f"{head}: {name_of(target)} is {value} (target: {limit}).", self._latency_cause(check))
+
+    def _collapse(self, check: Check) -> str:
+        """Say that a simulation overloads a component which the model finds fast enough; or return an empty text."""
+        part = self.model.system.parts[check.target.subject]
+        collapse = self.model.collapse_of(part.name)
+        if collapse is None or not collapse.utilisation < (check.value or 0.0) < FULL:
+            return ""
+        subject = f'{part.kind} "{part.name}"'
+        effect = f"retries after timeouts overload {subject}" if collapse.attempts else f"{subject} does not keep up"
+        return (
+            f"in a simulation, {effect}. It is {format_share(check.value or 0.0)} busy, and survives up to about "
+            f"{format_share(collapse.utilisation)}."
+        )
 
     def _crowded_zone_note(self, check: Check) -> str:
         """Say why a store loses its quorum with a zone, if the number of its replicas is the cause."""
@@ -168,6 +185,8 @@ class SystemWording:
             verb = "falls below" if target.metric.at_least else "exceeds"
             article = "the " if target.metric.name == "disk" else ""
             return f"{article}{name_of(target)} {verb} {self._limit(target)}"
+        if (collapse := self.model.collapse_of(name)) and collapse.utilisation < (target.limit or 1.0):
+            return f"{name} is {format_share(collapse.utilisation)} busy, beyond which a simulation collapses"
         if not (resource := self._resource(limit)):
             return f"{name} has no node left"
         return f"{name} uses {format_share(min(target.limit or 1.0, 1.0))} of its {resource}"

@@ -15,7 +15,7 @@ from scalemodel.latency._kernels.draws import STEP, mixed, quantile
 from scalemodel.resilience._kernels.events import pop, push
 
 NOBODY, CLIENT = -2, -1
-"""Special callers: one that has timed out, and a client outside the system."""
+"""Special callers: one that has timed out or does not wait, and a client outside the system."""
 
 
 def _record(floats: str, integers: str) -> np.dtype:
@@ -42,15 +42,16 @@ PART = _record("timeout stall resume worked held", "workers threads attempts job
 - expected: whether a timeout event is scheduled."""
 
 OPERATION = _record(
-    "hits handed hot occupied trip",
-    "part work floor think first_call end_call message first_node nodes partitions first_pooled balancers",
+    "hits handed hot occupied trip included_wait",
+    "part work time_map think first_call end_call message fill first_node nodes partitions first_pooled in_turn",
 )
 """An operation of a component. The first operations are those that clients and queues start.
 
 - hits: the share of jobs that make no calls.
 - work: the quantile table of its own work; -1 if it needs no node.
 - occupied: the time for which a job occupies a worker, as a multiple of its own work.
-- floor: the quantile table of a time from its arrival before which a job is not answered; -1 for none.
+- time_map, included_wait: for a store with its own rules, see `store_times`; -1 for other components.
+- fill: the operation that starts after the response to a miss, and for which nobody waits; -1 for none.
 - trip: the round trip to the region of the component. A job makes it before it arrives.
 - first_call, end_call: the range of its calls.
 - message, handed: the operation that starts asynchronously after the response (or -1), and its probability.
@@ -60,22 +61,23 @@ OPERATION = _record(
 - partitions: the number of partitions over these nodes; 0 routes to the node with the fewest open jobs.
   A negative number is for connection pools: each node of the caller has that many of these nodes to itself.
 - hot: the share of jobs that go to the first node for its hot keys. The other jobs pick any node.
-- balancers: the round-robin load balancers, each with its own part of the nodes; 0 for any other routing."""
+- in_turn: whether the nodes receive the jobs in turn."""
 
 CALL = _record("share", "operation times last")
 """A call: the share of jobs that make it (-1: the same jobs as the previous call), its operation, the number of
 parallel copies, and whether it is the last call of its step."""
 
-NODE = _record("", "open held busy first last first_out last_out turn")
+NODE = _record("", "open held busy first last first_out last_out turn first_worker")
 """A node: open jobs, held threads and busy workers; the ends of the worker queue and of the thread queue. The first
-node of a round-robin load balancer counts its turns."""
+node of a round-robin load balancer counts its turns. `first_worker` is the node's position in `System.free_at`."""
 
-JOB = _record("came due accepted", "operation node caller root attempt call missing failed behind earlier later")
+JOB = _record("came due accepted", "operation node caller root attempt call missing failed hit behind earlier later")
 """A job.
 
 - came, due, accepted: the times of the request's arrival, of the timeout, and of getting a thread.
 - root: the first operation of the request.
 - call, missing, failed: the next call, the outstanding responses, and whether one has failed.
+- hit: whether a cache has answered it without calls.
 - behind: the next job in a queue or in the free list.
 - earlier, later: the neighbours in the component's list of timeouts."""
 
@@ -94,6 +96,10 @@ class System(NamedTuple):
     calls: NDArray
     cells: NDArray
     """Tables of quantiles."""
+    time_maps: NDArray
+    """Times in the queue and response times, ``float64[maps, 2, points]``."""
+    free_at: NDArray
+    """For each node of a store with a time map, a heap of the times at which its workers are free."""
     nodes: NDArray
     jobs: NDArray
     times: NDArray
@@ -115,11 +121,9 @@ def share(clock):
 def choose(operation, nodes, clock):
     """Return the node that performs an operation."""
     first, n = operation.first_node, operation.nodes
-    if operation.balancers:
-        balancer = np.int64(share(clock) * n) % operation.balancers  # node i belongs to balancer i % balancers
-        own_nodes = (n - balancer - 1) // operation.balancers + 1
-        nodes[first + balancer].turn += 1
-        return first + balancer + operation.balancers * (nodes[first + balancer].turn % own_nodes)
+    if operation.in_turn:
+        nodes[first].turn += 1
+        return first + nodes[first].turn % n
     if operation.hot > 0 and share(clock) < operation.hot:
         return first
     if operation.partitions:
@@ -155,12 +159,6 @@ def done(part, now, seconds):
 
 
 @bare
-def has_release_event(operation):
-    """Return whether a worker is freed by an event of its own, and not by the end of the job's work."""
-    return operation.occupied != 1 or operation.floor >= 0
-
-
-@bare
 def work(system, now, one):
     """Start a job on a worker."""
     operation = system.operations[system.jobs[one].operation]
@@ -168,14 +166,53 @@ def work(system, now, one):
     clock.random += STEP
     seconds = quantile(system.cells, operation.work, mixed(clock.random))
     part.worked += operation.occupied * seconds
-    answered = done(part, now, seconds)
-    if operation.floor >= 0:
-        answered = max(
-            answered, system.jobs[one].accepted + quantile(system.cells, operation.floor, mixed(clock.random))
-        )
-    happens(system, answered, one)
-    if has_release_event(operation):
+    happens(system, done(part, now, seconds), one)
+    if operation.occupied != 1:  # otherwise the end of the work also frees the worker
         happens(system, done(part, now, operation.occupied * seconds), RELEASE + system.jobs[one].node)
+
+
+@bare
+def replace_first(heap, first, size, time):
+    """Replace the earliest time of a heap, which is `size` values from position `first` on."""
+    i = 0
+    while 2 * i + 1 < size:
+        child = 2 * i + 1
+        if child + 1 < size and heap[first + child + 1] < heap[first + child]:
+            child += 1
+        if time <= heap[first + child]:
+            break
+        heap[first + i] = heap[first + child]
+        i = child
+    heap[first + i] = time
+
+
+@bare
+def mapped(maps, which, time):
+    """Return the response time for a time in the queue. Outside the map, both differ by a constant."""
+    i = 0
+    while i < maps.shape[2] and maps[which, 0, i] < time:
+        i += 1
+    if i == 0 or i == maps.shape[2]:
+        end = max(i - 1, 0)
+        return max(maps[which, 1, end] + time - maps[which, 0, end], 0.0)
+    fraction = (time - maps[which, 0, i - 1]) / (maps[which, 0, i] - maps[which, 0, i - 1])
+    return maps[which, 1, i - 1] + fraction * (maps[which, 1, i] - maps[which, 1, i - 1])
+
+
+@bare
+def book(system, now, one):
+    """Book the next free worker of a store for a job, whose response may come before that work has ended."""
+    operation = system.operations[system.jobs[one].operation]
+    part, clock = system.parts[operation.part], system.clock[0]
+    first = system.nodes[system.jobs[one].node].first_worker
+    clock.random += STEP
+    seconds = quantile(system.cells, operation.work, mixed(clock.random))
+    start = max(now, system.free_at[first])
+    replace_first(system.free_at, first, part.workers, done(part, start, operation.occupied * seconds))
+    wait = max(done(part, start, seconds) - seconds - now, 0.0)
+    included_wait = min(wait, operation.included_wait)
+    response = mapped(system.time_maps, operation.time_map, included_wait + seconds) + wait - included_wait
+    happens(system, now + response, one)
 
 
 @bare
@@ -198,6 +235,9 @@ def accept(system, now, one):
     node = system.nodes[job.node]
     job.accepted = now
     node.held += 1
+    if system.operations[job.operation].time_map >= 0:
+        book(system, now, one)
+        return
     if node.busy < system.parts[system.operations[job.operation].part].workers:
         node.busy += 1
         work(system, now, one)
@@ -219,7 +259,7 @@ def call(system, now, asked, caller, came, attempt, root):
     clock.unused = job.behind
     clock.room -= 1
     job.came, job.operation, job.caller, job.attempt, job.root = came, asked, caller, attempt, root
-    job.call, job.missing, job.failed, job.behind = operation.first_call, 0, 0, -1
+    job.call, job.missing, job.failed, job.hit, job.behind = operation.first_call, 0, 0, 0, -1
     job.due, job.node = np.inf, -1
     part.jobs += 1
     if part.timeout < np.inf:  # all jobs have the same timeout, so they are due in order of arrival
@@ -324,6 +364,8 @@ def end(system, now, one):
         stop_waiting(part, system.jobs, one)
     if operation.message >= 0 and not job.failed and (operation.handed == 1 or share(clock) < operation.handed):
         call(system, now, operation.message, CLIENT, job.came, 1, operation.message)
+    if operation.fill >= 0 and not job.hit and not job.failed:
+        call(system, now, operation.fill, NOBODY, now, 1, -1)
     caller = answer(system, now, one, job.failed)
     job.behind, clock.unused = clock.unused, one
     clock.room += 1
@@ -360,7 +402,7 @@ def run(arrivals, kinds, until, room, system):
     Return the number of arrivals consumed, and whether the work is complete. The run pauses when there is space for
     fewer than `room` jobs, events or finished requests.
     """
-    parts, operations, _, _, nodes, jobs, times, whom, clocks, ended = system
+    parts, operations, _, _, _, _, nodes, jobs, times, whom, clocks, ended = system
     clock = clocks[0]
     consumed = 0
     while min(clock.room, (len(times) - clock.events) // 2, len(ended) - clock.ended) >= room:
@@ -397,9 +439,9 @@ def run(arrivals, kinds, until, room, system):
             continue
         job = jobs[event]
         operation = operations[job.operation]
-        if job.node >= 0 and not has_release_event(operation):
+        if job.node >= 0 and operation.occupied == 1 and operation.time_map < 0:
             release(system, now, nodes[job.node])
         if operation.hits > 0 and share(clock) < operation.hits:
-            job.call = operation.end_call
+            job.call, job.hit = operation.end_call, 1
         go_on(system, now, event)
     return consumed, False

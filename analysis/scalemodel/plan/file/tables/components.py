@@ -186,14 +186,14 @@ class ComponentTable(CallersTable):
 class ServiceTable(ComponentTable):
     """A service, behind one load balancer."""
 
-    routing: Literal["least", "round robin", "random"] = "least"
+    routing: Literal["least", "round robin", "random"] = "round robin"
 
     def _specific_arguments(self, stores: Collection[str]) -> dict[str, Any]:
         return {"routing": self.routing}
 
 
 class CacheComponentTable(ComponentTable):
-    """A cache. Only misses go on to the components that it calls."""
+    """A cache. Only misses go on to the components that it calls. With `system`, its clients then store the item."""
 
     hits: Share | TracedHitsTable | None = None
     observed: ObservedCacheTable | None = None  # type: ignore[assignment]
@@ -209,9 +209,8 @@ class CacheComponentTable(ComponentTable):
         if self.hits is None:
             raise InputError(f'caches.{name}.hits is missing: set it, such as hits = "87%", or set observed.hits')
         cache = super().build(name, kind, stores)
-        cache = replace(
-            cache, routing=self.routing, server=cache.server._replace(system=system_name(self.system or ""))
-        )
+        server = cache.server._replace(system=system_name(self.system or ""))
+        cache = replace(cache, routing=self.routing, server=server, _has_fills=self.system is not None)
         if not isinstance(self.hits, TracedHitsTable):
             return replace(cache, hits=self.hits)
         trace = self.hits.build(f"caches.{name}.hits", cache.nodes)

@@ -12,7 +12,6 @@ from ....failures import USUAL_NODE, USUAL_ZONE
 from ....services.components import Level, Part, Regions, Request, System
 from ....services.passed_keys import with_passed_keys
 from ....services.queue_rules import QueueRules
-from ....services.regions import seen_from
 from ...values.round_trips import default_round_trips
 from .cluster import TripTable
 from .components import (
@@ -77,6 +76,7 @@ class SystemLoadTable(StrictTable):
     history: TextOrData | HistoryTable | None = None
     data_history: TextOrData | DataHistoryTable | None = None
     as_of: Date | None = None
+    regions: dict[str, Share] = Field(default_factory=dict)  # share of the requests by region; equal by default
 
 
 class SystemTargetsTable(StrictTable):
@@ -168,7 +168,21 @@ class SystemTables(StrictTable):
     def _regions(self) -> Regions:
         trips = self._trips
         rows = (tuple(trips.get(frozenset((start, end))) for end in self.regions) for start in self.regions)
-        return Regions(self.regions, tuple(rows))
+        return Regions(self.regions, tuple(rows), self._client_shares)
+
+    @property
+    def _client_shares(self) -> tuple[float, ...]:
+        shares = self.workload.regions
+        if not shares:
+            return ()
+        if set(shares) - set(self.regions):
+            names = ", ".join(self.regions) or "which has none"
+            raise InputError(
+                f"workload.regions must name the same regions as regions, {names} (got {', '.join(shares)})"
+            )
+        if not any(shares.values()):
+            raise InputError("workload.regions gives no region any requests: set the share of at least one")
+        return tuple(shares.get(region, 0.0) for region in self.regions)
 
     def _with_round_trip(self, part: Part) -> Part:
         """Add to a stretched queue the wait for its replicas in other regions."""
@@ -256,7 +270,7 @@ class SystemTables(StrictTable):
             down=self.risks.all_down,
             _regions=self._regions,
         )
-        return with_connections(seen_from(with_passed_keys(system), 0), self._pools)
+        return with_connections(with_passed_keys(system), self._pools)
 
     @property
     def _pools(self) -> dict[str, int | Mapping[str, int]]:

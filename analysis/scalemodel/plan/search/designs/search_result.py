@@ -64,7 +64,7 @@ def propose_for_horizon(plan: BaseDescription, change: Change) -> Fix[Any] | Non
             return None
         verdict = evaluate(changed_plan)
         future_model, horizon = at_horizon(changed_plan)
-        model = future_model if horizon else verdict.planned
+        model = verdict._decision.simulated(future_model) if horizon else verdict.planned
         larger_model, blocked_checks = resize(model)
         if blocked_checks:
             return None

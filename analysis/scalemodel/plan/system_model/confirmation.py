@@ -1,0 +1,165 @@
+"""The simulation that confirms a system's pass. What it refutes becomes a correction of the model."""
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple, TypeVar
+
+from ..._planner.checks import Check, Target, holds, without_cost
+from ..._planner.situations import LEVELS, Situation
+from ...services.components import Collapse, Corrections, System
+from ...services.network import original_name
+from ...services.network_state import NetworkState
+from ...services.situations import state_in
+from ...services.state import SystemState
+from ...services.trial import has_retries, trial_of
+from .measurements import LAGS, PERCENTILES, TIMES, UTILISATION, MeasuredSystem
+
+MIN_MODEL_ERROR = 1.1
+"""The simulation decides only if the lower end of its interval exceeds this multiple of the model's figure."""
+
+SURVIVAL_TRIALS = 4
+"""The bisections that find the share of a load at which a system no longer collapses."""
+
+Model = TypeVar("Model", bound=MeasuredSystem)
+
+
+class Confirmation(NamedTuple):
+    """The corrections of a system after its simulation, and what had too few calls in it.
+
+    Attributes
+    ----------
+    corrections : Corrections
+        Those that the system had, unless the simulation has refuted a pass.
+    unconfirmed : tuple of str
+        The requests and queues whose latency the model decides alone, and "" for a possible collapse.
+    """
+
+    corrections: Corrections
+    unconfirmed: tuple[str, ...] = ()
+
+
+class _Finding(NamedTuple):
+    """The result for one situation: the refuted latencies with their ratios, and a component that cannot keep up."""
+
+    ratios: dict[Target, float]
+    collapsed: str
+    unconfirmed: list[str]
+
+
+def with_corrections(model: Model, corrections: Corrections) -> Model:
+    """Return a model with other corrections; itself if it has them."""
+    system = model.system
+    return (
+        model
+        if corrections == system._corrections
+        else replace(model, system=replace(system, _corrections=corrections))
+    )
+
+
+def confirm(model: MeasuredSystem) -> Confirmation:
+    """Simulate a system that meets its targets in the model. A failure is never turned into a pass."""
+    corrections = model.system._corrections
+    if not holds(model, without_cost(model)):
+        return Confirmation(corrections)
+    unconfirmed: list[str] = []
+    for group in model.independent:
+        targets = [target for target in group.targets if target.metric in TIMES and target.limit is not None]
+        passed: list[Situation] = []
+        for situation in _hardest_first(group) if targets or has_retries(group.system) else ():
+            corrected_group = with_corrections(group, corrections)
+            if any(_is_milder(situation, other, group.system) for other in passed) or any(
+                Check(corrected_group, Target(UTILISATION, 1.0, collapse.component, implicit=True), situation).missed
+                for collapse in corrections.collapses
+                if collapse.component in group.system.parts
+            ):
+                continue
+            finding = _simulated(group.state(situation), targets)
+            unconfirmed += finding.unconfirmed
+            if finding.collapsed:
+                collapse = _collapse(group, situation, targets, finding.collapsed)
+                corrections = corrections._replace(collapses=(*corrections.collapses, collapse))
+            elif finding.ratios:
+                ratios = {
+                    (target.metric.name, target.subject, situation.name): ratio
+                    for target, ratio in finding.ratios.items()
+                }
+                corrections = corrections._replace(ratios=tuple((dict(corrections.ratios) | ratios).items()))
+            else:
+                passed.append(situation)
+    return Confirmation(corrections, tuple(dict.fromkeys(unconfirmed)))
+
+
+def _hardest_first(model: MeasuredSystem) -> list[Situation]:
+    def severity(situation: Situation) -> tuple[float, int, int]:
+        return situation.load, len(situation.lost), max(map(LEVELS.index, situation.lost), default=0)
+
+    return sorted(model.demand.hardest_first, key=severity, reverse=True)
+
+
+def _is_milder(situation: Situation, other: Situation, system: System) -> bool:
+    """Return whether a situation has no more load than another, and loses only nodes that the other loses too.
+
+    Autoscaling keeps the nodes equally busy at a lower load.
+    """
+    has_fewer_failures = situation.lost in ((), other.lost) or (situation.lost == ("node",) and "zone" in other.lost)
+    has_same_nodes = situation.load == other.load or not any(part.scale for part in system.parts.values())
+    return situation.load <= other.load and has_fewer_failures and has_same_nodes
+
+
+def _copies(state: NetworkState, target: Target) -> list[str]:
+    if target.metric in LAGS:
+        return [copy for copy in state.network.copies[target.subject] if state.arrivals[copy].rate]
+    return [origin.name for origin in state.network.origins[target.subject]]
+
+
+def _modelled(state: NetworkState, target: Target) -> float:
+    times = state.lag if target.metric in LAGS else state.response
+    return max(
+        (times(copy).quantile(PERCENTILES[TIMES[target.metric]]) for copy in _copies(state, target)), default=0.0
+    )
+
+
+def _worst_placements(state: SystemState, targets: Sequence[Target]) -> Iterator[NetworkState]:
+    """Yield the placements of the failures in which a target is tightest, or a component is busiest."""
+    for target in targets:
+        yield max(state.placements, key=lambda placement: _modelled(placement, target))
+    if has_retries(state.system):
+        yield max(state.placements, key=lambda placement: max(map(placement.busy, placement.system.parts)))
+
+
+def _simulated(state: SystemState, targets: Sequence[Target]) -> _Finding:
+    ratios: dict[Target, float] = {}
+    unconfirmed: list[str] = []
+    for placement in dict.fromkeys(_worst_placements(state, targets)):
+        trial = trial_of(placement, {copy for target in targets for copy in _copies(placement, target)})
+        if trial.collapsed:
+            return _Finding({}, original_name(trial.collapsed), [])
+        unconfirmed += [""] * trial.is_too_short
+        for target in targets:
+            modelled = max(_modelled(other, target) for other in state.placements)
+            for copy in _copies(placement, target):
+                if copy not in trial.percentiles:
+                    unconfirmed.append(target.subject)
+                    continue
+                low, estimate = trial.percentiles[copy][TIMES[target.metric]]
+                if math.isinf(low):  # a queue grows, or too many calls time out
+                    return _Finding({}, state.busiest, [])
+                if not target.allows(low) and low > MIN_MODEL_ERROR * modelled > 0:
+                    seconds = estimate if math.isfinite(estimate) else low
+                    ratios[target] = max(ratios.get(target, 1.0), seconds / modelled)
+    return _Finding(ratios, "", unconfirmed)
+
+
+def _collapse(model: MeasuredSystem, situation: Situation, targets: Sequence[Target], component: str) -> Collapse:
+    """Find the utilisation of a component that a system survives, by simulating lower loads on the same nodes."""
+    fixed_parts = {name: replace(part, scale=None) for name, part in model.state(situation).system.parts.items()}
+    system = replace(model.system, parts=fixed_parts)
+    low, high = 0.0, situation.load
+    for _ in range(SURVIVAL_TRIALS):
+        middle = (low + high) / 2
+        survives = not _simulated(state_in(system, replace(situation, load=middle)), targets).collapsed
+        low, high = (middle, high) if survives else (low, middle)
+    utilisation = state_in(system, replace(situation, load=low or high / 2)).use(component)
+    attempts = tuple((name, part.attempts) for name, part in system.parts.items() if part.attempts > 1)
+    return Collapse(component, min(utilisation, math.nextafter(model.utilisation(component, situation), 0.0)), attempts)

@@ -1,0 +1,267 @@
+"""A system as it is built: the network of queues that both the model and the simulation compute.
+
+Each component has a copy in each of its regions, with the nodes that are up there. Each type of request has a copy in
+each region with clients. A call goes to the nearest copy of its callee, and carries the round trip.
+"""
+
+import math
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import combinations
+from typing import NamedTuple
+
+from .._base.mapping import FrozenMapping
+from .components import Call, Level, Part, Request, Steps, System, Targets
+from .losses import nodes_left
+from .queue_rules import QueueRules
+from .regions import client_shares, nearest, region_count, regions_of
+
+SEPARATOR = "\x1f"
+"""Stands between a name and the region of its copy. No component or request has such a name."""
+
+
+class Origin(NamedTuple):
+    """The requests of one type that come from one region, with their name in the network and their share."""
+
+    name: str
+    region: int
+    share: float
+
+
+@dataclass(frozen=True, eq=False)
+class Network:
+    """The copies of a system's components and requests, with one placement of the failures.
+
+    Attributes
+    ----------
+    system : System
+        Of the copies. The first copy of a component has its name.
+    nodes : mapping of str to int
+        The nodes that are up, by copy.
+    lost : tuple of {"node", "zone", "region"}
+        The failures. A store or queue with its own rules places them itself.
+    origins : mapping of str to tuple of Origin
+        By type of request.
+    """
+
+    system: System
+    nodes: Mapping[str, int]
+    lost: tuple[Level, ...]
+    origins: Mapping[str, tuple[Origin, ...]]
+
+    @cached_property
+    def copies(self) -> Mapping[str, list[str]]:
+        """The names of the copies of each component."""
+        copies = defaultdict(list)
+        for name in self.system.parts:
+            copies[original_name(name)].append(name)
+        return dict(copies)
+
+    @cached_property
+    def requests(self) -> Mapping[str, Request]:
+        """The copies of the requests, by name."""
+        return {request.name: request for request in self.system.requests}
+
+
+def original_name(copy: str) -> str:
+    """Return the name of the component or request that has a copy."""
+    return copy.partition(SEPARATOR)[0]
+
+
+def networks(system: System, lost: tuple[Level, ...] = (), *, joins_routes: bool = True) -> list[Network]:
+    """Return the network of a system for each region in which the failures may happen.
+
+    With `joins_routes`, the types of request that have a rate and make the same calls share their copies.
+    """
+    routes = _routes(system.requests, joins_routes=joins_routes)
+    if region_count(system) == 1:
+        requests = tuple(dict.fromkeys(routes.values()))
+        nodes = {name: nodes_left(part, lost) for name, part in system.parts.items()}
+        origins = {name: (Origin(route.name, 0, 1.0),) for name, route in routes.items()}
+        has_same_requests = len(requests) == len(system.requests)
+        return [Network(system if has_same_requests else replace(system, requests=requests), nodes, lost, origins)]
+    layouts = dict.fromkeys(_layout(system, lost, *placement) for placement in _placements(system, lost))
+    return [_Unfolding(system, layout).network(routes, lost) for layout in layouts]
+
+
+def _routes(requests: Collection[Request], *, joins_routes: bool) -> dict[str, Request]:
+    """Return the request that stands for each type of request."""
+    groups: dict[object, list[Request]] = defaultdict(list)
+    for request in requests:
+        groups[(request.service, request.calls) if joins_routes and not request.users else request.name].append(request)
+    routes = {}
+    for first, *others in groups.values():
+        route = replace(first, rate=math.fsum(request.rate for request in (first, *others))) if others else first
+        routes |= {request.name: route for request in (first, *others)}
+    return routes
+
+
+def _placements(system: System, lost: tuple[Level, ...]) -> Iterator[tuple[Collection[int], Collection[int]]]:
+    """Yield the failed regions, and the regions in which nodes and zones fail.
+
+    Any region may lose a node or a zone, so one network has that loss in all of them. The regions take turns only if
+    the loss leaves a component without nodes in one of them, because its calls then go to another.
+    """
+    regions = range(region_count(system))
+    local_loss = _without_regions(lost)
+    empties_a_region = any(
+        not _nodes_left_in_region(part, part.nodes // len(regions_of(system, part)), local_loss)
+        for part in system.parts.values()
+        if part.rules is None and part.regions > 1 and not part.hosted
+    )
+    for failed in combinations(regions, min(lost.count("region"), len(regions))):
+        remaining = [region for region in regions if region not in failed]
+        if empties_a_region and remaining:
+            yield from ((failed, [region]) for region in remaining)
+        else:
+            yield failed, remaining
+
+
+def _without_regions(lost: tuple[Level, ...]) -> tuple[Level, ...]:
+    return tuple(level for level in lost if level != "region")
+
+
+def _nodes_left_in_region(part: Part, nodes: int, lost: tuple[Level, ...]) -> int:
+    return nodes_left(replace(part, nodes=nodes, regions=1), lost) if lost else nodes
+
+
+class _Site(NamedTuple):
+    """A region of a component, with all its nodes there and those that are up."""
+
+    region: int
+    nodes: int
+    nodes_left: int
+
+
+def _layout(
+    system: System, lost: tuple[Level, ...], failed: Collection[int], damaged: Collection[int]
+) -> FrozenMapping[str, tuple[_Site, ...]]:
+    """Return the sites that receive the calls of each component. A component that is down keeps its first."""
+    layout = {}
+    for name, part in system.parts.items():
+        regions = sorted(regions_of(system, part))
+        is_in_regions = not part.hosted or part.consumer is not None  # other providers do not fail with a region
+        sites = []
+        for index, region in enumerate(regions):
+            if part.rules is not None or _is_one_queue(part):
+                nodes, left = part.nodes, nodes_left(part, lost)
+            else:
+                nodes = max(_share_of(part.nodes, len(regions), index), 1)
+                left = _nodes_left_in_region(part, nodes, _without_regions(lost) if region in damaged else ())
+            sites.append(_Site(region, nodes, 0 if is_in_regions and region in failed else left))
+        layout[name] = tuple(site for site in sites if site.nodes_left) or (sites[0],)
+    return FrozenMapping(layout)
+
+
+def _share_of(total: int, regions: int, index: int) -> int:
+    """Return a region's part of some nodes or partitions. The first regions get the remainder."""
+    return total // regions + (index < total % regions)
+
+
+def _is_one_queue(part: Part) -> bool:
+    """Return whether the calls from all regions meet: at a provider, or at a store that places its own replicas."""
+    if part.calls or part.consumer is not None:
+        return False
+    return part.hosted or part.rules is not None
+
+
+class _Unfolding:
+    """The copies of a system's components at some sites."""
+
+    def __init__(self, system: System, layout: Mapping[str, tuple[_Site, ...]]) -> None:
+        self._system = system
+        self._layout = layout
+
+    def network(self, routes: Mapping[str, Request], lost: tuple[Level, ...]) -> Network:
+        """Return the network with the copies of some requests."""
+        sites = [
+            (part, site)
+            for name, part in self._system.parts.items()
+            for site in (self._layout[name][:1] if _is_one_queue(part) else self._layout[name])
+        ]
+        parts = {self._name(part.name, site.region): self._part(part, site) for part, site in sites}
+        nodes = {self._name(part.name, site.region): site.nodes_left for part, site in sites}
+        copies = {route.name: dict(self._requests(route)) for route in dict.fromkeys(routes.values())}
+        requests = tuple(request for own_copies in copies.values() for request in own_copies.values())
+        origins = {name: tuple(copies[route.name]) for name, route in routes.items()}
+        return Network(replace(self._system, requests=requests, parts=parts), nodes, lost, origins)
+
+    def _regions(self, name: str) -> list[int]:
+        return [site.region for site in self._layout[name]]
+
+    def _name(self, name: str, region: int) -> str:
+        is_first = region == self._layout[name][0].region or _is_one_queue(self._system.parts[name])
+        return name if is_first else f"{name}{SEPARATOR}{region}"
+
+    def _end(self, callee: str, start: int) -> int:
+        return nearest(self._system, start, self._regions(callee))[0]
+
+    def _call(self, call: Call, start: int) -> Call:
+        callee = self._system.parts[call.to]
+        end = self._end(call.to, start)
+        return replace(
+            call,
+            to=self._name(call.to, end),
+            _trip=self._system._regions.trip(start, end) or 0.0,
+            _region=regions_of(self._system, callee)[end] if callee.rules is not None and callee.kind == "store" else 0,
+        )
+
+    def _steps(self, steps: Steps, start: int) -> Steps:
+        return tuple(tuple(self._call(call, start) for call in step) for step in steps)
+
+    def _part(self, part: Part, site: _Site) -> Part:
+        rules = part.rules
+        if isinstance(rules, QueueRules) and rules.clusters > 1:
+            rules = replace(rules, rate_ratio=len(self._layout[part.name]))
+        return replace(
+            part,
+            rules=rules,
+            name=self._name(part.name, site.region),
+            nodes=site.nodes,
+            regions=1 if part.rules is None else part.regions,
+            calls=self._steps(part.calls, site.region),
+            consumer=part.consumer and self._call(part.consumer, site.region),
+            partitions=part.partitions and self._partitions(part, part.partitions, site.region),
+            pools={self._name(name, self._end(name, site.region)): size for name, size in part.pools.items()},
+        )
+
+    def _partitions(self, queue: Part, partitions: int, region: int) -> int:
+        """Return the partitions that the consumer of a region reads, including those of other regions without one."""
+        assert queue.consumer is not None
+        regions = self._regions(queue.name)
+        clusters = queue.rules.clusters if isinstance(queue.rules, QueueRules) else queue.regions
+        end = self._end(queue.consumer.to, region)
+        own_partitions = (
+            _share_of(partitions, len(regions) if clusters == 1 else clusters, index)
+            for index, start in enumerate(regions)
+            if self._end(queue.consumer.to, start) == end
+        )
+        return max(sum(own_partitions), 1)
+
+    def _requests(self, request: Request) -> Iterator[tuple[Origin, Request]]:
+        """Yield the copies of a request. The clients of a failed region go to the nearest, and split if several are."""
+        system = self._system
+        service = system.parts[request.service]
+        shares: dict[tuple[int, int], float] = defaultdict(float)  # by the regions of the clients and of the service
+        for start, share in client_shares(system, service).items():
+            ends = nearest(system, start, self._regions(service.name))
+            has_failed_over = start in regions_of(system, service)
+            for end in ends:
+                shares[end if has_failed_over else start, end] += share / len(ends)
+        earlier_share = 0.0
+        for index, ((start, end), share) in enumerate(shares.items()):
+            name = f"{request.name}{SEPARATOR}{index}" if index else request.name
+            copy = replace(
+                request,
+                name=name,
+                rate=share * request.rate,
+                service=self._name(service.name, end),
+                calls=self._steps(request.calls, end),
+                targets=Targets(),
+                _trip=system._regions.trip(start, end) or 0.0,
+                _user_range=(earlier_share, earlier_share + share),
+            )
+            earlier_share += share
+            yield Origin(name, start, share), copy

@@ -1,0 +1,48 @@
+"""The response time of a simulated call to a store with its own rules, given its time in the store's queue.
+
+The store's own latency holds for single calls that arrive at random. So a call gets the percentile of that latency
+which its time in the queue would have among such calls. A wait that they hardly ever have is added in full.
+"""
+
+from typing import NamedTuple
+
+import numpy as np
+
+from .._base.array_cache import array_cache
+from .._base.arrays import Floats
+from ..capacity.load_curve import LoadCurve
+from ..capacity.waiting import waiting_tail
+from ..latency import Latency
+from .components import Part
+
+LATE_SHARES = np.concatenate([[0.999, 0.99], np.linspace(0.95, 0.1, 18), np.geomspace(0.07, 1e-4, 16)])
+"""The shares of slower calls at which the two times are matched."""
+
+RARE_WAIT_SHARE = 1e-3
+"""A wait that a smaller share of random arrivals has is not included in the store's latency."""
+
+_TIMES = np.geomspace(1e-4, 1e5, 1000)  # as multiples of the mean latency
+
+
+class TimeMap(NamedTuple):
+    """Matching times in the queue and response times, and the longest wait that the response times include."""
+
+    queue_times: Floats
+    response_times: Floats
+    included_wait: float
+
+
+def time_map(workers: Part, utilisation: float, latency: Latency) -> TimeMap:
+    """Return the map for a store's queue, given the store's own latency at a utilisation."""
+    times = workers.latency.mean() * _TIMES
+    curve = _curve(workers.workers, workers.latency, workers.occupied)
+    late_shares = np.maximum(curve.sf([utilisation], times)[0], 1e-300)
+    queue_times = np.interp(-np.log(LATE_SHARES), np.maximum.accumulate(-np.log(late_shares)), times)
+    waiting_shares = waiting_tail(workers.workers, np.array([utilisation]), curve.service, times, 1.0)[0]
+    included_wait = float(times[waiting_shares > RARE_WAIT_SHARE].max(initial=0.0))
+    return TimeMap(queue_times, np.asarray(latency.quantile(1 - LATE_SHARES)), included_wait)
+
+
+@array_cache(maxsize=32)
+def _curve(workers: int, latency: Latency, occupied: float) -> LoadCurve:
+    return LoadCurve(workers, latency * occupied, own=latency)

@@ -1,0 +1,115 @@
+"""A seeded simulation confirms each pass of a system, and the design that a search recommends."""
+
+import pytest
+from click.testing import CliRunner
+
+from scalemodel.cli import main
+from scalemodel.plan import Plan
+from scalemodel.services import simulate, trial
+from scalemodel.services.state import SystemState
+
+
+def retrying(rate=160, request=(), **api):
+    """Four workers of 20 ms serve 200 requests/s. Plain simulations collapse at 160, but not at 100."""
+    api = {"nodes": 1, "workers": 4, "latency": "20 ms", "timeout": "200 ms", "attempts": 3} | api
+    return Plan.of(requests={"page": {"rate": rate, "service": "api"} | dict(request)}, services={"api": api})
+
+
+def revisiting(p99, **tables):
+    """Each request comes back to a busy store 30 times. The model's p99 is far below the simulated one."""
+    return Plan.of(
+        requests={"page": {"rate": 2.7, "service": "web", "calls": ["db"] * 30, "p99": p99}},
+        services={"web": {"nodes": 1, "workers": 8, "latency": "1 ms"}},
+        stores={
+            "db": {"system": "postgres", "nodes": 2, "capacity": 100, "latency": {"read": "10 ms", "contention": 0}}
+        },
+        **tables,
+    )
+
+
+def modelled_p99(plan):
+    return SystemState(plan.system).response("page").quantile(0.99)
+
+
+@pytest.fixture
+def no_simulation(monkeypatch):
+    monkeypatch.setattr(trial, "_simulated", None)  # a call would fail
+
+
+@pytest.mark.slow
+def test_a_collapse_under_retries_fails_the_plan_and_the_advice_survives():
+    verdict = retrying().evaluate()
+    assert not verdict.holds
+    assert "retries" in verdict.finding
+    assert -0.4 < verdict.headroom < 0
+    assert verdict.change == {"services.api.nodes": 2}
+    assert retrying().replace(**verdict.change).evaluate().holds
+
+
+@pytest.mark.parametrize("plan", [retrying(100), retrying(attempts=1)], ids=["half the capacity", "no retries"])
+def test_a_system_that_does_not_collapse_passes(plan):
+    assert plan.evaluate().holds
+
+
+@pytest.mark.weekly
+def test_a_primary_that_cannot_grow_gets_fewer_attempts():
+    store = {"system": "postgres", "nodes": 2, "capacity": 200, "latency": {"read": "20 ms", "contention": 0}}
+    plan = Plan.of(
+        requests={"page": {"rate": 160, "service": "web", "calls": ["db.write"]}},
+        services={"web": {"nodes": 1, "workers": 8, "latency": "1 ms"}},
+        stores={"db": store | {"timeout": "200 ms", "attempts": 3}},
+    )
+    verdict = plan.evaluate()
+    assert not verdict.holds
+    assert plan.replace(**verdict.recommended.change).evaluate().holds
+
+
+@pytest.mark.slow
+def test_check_fails_a_collapse(tmp_path):
+    api = 'api = { nodes = 1, workers = 4, latency = "20 ms", timeout = "200 ms", attempts = 3 }'
+    text = f'requests.page = {{ rate = 160, service = "api" }}\nservices.{api}\n'
+    (tmp_path / "api.toml").write_text(text, encoding="utf-8")
+    assert CliRunner().invoke(main, ["check", str(tmp_path / "api.toml")]).exit_code == 1
+
+
+@pytest.mark.weekly
+def test_only_situations_with_targets_can_fail():
+    """With one of its two nodes down, the service would collapse."""
+    assert retrying(nodes=2).evaluate().holds
+    assert not retrying(nodes=2).replace(**{"targets.tolerate": "node"}).evaluate().holds
+
+
+@pytest.mark.slow
+def test_the_simulation_decides_a_latency_that_the_model_has_too_low():
+    modelled = modelled_p99(revisiting("1 s"))
+    plan = revisiting(f"{1.05 * modelled} s")
+    verdict = plan.evaluate()
+    simulated = simulate(plan.system, calls=2e6, progress=False).percentile("page", 0.99)[1]
+    assert simulated > 1.5 * modelled
+    assert not verdict.holds
+    assert verdict.failure.value == verdict.requests["p99"][0] == pytest.approx(simulated, rel=0.25)
+    assert "simulation" in verdict.finding
+    trial._simulated.cache_clear()
+    assert plan.evaluate().failure.value == verdict.failure.value
+    assert revisiting(f"{2 * simulated} s").evaluate().holds
+
+
+@pytest.mark.weekly
+def test_searches_and_comparisons_recommend_only_what_survives():
+    plan = retrying(nodes=4)
+    assert plan.optimize().change == {"services.api.nodes": 2}
+    assert plan.compare(**{"services.api.nodes": [4, 1]}).to_frame()["holds"].tolist() == [True, False]
+
+
+def test_a_failure_is_not_simulated(no_simulation):
+    assert not retrying(request={"p99": "20 ms"}).evaluate().holds
+
+
+def test_a_request_that_is_too_rare_is_left_to_the_model_and_named_once(no_simulation):
+    requests = {
+        "rare": {"rate": 0.01, "service": "web", "calls": ["web"], "p99": "1 s"},
+        "usual": {"rate": 1_000, "service": "web"},
+    }
+    verdict = Plan.of(requests=requests, services={"web": {"nodes": 9, "workers": 8, "latency": "5 ms"}}).evaluate()
+    assert verdict.holds
+    assert " ".join(str(verdict).split()).count(f"{trial.MAX_CALLS:,} calls") == 1

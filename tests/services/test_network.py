@@ -1,0 +1,277 @@
+"""A system is modelled as it is built: by region, with the fills of its caches, and with a queue at every store."""
+
+import math
+
+import pytest
+from reference.plain_network import closed_throughput, regional_p99
+
+from scalemodel.errors import InputError
+from scalemodel.plan import Plan
+from scalemodel.services import simulate, situation_of
+from scalemodel.services.response_times import ResponseTimes
+from scalemodel.services.state import SystemState
+
+US, WEST, EU = REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
+TRIPS = {(US, WEST): 0.06, (US, EU): 0.07, (WEST, EU): 0.13}
+WEB = {"nodes": 9, "capacity": 100_000, "latency": "0.01 ms"}
+POSTGRES = {"system": "postgres", "nodes": 2, "capacity": 3_000, "latency": {"read": "1 ms", "contention": 0}}
+
+
+def in_regions(*names):
+    trips = [{"between": list(pair), "seconds": seconds} for pair, seconds in TRIPS.items() if set(pair) <= set(names)]
+    return {"regions": list(names), "round_trips": trips}
+
+
+def plan_of(calls, rate=10, services=(), request=(), **tables):
+    load = {"rate": rate} if rate else {}
+    requests = {"page": load | {"service": "web", "calls": calls} | dict(request)} | tables.pop("requests", {})
+    return Plan.of(requests=requests, services={"web": WEB} | dict(services), **tables)
+
+
+def p99_of(plan, request="page", lost=()):
+    return SystemState(plan.system, lost=lost).response(request).quantile(0.99)
+
+
+def simulated_p99(plan, request="page", down=(), calls=4e5):
+    situation = situation_of(plan.system, down=down)
+    return simulate(plan.system, situation, calls=calls, progress=False).percentile(request, 0.99)[1]
+
+
+# ---- regions
+
+API = {"nodes": 9, "capacity": 1_000, "latency": "1 ms"}
+
+
+@pytest.mark.parametrize(("web", "expected"), [({"regions": 1}, 1.5), ({}, 0.5)])
+def test_calls_stay_in_the_region_of_their_caller(web, expected):
+    plan = plan_of(["api"], 4_500, {"web": WEB | web, "api": API}, **in_regions(*REGIONS))
+    assert SystemState(plan.system).utilisation("api") == pytest.approx(expected)
+
+
+def test_messages_stay_in_the_region_of_their_queue():
+    queues = {"jobs": API | {"capacity": 50_000, "consumer": "api", "regions": 1}}
+    plan = plan_of(["jobs"], 4_500, {"api": API}, queues=queues, **in_regions(*REGIONS))
+    assert SystemState(plan.system).utilisation("api") == pytest.approx(1.5)
+
+
+@pytest.mark.parametrize(
+    ("clients", "holds"), [({}, False), ({US: "100%"}, True), ({US: 0.2, EU: 0.8}, False)], ids=str
+)
+def test_a_latency_target_applies_wherever_there_are_clients(clients, holds):
+    stores = {"db": POSTGRES | {"regions": [US]}}
+    tables = in_regions(US, EU) | {"workload": {"regions": clients}}
+    assert plan_of(["db"], request={"p99": "40 ms"}, stores=stores, **tables).evaluate().holds == holds
+
+
+def test_a_standby_region_serves_only_after_a_failover():
+    services = {"web": API | {"nodes": 4}}
+    system = plan_of([], 1_200, services, workload={"regions": {US: 1}}, **in_regions(US, EU)).system
+    assert list(SystemState(system).responses("page")) == [0]
+    after_failover = SystemState(system, lost=("region",))
+    assert list(after_failover.responses("page")) == [0, 1]
+    assert [SystemState(system).utilisation("web"), after_failover.utilisation("web")] == pytest.approx([0.6, 0.6])
+
+
+def test_clients_make_a_round_trip_to_a_service_in_another_region():
+    plan = plan_of([], services={"web": WEB | {"regions": 1}}, workload={"regions": {EU: 1}}, **in_regions(US, EU))
+    assert p99_of(plan) == pytest.approx(0.07, rel=0.01)
+
+
+@pytest.mark.parametrize("clients", [{"mars": 1}, {US: 0}], ids=str)
+def test_the_clients_must_be_in_the_regions_of_the_system(clients):
+    with pytest.raises(InputError, match=r"workload\.regions"):
+        plan_of([], workload={"regions": clients}, **in_regions(US, EU))
+
+
+def test_local_reads_load_the_replicas_in_the_region_of_their_caller():
+    store = {"system": "cassandra", "nodes": 6, "capacity": 9_000, "replicas": 6, "consistency": {"reads": "LOCAL_ONE"}}
+    plans = (
+        plan_of(["db"], 9_000, {"web": WEB | web}, stores={"db": store}, **in_regions(US, EU))
+        for web in ({}, {"regions": 1})
+    )
+    everywhere, in_one_region = (SystemState(plan.system).utilisation("db") for plan in plans)
+    assert in_one_region == pytest.approx(2 * everywhere, rel=0.01)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("regions", "nodes", "down", "rate", "nodes_left", "trip"),
+    [
+        ([US, EU], 12, "zone", 260, 4, 0.07),  # Europe keeps 4 of its 6 nodes, and its half of the requests
+        ([US, EU], 12, "region", 2 * 260, 6, 0.0),  # a store in both regions, and one region takes all requests
+        ([US, WEST, EU], 18, "region", 2 * 260, 6, 0.0),  # the nearest region takes the requests of the failed one
+    ],
+)
+def test_a_failure_agrees_with_a_plain_simulation_of_the_remaining_nodes(regions, nodes, down, rate, nodes_left, trip):
+    web = {"nodes": nodes, "workers": 1, "latency": "9 ms"}
+    store = {"nodes": 9, "workers": 200, "latency": "2 ms"} | ({"regions": 1} if trip else {})
+    plan = plan_of(["db"], 260 * len(regions), {"web": web}, stores={"db": store}, **in_regions(*regions))
+    expected = regional_p99(rate, nodes_left, work=0.009, store_seconds=0.002, trip=trip)
+    assert p99_of(plan, lost=(down,)) == pytest.approx(expected, rel=0.07)
+    assert simulated_p99(plan, down=[down], calls=1e6) == pytest.approx(expected, rel=0.1)
+
+
+def test_a_region_whose_only_node_fails_calls_another():
+    plan = plan_of(["api"], 600, {"api": API | {"nodes": 2}}, **in_regions(US, EU))
+    assert SystemState(plan.system, lost=("node",)).utilisation("api") == pytest.approx(0.6)
+    assert p99_of(plan, lost=("node",)) > 0.07 > p99_of(plan)
+
+
+def test_advice_adds_nodes_to_every_region():
+    services = {"web": {"nodes": 6, "workers": 1, "latency": "10 ms"}}
+    plan = plan_of([], 450, services, {"p99": "90 ms"}, **in_regions(*REGIONS))
+    assert plan.evaluate().change == {"services.web.nodes": 9}
+
+
+# ---- fills
+
+REDIS = {"system": "redis", "nodes": 3, "capacity": 50_000, "latency": "0.2 ms", "hits": "60%"}
+
+
+@pytest.mark.parametrize(
+    ("cache", "expected"),
+    [
+        (REDIS, 1.05),
+        (REDIS | {"system": "memcached"}, 1.05),
+        (REDIS | {"system": "valkey"}, 1.05),
+        (REDIS | {"hits": "99.5%"}, 0.75 * 1.005),
+        (REDIS | {"system": None}, 0.75),
+        (REDIS | {"capacity": None, "observed": {"rate": 112_500, "nodes": 3, "cpu": "75%"}}, 0.75),
+    ],
+    ids=["redis", "memcached", "valkey", "few misses", "another cache", "observed"],
+)
+def test_each_miss_of_redis_and_memcached_causes_a_fill(cache, expected):
+    caches = {"cache": {key: value for key, value in cache.items() if value}}
+    assert SystemState(plan_of(["cache"], 112_500, caches=caches).system).utilisation("cache") == pytest.approx(
+        expected
+    )
+
+
+def test_a_fill_reaches_no_store_in_the_model_or_in_the_simulation():
+    system = plan_of(["cache"], 10_000, caches={"cache": REDIS | {"calls": ["db"]}}, stores={"db": API}).system
+    simulated = simulate(system, calls=3e5, progress=False).components.set_index("component")["calls_per_s"]
+    for name, expected in {"cache": 14_000, "db": 4_000}.items():
+        assert SystemState(system).rate(name) == pytest.approx(expected)
+        assert simulated[name] == pytest.approx(expected, rel=0.02)
+
+
+# ---- the queue of a store with its own rules
+
+MYSQL = {"system": "mysql", "nodes": 2, "capacity": 1_000}
+OBSERVED = {"system": "postgres", "nodes": 2, "observed": {"rate": 600, "nodes": 2, "cpu": "60%", "read_p99": "6 ms"}}
+
+
+def beside_batches(store, rate, batch_rate, times):
+    requests = {"batch": {"rate": batch_rate, "service": "web", "calls": [{"to": "db", "times": times}]}}
+    return plan_of(["db"], rate, stores={"db": store}, requests=requests if batch_rate else {})
+
+
+@pytest.mark.parametrize(("store", "rate"), [(MYSQL, 700), (OBSERVED, 600)], ids=["stated", "observed"])
+def test_a_rare_batch_leaves_single_calls_their_own_latency(store, rate):
+    alone = p99_of(beside_batches(store, rate, 0, 0))
+    plan = beside_batches(store, rate, 0.01, 2)
+    assert p99_of(plan) == pytest.approx(alone, rel=0.01)
+    assert simulated_p99(plan) == pytest.approx(alone, rel=0.05)
+
+
+@pytest.mark.parametrize("store", [POSTGRES, POSTGRES | {"latency": "1 ms"}], ids=["a plain queue", "with contention"])
+def test_frequent_large_batches_delay_single_calls(store):
+    plain = p99_of(beside_batches({"nodes": 1, "workers": 3, "latency": "1 ms"}, 600, 5, 200))
+    plan = beside_batches(store, 600, 5, 200)
+    assert plain > 0.15
+    assert p99_of(plan) == pytest.approx(plain, rel=0.1)
+
+
+THROUGH = {
+    "a service": ([{"to": "api", "times": 120}], {"services": {"api": WEB | {"calls": ["db"]}}}),
+    "a cache": ([{"to": "cache", "times": 300}], {"caches": {"cache": WEB | {"hits": "60%", "calls": ["db"]}}}),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("way", THROUGH)
+def test_a_batch_queues_at_a_store_that_it_reaches_indirectly(way):
+    """A plain simulation of 120 calls at once, ten times a second, to three workers of 1 ms has a p99 of 150 ms."""
+    calls, tables = THROUGH[way]
+    plan = plan_of(calls, stores={"db": POSTGRES}, **tables)
+    plain = plan_of(calls, stores={"db": {"nodes": 1, "workers": 3, "latency": "1 ms"}}, **tables)
+    assert p99_of(plan) == pytest.approx(p99_of(plain), rel=0.05)
+    assert simulated_p99(plan, calls=2e6) == pytest.approx(0.15, rel=0.15)
+    assert not plan.replace(**{"requests.page.p99": "100 ms"}).evaluate().holds
+
+
+@pytest.mark.parametrize("way", THROUGH)
+def test_such_a_batch_fails_while_the_only_node_of_its_store_is_down(way):
+    calls, tables = THROUGH[way]
+    plan = plan_of(calls, stores={"db": API | {"nodes": 1, "capacity": 3_000}}, **tables)
+    assert p99_of(plan, lost=("node",)) == math.inf
+
+
+def test_a_few_indirect_calls_hardly_queue():
+    plan = plan_of([{"to": "api", "times": 3}], 10, THROUGH["a service"][1]["services"], stores={"db": POSTGRES})
+    assert p99_of(plan) == pytest.approx(-0.001 * math.log(1 - 0.99 ** (1 / 3)), rel=0.1)
+
+
+def test_thousands_of_parallel_calls_take_their_time_without_an_overload():
+    plan = plan_of([{"to": "db", "times": 5_000}], 0.048, stores={"db": {"nodes": 1, "workers": 4, "latency": "1 ms"}})
+    assert p99_of(plan) == pytest.approx(2.3, rel=0.1)
+
+
+# ---- users
+
+
+def users_plan(users, store, web=(), request=(), **tables):
+    request = {"users": users, "think_time": "10 ms"} | dict(request)
+    services = {"web": {"nodes": 3, "workers": 1_000, "latency": "20 ms"} | dict(web)}
+    return plan_of(["db"], 0, services, request, stores={"db": store}, **tables)
+
+
+@pytest.mark.parametrize("users", [50, 200])
+def test_users_load_the_primary_of_a_store_with_a_replica(users):
+    plan = users_plan(users, POSTGRES | {"capacity": 2_000}, targets={"utilisation": "50%"})
+    expected = closed_throughput(users, think_time=0.03, workers=2, work=0.001)
+    assert SystemState(plan.system).requests["page"] == pytest.approx(expected, rel=0.05)
+    assert not plan.evaluate().holds
+
+
+def test_users_overload_a_store_that_rejects_their_calls():
+    store = {"system": "dynamodb", "hot_keys": {"config": "100%"}}
+    verdict = users_plan(1_000, store).evaluate()
+    assert verdict.requests["rate"].min() > 1_000
+    assert not verdict.holds
+
+
+@pytest.mark.parametrize("limit", [{"threads": 20}, {"workers": 7}], ids=str)
+def test_users_who_wait_are_no_outage(limit):
+    store = {"nodes": 3, "workers": 1_000, "latency": "50 ms", "down": 0}
+    plan = users_plan(50, store, limit, {"availability": "99.9%"})
+    assert plan.evaluate().availability > 0.999999
+
+
+def test_users_can_send_messages_to_a_consumer_that_waits_for_its_calls():
+    services = {"worker": {"nodes": 2, "workers": 4, "latency": "1 ms", "calls": ["db"]}}
+    tables = {"stores": {"db": API}, "queues": {"jobs": API | {"consumer": "worker"}}}
+    plan = plan_of(["jobs"], 0, services, {"users": 10, "think_time": "100 ms"}, **tables)
+    assert SystemState(plan.system).rate("db") == pytest.approx(10 / 0.101, rel=0.01)
+
+
+def test_the_users_of_all_regions_add_up():
+    plan = users_plan(40, API, **in_regions(*REGIONS))
+    assert SystemState(plan.system).requests["page"] == pytest.approx(40 / 0.031, rel=0.01)
+    simulated = simulate(plan.system, calls=2e5, progress=False).components.set_index("component")
+    assert simulated["calls_per_s"]["web"] == pytest.approx(40 / 0.031, rel=0.02)
+
+
+# ---- routes
+
+
+def test_routes_with_equal_calls_are_computed_once(monkeypatch):
+    computed = set()
+    request = ResponseTimes.request
+    monkeypatch.setattr(ResponseTimes, "request", lambda model, own: computed.add(own.name) or request(model, own))
+    routes = {f"route {i}": {"rate": 100 * i, "service": "web", "calls": ["db"], "p99": f"{10 * i} ms"} for i in (1, 2)}
+    verdict = plan_of(["db"], 300, stores={"db": API | {"nodes": 1}}, requests=routes).evaluate()
+    assert verdict.requests["rate"].tolist() == [300, 100, 200]
+    assert verdict.requests["p99"].tolist() == pytest.approx([math.log(100) / 400] * 3, rel=0.01)
+    assert [check.target.subject for check in verdict.missed] == ["route 1"]
+    assert len(computed) == 1
