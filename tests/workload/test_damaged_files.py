@@ -110,5 +110,6 @@ def test_an_archive_with_false_array_headers_is_rejected(tmp_path, array):
 )
 def test_invalid_trace_values_are_rejected(tmp_path, name, text, says):
     (tmp_path / name).write_text(text, encoding="utf-8")
+    roles = {role: role for role in text.partition("\n")[0].split(",")} if name == "t.csv" else {}
     with pytest.raises(ValueError, match=says):
-        Trace.read(tmp_path / name)
+        Trace.read(tmp_path / name, **roles)

@@ -105,3 +105,32 @@ def test_a_key_can_begin_with_a_bracket(tmp_path, keys):
 def test_indented_json_is_not_read_as_a_list_of_keys(tmp_path, value):
     with pytest.raises(InputError, match=r"line 1 is not a whole JSON object .* one JSON object per line"):
         Trace.read(saved(tmp_path, [json.dumps(value, indent=2)]))
+
+
+def test_a_key_with_a_fraction_leaves_large_ids_distinct(tmp_path):
+    keys = ["1.5", *map(str, range(2**60, 2**60 + 50))]
+    assert Trace.read(saved(tmp_path, [f'{{"key": {key}}}' for key in keys])).names.tolist() == keys
+
+
+def test_only_the_odd_lines_are_parsed_in_python(tmp_path, monkeypatch):
+    sizes = ["-" if row % 500 == 499 else row + 1 for row in range(3000)]
+    times = [row if row < 1000 else row + 0.5 for row in range(3000)]
+    keys = [row if row < 2000 else f"k{row}" for row in range(3000)]
+    lines = [json.dumps({"key": key, "ts": ts, "size": size}) for key, ts, size in zip(keys, times, sizes, strict=True)]
+    parsed_lines = []
+    parse = json_lines._parsed
+    monkeypatch.setattr(json_lines, "_parsed", lambda *line: parsed_lines.append(line) or parse(*line))
+    monkeypatch.setattr(json_lines, "BLOCK_BYTES", 2**12)
+    trace = Trace.read(saved(tmp_path, lines))
+    assert trace.names.tolist() == list(map(str, keys))
+    assert trace.sizes.tolist() == [1 if size == "-" else size for size in sizes]
+    assert trace.times.tolist() == times
+    assert len(parsed_lines) < 500
+
+
+def test_named_and_usual_fields_are_found_among_many_others(tmp_path):
+    lines = [
+        json.dumps({"headers": {f"h{row}_{n}": n for n in range(300)}, "request": {"uri": "/a"}, "size": 9})
+        for row in range(5)
+    ]
+    assert Trace.read(saved(tmp_path, lines), key="request.uri").sizes.tolist() == [9] * 5

@@ -79,7 +79,7 @@ def test_unknown_labels_leave_the_share_of_reads_open(tmp_path):
 )
 def test_a_log_needs_its_key_field(tmp_path, line, column):
     path = saved(tmp_path, "requests.txt", [line.format(second, second % 10) for second in range(60)])
-    with pytest.raises(ValueError, match=r"is a log, .*--column"):
+    with pytest.raises(ValueError, match=r"is a log, .*--key"):
         Trace.read(path)
     with pytest.raises(InputError, match="no column 'user'"):
         Trace.read(path, key="user")

@@ -85,7 +85,7 @@ def test_the_origin_says_how_a_file_was_read(tmp_path):
 def test_a_refusal_shows_a_real_record(tmp_path, server, field):
     with pytest.raises(InputError, match=field) as error:
         Trace.read(written(tmp_path, server, 1))
-    assert "--column 2" not in str(error.value)
+    assert "--key 2" not in str(error.value)
     assert "#Version" not in str(error.value)
 
 
@@ -100,18 +100,18 @@ def test_a_shown_record_is_short_and_has_no_control_characters(tmp_path, name):
 
 def test_a_semicolon_in_a_user_agent_separates_no_columns(tmp_path):
     lines = [f'https {START + row} app 200 "GET /p/{row % 5} HTTP/1.1" "Mozilla/5.0 (X11; Linux)"' for row in range(30)]
-    with pytest.raises(InputError, match=r"6='/p/1'.* --column NUMBER, or"):
+    with pytest.raises(InputError, match=r"6='/p/1'.* --key NUMBER, or"):
         Trace.read(saved(tmp_path, lines))
     trace = Trace.read(saved(tmp_path, lines), key=6, operation=5)
     assert (trace.objects, trace.writes.any()) == (5, False)
     assert Trace.read(saved(tmp_path, lines), key=1).names.tolist() == ["https"]
-    assert Trace.read(saved(tmp_path, ["7,a text of more words than columns"] * 3), key=1).names.tolist() == [7]
+    assert Trace.read(saved(tmp_path, ["7,a text of more words than columns"] * 3), "csv", key=1).names.tolist() == [7]
 
 
 def test_spaces_and_quotes_within_a_column_leave_a_table_a_table(tmp_path):
     with pytest.raises(InputError, match="has no column '4'"):
-        Trace.read(saved(tmp_path, [f"{row},red shoes size {row % 7},{row % 3}" for row in range(30)]), key=4)
-    assert Trace.read(saved(tmp_path, [f'tv {row}" wide,k{row % 5}' for row in range(30)]), key=2).objects == 5
+        Trace.read(saved(tmp_path, [f"{row},red shoes size {row % 7},{row % 3}" for row in range(30)]), "csv", key=4)
+    assert Trace.read(saved(tmp_path, [f'tv {row}" wide,k{row % 5}' for row in range(30)]), "csv", key=2).objects == 5
 
 
 def test_an_integer_counts_the_columns_even_if_their_names_are_numbers(tmp_path):
@@ -314,7 +314,7 @@ CLOCKED_LINES = {
 @pytest.mark.parametrize("name", CLOCKED_LINES)
 def test_records_are_not_silently_keys(tmp_path, name, read):
     path = saved(tmp_path, CLOCKED_LINES[name], "requests")
-    with pytest.raises((UserWarning, InputError), match="--column NUMBER"):
+    with pytest.raises((UserWarning, InputError), match="--key NUMBER"):
         read(path)
     assert Trace.read(path, "txt").requests == len(CLOCKED_LINES[name])
 
@@ -331,9 +331,11 @@ def test_parquet_needs_no_suffix(tmp_path):
     assert Trace.read(saved(tmp_path, ["PAR1", "PAR2", "PAR1"])).objects == 2
 
 
-def test_a_negative_size_names_the_way_to_a_curve_in_objects(tmp_path):
+def test_a_negative_size_blocks_only_if_its_field_is_named(tmp_path):
     path = saved(tmp_path, ["key,size", "a,-1", "a,5"], "log.csv")
-    assert "--stream" in mrc(path).stderr
+    with pytest.warns(UserWarning, match="has no sizes"):
+        assert Trace.read(path).sizes is None
+    assert "a size of -1 bytes" in mrc(path, "--size", "size").stderr
     assert mrc(path, "--stream").exit_code == 0
 
 

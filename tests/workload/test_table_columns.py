@@ -89,7 +89,6 @@ def test_every_format_and_spelling_has_the_misses_of_a_server(column, name, valu
 
 UNUSABLE_TTLS = {
     "no times": LOG.drop(columns="time"),
-    "serial dates": LOG.assign(time=46_000 + SECONDS / 86_400),
     "only days": LOG.drop(columns="time").assign(date="2026-03-14"),
     "such as '-1'": LOG.drop(columns="ttl").assign(ttl_seconds=-1),
     "such as 'soon'": LOG.assign(ttl="soon"),
@@ -103,6 +102,11 @@ def test_ttls_that_cannot_be_applied_draw_one_warning(reason, tmp_path):
         with pytest.warns(UserWarning, match=reason) as warnings:
             assert route().misses.tolist() == misses_in_a_server(LOG.assign(ttl=0))
         assert len(warnings) == 1
+
+
+def test_serial_dates_of_a_spreadsheet_let_keys_expire(tmp_path):
+    for route in routes_of(LOG.assign(time=46_000 + SECONDS / 86_400), tmp_path):
+        assert route().misses.tolist() == misses_in_a_server(LOG)
 
 
 def test_a_search_for_a_size_does_not_repeat_the_warning():

@@ -73,11 +73,9 @@ def test_numbers_of_columns_in_text_with_separators(tmp_path):
     assert Trace.read(path, key="2").names.tolist() == [100, 101]
 
 
-def test_ambiguous_dates_are_rejected(tmp_path):
+def test_the_order_of_a_single_day_changes_no_trace(tmp_path):
     path = saved(tmp_path, "time,key\n03/05/2026 09:00,a\n03/05/2026 09:01,a\n")
-    with pytest.raises(ValueError, match="day 3 of month 5, or day 5 of month 3"):
-        Trace.read(path)
-    assert Trace.read(path, dates="day first").duration == 60
+    assert Trace.read(path).duration == Trace.read(path, dates="month first").duration == 60
     assert Trace.read(path, keys_only=True).requests == 2
 
 
@@ -116,7 +114,7 @@ def test_a_log_with_an_ambiguous_key_field_is_rejected(tmp_path, monkeypatch):
     path = saved(tmp_path, "".join(f"2026-12-22T09:00:0{i}Z get user:{i % 2}\n" for i in range(6)), "app.log")
     with pytest.raises(
         ValueError,
-        match=r"2='get', 3='user:1'\); select the key field with --column NUMBER, or use --format txt",
+        match=r"2='get', 3='user:1'\); select the key field with --key NUMBER, or use --format txt",
     ):
         Trace.read(path)
     assert Trace.read(path, key="3").objects == 2

@@ -266,16 +266,10 @@ def test_corruption_is_reported_with_its_position(tmp_path):
             "t.csv",
             "a,b\n1,2\n",
             "auto",
-            r"has no recognised key column \(columns found: a, b\); select one with --column or key=",
+            r"has no recognised key column \(columns found: a, b\); select one with --key or key=",
         ),
         ("t.csv", "", "auto", "the trace contains no requests"),
         ("t.txt", "", "auto", "the trace contains no requests"),
-        (
-            "t.csv",
-            "key,size\n1,-1\n",
-            "auto",
-            "request 0 has a size of -1 bytes; set a size of at least 1, or remove the request",
-        ),
         ("t.csv", "key,size\n,3\n1,1\n", "auto", "1 of 2 keys are missing"),
         (
             "t.csv",

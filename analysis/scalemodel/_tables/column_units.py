@@ -2,20 +2,21 @@
 
 import re
 import unicodedata
-from collections.abc import Sequence
-from contextlib import suppress
-from functools import cache
+from collections.abc import Callable, Sequence
+from functools import cache, partial
 from typing import NamedTuple
 
 import numpy as np
 
 from .. import units
 from .._base.arrays import Floats
-from .._base.check import floats, quoted
+from .._base.check import NeedsOption, quoted
 from .._io.encoding import ESCAPE
 from ..errors import InputError
 from .layout import is_empty, plain
+from .numbers import normalised, one_of_each_shape, plain_number, without_groups
 from .table import Table
+from .time_numbers import are_serial_dates, from_serial_dates, to_epoch_seconds
 
 MONTH = units.years / 12
 
@@ -300,9 +301,10 @@ def parse_cells(table: Table, name: str, texts: Sequence[str], *, of_sizes: bool
     InputError
         If a cell is not a number, or has the unit of another quantity.
     """
-    thousands, decimal = (",", ".") if table.decimal(name) == "." else (".", ",")
-    with suppress(ValueError):
-        return np.array([text.replace(thousands, "").replace(decimal, ".") or "nan" for text in texts], float), ""
+    examples = one_of_each_shape(texts)
+    sign = table.decimal(name, examples)
+    if texts and all(example.isascii() and plain_number(example, sign) for example in examples if example):
+        return np.array([text or "nan" for text in without_groups("\0".join(texts), sign).split("\0")], float), ""
     stated_units = [""]
 
     @cache
@@ -318,12 +320,13 @@ def parse_cells(table: Table, name: str, texts: Sequence[str], *, of_sizes: bool
     def value(text: str) -> float:
         if is_empty(text):
             return np.nan
-        cell = _CELL.fullmatch(text.strip())
+        cell = _CELL.fullmatch(normalised(text).strip())
         factor = scale(cell["unit"]) if cell and cell["unit"] else 1.0
-        try:
-            return float(table.number(cell["number"].strip() if cell else text)) * factor
-        except ValueError:
-            raise InputError(f"{quoted(text)} in the column {quoted(name)} is not a number") from None
+        if (number := plain_number(cell["number"] if cell else text, sign)) is not None:
+            return float(number) * factor
+        if re.fullmatch(r"(?i)[-+]?inf(?:inity)?", text.strip()):  # as Prometheus writes a division by zero
+            return np.nan
+        raise InputError(f"{quoted(text)} in the column {quoted(name)} is not a number")
 
     return np.array([value(text) for text in texts]), stated_units[-1]
 
@@ -370,18 +373,21 @@ def unit_text(unit: ColumnUnit, noun: str = "requests") -> str:
     return f"{multiple}{noun}" + (f" per {period_text(unit.seconds)}" if unit.seconds else "")
 
 
-def to_epoch_seconds(times: Floats) -> Floats:
-    """Return times since 1970 in seconds, whether they are in s, ms, µs or ns.
+def time_reader(table: Table, name: str) -> Callable[[Floats], Floats]:
+    """Return the function that converts a column of `times`, as `Table.blocks` yields it, to seconds."""
+    if table.has_dates(name):
+        return np.asarray
+    if unit := split_time_unit(name)[1]:
+        return partial(np.multiply, unit)
+    first_numbers = np.array([number for text in table.examples(name)[:9] if (number := _first_reading(text))], float)
+    is_serial = are_serial_dates(first_numbers, lambda: (block[name] for block in table.blocks(numbers=[name])))
+    if is_serial is None:
+        raise NeedsOption(
+            f"{quoted(table.examples(name)[0])} in column {quoted(name)} is ambiguous (seconds, or the serial date of "
+            f"a spreadsheet): rename the column to '{name} (s)' or '{name} (days)'"
+        )
+    return from_serial_dates if is_serial else to_epoch_seconds
 
-    Examples
-    --------
-    >>> to_epoch_seconds(np.array([1.7e12, 1.7e12 + 500])).tolist()
-    [1700000000.0, 1700000000.5]
-    """
-    return times * epoch_unit(times)
 
-
-def epoch_unit(times: Floats) -> float:
-    """Return the seconds per number of times since 1970, by their digits."""
-    largest = float(np.nanmax(np.abs(floats(times, "times")), initial=0.0))
-    return next((unit for below, unit in ((1e11, 1.0), (1e14, 1e-3), (1e17, 1e-6)) if largest < below), 1e-9)
+def _first_reading(text: str) -> str | None:
+    return plain_number(text, ",") or plain_number(text, ".") if "," in text else plain_number(text, ".")

@@ -1,4 +1,4 @@
-"""Detects the layout of a text table: its separator, title, header and decimal separator."""
+"""Detects the layout of a text table: its separator, title and header."""
 
 import csv
 import re
@@ -11,6 +11,7 @@ from .._base.check import NeedsOption, quoted
 from .._base.keys import KEY_COLUMN_NAMES
 from .._io.encoding import ESCAPE
 from .dates import is_date
+from .rows import is_remark, with_closed_quotes
 
 SEPARATORS = ("\t", ";", "|", ",")
 
@@ -26,26 +27,10 @@ SAMPLE_LINES = 200
 MISSING_VALUES = frozenset(("", "-", "--", "n/a", "na", "nan", "null", "none", "#n/a"))
 """Placeholders for a missing value, in lower case."""
 
-W3C_DIRECTIVE = re.compile(r"#(?:Version|Fields|Software|Start-Date|End-Date|Date|Remark):")
-"""The start of a line that describes a log in the W3C's extended format. It recurs if such logs are joined."""
-
 _CLOUDWATCH_ROWS = ["Id", "StatusCode", "Messages", "Full label", "Label"]
 """The rows above the values in a download from CloudWatch's console."""
 
 _NUMBER = re.compile(r"[-+]?(?:\d[\d.,' \u00a0\u202f]*|\.\d+)(?:[eE][-+]?\d+)?\s?%?")
-_NUMBER_WITH_SEPARATOR = re.compile(
-    r"-?(?:\d+[.,]\d+(?:[eE][-+]?\d+)?|\d{1,3}(?:[ '’\u00a0\u202f]\d{3})+[.,]\d+|"
-    r"\d{1,3}(?:\.\d{3})+(?:,\d+)?|\d{1,3}(?:,\d{3})+(?:\.\d+)?)"
-)
-"""A number with a decimal or thousands separator."""
-
-_UNIT_AFTER_NUMBER = re.compile(r"(?<=\d)\s?(?:[kKMGTP](?:i?B|il)?\s?)?(?:[A-Za-z]+/[a-z]+|[rq]p[sm])?$")
-"""The unit of a size or a rate, as in 12,5K req/s."""
-
-_AMBIGUOUS_NUMBER = re.compile(r"[1-9]\d{0,2}[.,]\d{3}")
-"""A number whose separator could mark decimals or thousands."""
-
-_SAME_DIGITS = bytes.maketrans(b"23456789", b"11111111")
 
 
 class AmbiguousHeader(NeedsOption):
@@ -129,7 +114,7 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
     >>> layout.separator, layout.names, layout.title, layout.sample
     (';', ('Machine', 'Price'), 'Prices of May', (('a', '1,5'), ('b', '2,25')))
     """
-    lines = re.findall(r"[^\n]*\n|[^\n]+", head)
+    lines = _lines_of(head)
     declared_separator = re.match(r"\ufeff?\"?sep=(.)\"?\s*$", lines[0]) if lines else None
     candidates = [
         _SplitLines(lines[:SAMPLE_LINES], separator)
@@ -141,6 +126,9 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
         best_split.separator if best_split.width > 1 and (declared_separator or best_split.regular_share > 0.5) else "",
     )
     title_lines, names, skipped_lines = _find_header(table, expected_names, named)
+    if not names:  # above a table without a header, a row of another width is data too
+        early_rows = (line for line, fields in table.rows if line < title_lines and _may_be_data(fields))
+        title_lines = skipped_lines = next(early_rows, title_lines)
     title = " ".join("".join(lines[:title_lines]).split())
     value_rows = tuple(fields for line, fields in table.rows if line >= skipped_lines and any(fields))
     numbered_names = tuple(str(i + 1) for i in range(table.width))
@@ -152,6 +140,10 @@ def detect_layout(head: str, expected_names: Collection[str] = (), named: bool |
         title="" if declared_separator else title,
         sample=value_rows,
     )
+
+
+def _lines_of(text: str) -> list[str]:
+    return re.findall(r"[^\n]*\n|[^\n]+", text)
 
 
 class _SplitLines:
@@ -187,6 +179,8 @@ def _split_rows(lines: Sequence[str], separator: str) -> Iterator[tuple[int, tup
     if not separator:
         yield from ((line_number, (line.strip().strip('"'),)) for line_number, line in enumerate(lines))
         return
+    if separator == "\t":
+        lines = _lines_of(with_closed_quotes("".join(lines).encode(), separator)[0].decode())
     reader = csv.reader(lines, delimiter=separator, skipinitialspace=True)
     line_number = 0
     while True:
@@ -196,7 +190,7 @@ def _split_rows(lines: Sequence[str], separator: str) -> Iterator[tuple[int, tup
             return
         except csv.Error:
             fields = []
-        if not (fields and fields[0].startswith("```")):
+        if not (fields and is_remark(fields[0])):
             yield line_number, tuple(field.strip() for field in fields)
         line_number = reader.line_num
 
@@ -243,6 +237,11 @@ def _find_header(
         )
         first_value_row += 1
     return rows[header_row][0], names, rows[first_value_row][0] if first_value_row < len(rows) else rows[-1][0] + 1
+
+
+def _may_be_data(fields: tuple[str, ...]) -> bool:
+    """Return whether a line is no title or comment: it has several fields, and one of them is a number or a date."""
+    return len(fields) > 1 and not fields[0].startswith("#") and any(map(is_value, fields))
 
 
 def _is_header_of_series(fields: tuple[str, ...], next_fields: tuple[str, ...], numeric_columns: Sequence[int]) -> bool:
@@ -303,7 +302,7 @@ def _is_data(rows: Sequence[tuple[int, tuple[str, ...]]], width: int) -> bool:
         return True
     raise AmbiguousHeader(
         f"its first line, {quoted(first_row[0])}, could be a header or a value: "
-        f"select the column {quoted(first_row[0])} if it is a header, or 1 if not (--column)"
+        f"select the column {quoted(first_row[0])} if it is a header, or 1 if not (--key)"
     )
 
 
@@ -320,30 +319,3 @@ def _make_unique(names: Sequence[str]) -> tuple[str, ...]:
         occurrences[base_name] += 1
         distinct_names.append(base_name if occurrences[base_name] == 1 else f"{base_name} {occurrences[base_name]}")
     return tuple(distinct_names)
-
-
-def decimal_separators(layout: TableLayout) -> dict[str, str]:
-    r"""Return the decimal separators that occur in a table, each with a number as an example.
-
-    Examples
-    --------
-    >>> decimal_separators(detect_layout("a;b\n1,5;1.000\n")), decimal_separators(detect_layout("a;b\n1.500;1.000\n"))
-    ({',': '1,5'}, {})
-    """
-    examples_by_sign: dict[str, str] = {}
-    field_by_shape: dict[bytes, str] = {}  # numbers that differ only in their digits show the same
-    for field in (field for row in layout.sample for field in row if "." in field or "," in field):
-        field_by_shape.setdefault(field.encode().translate(_SAME_DIGITS), field)
-    fields = (_UNIT_AFTER_NUMBER.sub("", field) for field in field_by_shape.values())
-    for field in filter(_NUMBER_WITH_SEPARATOR.fullmatch, fields):
-        number = re.sub("[eE].*", "", field)
-        last_sign = max(number.rfind("."), number.rfind(","))
-        if number.count(number[last_sign]) > 1:  # 1.234.567
-            examples_by_sign.setdefault("," if number[last_sign] == "." else ".", field)
-        elif not _AMBIGUOUS_NUMBER.fullmatch(number):
-            examples_by_sign.setdefault(number[last_sign], field)
-        elif layout.separator == "," and number[last_sign] == ".":  # locales with 1.234 for 1234 separate with ;
-            examples_by_sign.setdefault(".", field)
-        if len(examples_by_sign) > 1:
-            break
-    return examples_by_sign

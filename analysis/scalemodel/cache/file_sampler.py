@@ -257,7 +257,7 @@ def read_samples(
         return result
 
     # As texts, the keys of all tables have one type, even if some file has only integers.
-    return until_settled(read, {"keys_as": "str"} | options)
+    return until_settled(read, {"keys_as": "str"} | options, files, order)
 
 
 def _file_samples(

@@ -44,7 +44,7 @@ def cpu_options(command: Any) -> Any:
 @click.option("--keys", metavar="TRACE", help="Trace of the requested keys: one key per line, or a CSV file.")
 @click.option("--format", "kind", default="auto", show_default=True, help="File format, such as jmeter.")
 @click.option("--unit", help="Latency unit, if the file does not specify one: ms, s, us or ns.")
-@click.option("--dates", help='Order of dates such as 03/05/2026: "day first" or "month first".')
+@click.option("--dates", help='Order of dates such as 03/05/2026: "day first", "month first" or "year first".')
 @click.option("--decimal", help="Decimal separator in numbers such as 1,234: '.' or ','.")
 @click.option(
     "--concurrent",

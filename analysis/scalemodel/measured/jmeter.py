@@ -21,7 +21,7 @@ import numpy as np
 from .._base.arrays import Bools, Floats, Ints
 from .._base.lazy import pd
 from .._tables import Table
-from .._tables.column_units import to_epoch_seconds
+from .._tables.column_units import time_reader
 from ..errors import InputError
 from ..units import ms
 from .files import File
@@ -93,11 +93,12 @@ def _read_table(file: File, table: Table) -> Iterator[Rows]:
     if success_column is None:
         note_unread_outcomes(file, table)
     duplicates = _DuplicateFinder(file)
+    to_seconds = time_reader(table, time_column) if time_column else np.asarray
     for block in table.blocks(
         numbers=numeric_columns, categories=category_columns, times=[time_column] if time_column else []
     ):
         latency = block[str(elapsed_column)] * ms
-        start_times = to_epoch_seconds(block[time_column]) if time_column else np.full(len(latency), np.nan)
+        start_times = to_seconds(block[time_column]) if time_column else np.full(len(latency), np.nan)
         labels = to_categorical(block[label_column]) if label_column else pd.Categorical([""] * len(latency))
         is_duplicate = np.zeros(len(latency), np.bool_)
         if message_column:

@@ -18,7 +18,7 @@ import numpy as np
 from .._base.arrays import Bools, Floats
 from .._base.lazy import pa, pc
 from .._tables import dates
-from .._tables.column_units import to_epoch_seconds
+from .._tables.column_units import time_reader
 from ..errors import PARSER_ERRORS, InputError, malformed_as
 from ..units import ms, us
 from .consoles import CONSOLE_PATTERNS, k6_rows, read_k6_console, without_colours
@@ -90,6 +90,7 @@ def _read_csv(file: File) -> Iterator[Rows]:
     value_column = table.column("metric_value")
     code_column = table.find("error_code")
     users = _UserCounts()
+    to_seconds = time_reader(table, time_column)
     for block in table.blocks(
         numbers=[value_column],
         times=[time_column],
@@ -102,7 +103,7 @@ def _read_csv(file: File) -> Iterator[Rows]:
         )
         latency = block[value_column][is_request] * ms
         if len(latency):
-            times = to_epoch_seconds(block[time_column])
+            times = to_seconds(block[time_column])
             end_times = times[is_request]
             request_mask = pa.array(is_request)
             parts = [block[column].filter(request_mask).cast(pa.string()) for column in (method_column, name_column)]

@@ -19,7 +19,7 @@ import numpy as np
 
 from .._base import check as _check
 from .._tables import plain
-from .._tables.column_units import to_epoch_seconds
+from .._tables.time_numbers import to_epoch_seconds
 from ..errors import InputError
 from ..units import ms
 from .files import File
@@ -89,12 +89,12 @@ def _read_lines(file: File) -> Iterator[Line]:
     }  # without a unit
 
     def normalised(name: str, value: str) -> str:
-        if name in ("Type", "Method", "Name", "Error"):
+        if standard_names[name] in ("Type", "Method", "Name", "Error"):
             return normalize("NFC", value)
-        return value if value.isdigit() else table.number(value)
+        return value if value.isdigit() else table.number(name, value)
 
     for _, line in table.rows(strict=True):
-        yield {standard_names[name]: normalised(standard_names[name], value) for name, value in line.items()}
+        yield {standard_names[name]: normalised(name, value) for name, value in line.items()}
 
 
 def _is_total(line: Line) -> bool:

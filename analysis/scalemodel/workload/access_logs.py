@@ -61,7 +61,8 @@ def read_access_log(source: Source, requested: RequestedFields) -> Iterator[Colu
             request_lines = pc.ascii_trim_whitespace(logs.access_requests(lines))
             table = table or FieldTable(request_lines, named, lambda: map(logs.access_requests, line_blocks(source)))
             fields = table.requests(request_lines)
-            part = part._replace(**fields.by_name(), origin=part.origin.with_roles(*fields.origin.roles))
+            origin = part.origin.with_roles(*fields.origin.roles)._replace(positions=fields.origin.positions)
+            part = part._replace(**fields.by_name(), origin=origin)
             if fields.responses is not None:
                 methods = table.texts(request_lines, "operation") if "operation" in named else entries.verb
                 statuses = table.texts(request_lines, "status") if "status" in named else entries.status

@@ -1,6 +1,7 @@
 """The form in which every reader of traces returns its requests."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any, NamedTuple
 
 import numpy as np
@@ -22,6 +23,25 @@ class ReadAgain(Exception):
     def __init__(self, **options: Any) -> None:
         super().__init__()
         self.options = options
+
+
+class UnreadableRole(InputError):
+    """The field of a role that nobody has named cannot be read. Files are then read again without that role."""
+
+    def __init__(self, message: str, role: str = "") -> None:
+        super().__init__(message)
+        self.role = role
+
+
+@contextmanager
+def reading_role(role: str, origin: Origin) -> Iterator[None]:
+    """Turn an error about the values of a guessed role into `UnreadableRole`."""
+    try:
+        yield
+    except (InputError, InputTypeError) as error:
+        if any(other.name == role and other.is_guessed for other in origin.roles):
+            raise UnreadableRole(str(error), role) from None
+        raise
 
 
 class Columns(NamedTuple):
@@ -101,38 +121,48 @@ def checked_columns(part: Columns, n: int, start: int) -> dict[str, Any]:
             raise InputError(f"{name} must have one value for each of the {n} requests (got shape {array.shape})")
         columns[name] = array
     if "sizes" in columns:
-        sizes = columns["sizes"]
-        sizes = np.where(np.isnan(sizes), 0, sizes) if sizes.dtype.kind == "f" else sizes
-        if sizes.dtype.kind == "f" and (np.abs(sizes) < 2.0**63).all() and (sizes == np.rint(sizes)).all():
-            sizes = sizes.astype(np.int64)
-        if sizes.dtype.kind == "f" and not np.isfinite(sizes).all():
-            raise InputError(
-                f"request {start + np.isfinite(sizes).argmin()} has no size; set its size in bytes, or remove the "
-                "request"
-            )
-        if sizes.dtype.kind not in "iu":
-            raise InputTypeError(f"sizes must be whole numbers of bytes (got type {sizes.dtype})")
-        if (sizes < 0).any():
-            index = int(np.argmax(sizes < 0))
-            raise InputError(
-                f"request {start + index} has a size of {sizes[index]} bytes; "
-                "set a size of at least 1, or remove the request (for a curve in objects, mrc --stream needs no sizes)"
-            )
+        with reading_role("size", part.origin):
+            sizes = _checked_sizes(columns["sizes"], start)
         is_ours = bool(part.origin.format) and sizes.flags.writeable  # a user may change an array that they passed
         columns["sizes"] = sizes.astype(np.int64, copy=not is_ours)
     if "times" in columns:
-        times = seconds(columns["times"], "times", dates=True)
-        if not np.isfinite(times).all():
-            raise InputError(
-                f"request {start + int(np.argmin(np.isfinite(times)))} has a missing or infinite timestamp; times "
-                "must be finite numbers of seconds"
-            )
-        columns["times"] = times
+        with reading_role("time", part.origin):
+            columns["times"] = _checked_times(columns["times"], start)
     if "writes" in columns:
-        columns["writes"] = truths(columns["writes"], "writes")
+        with reading_role("write", part.origin):
+            columns["writes"] = truths(columns["writes"], "writes")
     if "ttls" in columns:
         columns["ttls"] = checked_ttls(columns["ttls"], start)
     return columns
+
+
+def _checked_sizes(sizes: NDArray, start: int) -> NDArray:
+    sizes = np.where(np.isnan(sizes), 0, sizes) if sizes.dtype.kind == "f" else sizes
+    if sizes.dtype.kind == "f" and (np.abs(sizes) < 2.0**63).all() and (sizes == np.rint(sizes)).all():
+        sizes = sizes.astype(np.int64)
+    if sizes.dtype.kind == "f" and not np.isfinite(sizes).all():
+        raise InputError(
+            f"request {start + np.isfinite(sizes).argmin()} has no size; set its size in bytes, or remove the request"
+        )
+    if sizes.dtype.kind not in "iu":
+        raise InputTypeError(f"sizes must be whole numbers of bytes (got type {sizes.dtype})")
+    if (sizes < 0).any():
+        index = int(np.argmax(sizes < 0))
+        raise InputError(
+            f"request {start + index} has a size of {sizes[index]} bytes; "
+            "set a size of at least 1, or remove the request"
+        )
+    return sizes
+
+
+def _checked_times(column: NDArray, start: int) -> Floats:
+    times = seconds(column, "times", dates=True)
+    if not np.isfinite(times).all():
+        raise InputError(
+            f"request {start + int(np.argmin(np.isfinite(times)))} has a missing or infinite timestamp; times "
+            "must be finite numbers of seconds"
+        )
+    return times
 
 
 def checked_ttls(column: Any, start: int = 0) -> Floats:

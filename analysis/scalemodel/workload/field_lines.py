@@ -9,23 +9,26 @@ import numpy as np
 
 from .._base.check import quoted
 from .._base.lazy import pa, pc
-from .._tables.layout import W3C_DIRECTIVE
+from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from .columns import Columns
+from .field_positions import FieldPositions, declared_names
 from .records import SAMPLED_RECORDS, Records
 from .roles import RequestedFields, are_numbers
 from .table_columns import TableColumns
 from .text_source import Source, line_blocks
 
 _FIELD_NAME = r"^\w+="
+_WORD = re.compile(r"\S+", re.ASCII)
 _BRACKETS = '"[]'
 
 
 def read_fields(source: Source, requested: RequestedFields, dates: str | None = None) -> Iterator[Columns]:
     """Read the named fields of lines. No role is guessed."""
+    directives: dict[str, None] = {}
 
     def read_lines() -> Iterator[Any]:
-        return filter(len, map(_record_lines, line_blocks(source)))
+        return filter(len, (_record_lines(lines, directives) for lines in line_blocks(source)))
 
     blocks = read_lines()
     if (first_lines := next(blocks, None)) is None:
@@ -33,17 +36,27 @@ def read_fields(source: Source, requested: RequestedFields, dates: str | None = 
     table = FieldTable(first_lines, requested, read_lines, dates)
     if not requested["key"]:
         raise InputError(f"it has no key field ({table.records.listing()}); select one with --key or key=")
-    yield from map(table.requests, chain([first_lines], blocks))
+    for lines in chain([first_lines], blocks):
+        declared = declared_names(list(directives), table.numbers)
+        part = table.requests(lines)
+        yield part._replace(origin=part.origin._replace(declared_names=declared))
 
 
-def _record_lines(lines: Any) -> Any:
+def _record_lines(lines: Any, directives: dict[str, None]) -> Any:
+    """Return the lines of requests, and add those that begin with "#Fields:" to `directives`."""
     lines = pc.ascii_trim_whitespace(lines)
-    return lines.filter(pc.invert(pc.match_substring_regex(lines, f"^(?:$|{W3C_DIRECTIVE.pattern})")))
+    is_record = np.asarray(pc.binary_length(lines)) > 0
+    rows = np.flatnonzero(np.asarray(pc.starts_with(lines, "#")))
+    if len(rows):
+        remarks = lines.take(rows)
+        is_record[rows] = ~np.asarray(pc.match_substring_regex(remarks, f"^{W3C_DIRECTIVE.pattern}"))
+        directives |= dict.fromkeys(remarks.filter(pc.starts_with(remarks, "#Fields:")).unique().to_pylist())
+    return lines if is_record.all() else lines.filter(is_record)
 
 
 def records_of_lines(lines: Iterable[str]) -> Records:
     """Return the fields between the spaces of some lines."""
-    return Records.numbered([re.findall(r"\S+", line, re.ASCII) for line in lines if not W3C_DIRECTIVE.match(line)])
+    return Records.numbered([_WORD.findall(line) for line in lines if not W3C_DIRECTIVE.match(line)])
 
 
 class FieldTable:
@@ -74,6 +87,8 @@ class FieldTable:
             dates,
             lambda names: self._split(first_lines[:SAMPLED_RECORDS], names),
         )
+        self.numbers = sorted(map(int, self._columns.names))
+        self._positions = FieldPositions(self.numbers)
 
     def _check_numbers(self, role: str, fields: tuple[str, ...], lines: Any) -> None:
         if not are_numbers(fields) or min(map(int, fields)) < 1:
@@ -87,6 +102,7 @@ class FieldTable:
 
     def requests(self, lines: Any) -> Columns:
         """Return the requests of lines that begin and end with a field."""
+        self._positions.check(lines)
         block = self._split(lines, self._columns.names)
         for name in self._key_fields:
             if block[name].null_count:
@@ -95,7 +111,8 @@ class FieldTable:
                     f"the line {quoted(line)} has no field {name}; remove such lines, or select another field "
                     f"({self.records.listing()})"
                 )
-        return self._columns.requests(block)
+        part = self._columns.requests(block)
+        return part._replace(origin=part.origin._replace(positions=self._positions.describe()))
 
     def texts(self, lines: Any, role: str) -> Any:
         """Return the field of a role in some lines."""

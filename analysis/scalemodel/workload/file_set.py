@@ -20,8 +20,9 @@ from .._io.file_lists import matching_files
 from .._tables import plain
 from ..errors import BAD_INPUT, InputError, InputTypeError
 from ..hashing import hash_keys
-from .columns import Columns, ReadAgain
+from .columns import Columns, ReadAgain, UnreadableRole
 from .counted import Counted
+from .field_positions import STABLE_FIELDS_ADVICE
 from .formats import COMPRESSED_SUFFIXES, STANDARD_INPUT, blocks
 from .origin import Origin
 from .time_order import TooLargeToSort
@@ -105,6 +106,8 @@ def naming(path: Path) -> Iterator[None]:
     """Make an error about bad input name its file."""
     try:
         yield
+    except UnreadableRole as error:
+        raise UnreadableRole(str(error) if str(path) in str(error) else f"{path}: {error}", error.role) from None
     except Counted as error:
         error.args = (f"{path} {error}",)
         raise
@@ -171,7 +174,9 @@ class SharedForm:
 
 _ADVICE_BY_ASPECT = {
     "format": "name only the files of the trace, or state their format (--format)",
-    "dates": 'set dates="day first" or "month first" (--dates)',
+    "dates": 'set dates="day first", "month first" or "year first" (--dates)',
+    "#Fields": "a number selects another field in each, so read them separately",
+    "layout of lines": f"a number selects another field in each, so {STABLE_FIELDS_ADVICE}",
 }
 
 
@@ -187,6 +192,9 @@ def form_of(block: Columns) -> dict[str, str]:
     form = {
         "format": block.origin.format,
         "key column": _key_fields(block.origin),
+        "named columns": _named_columns(block.origin),
+        "#Fields": block.origin.declared_names,
+        "layout of lines": block.origin.positions,
         "columns": ", ".join(name for name, is_present in has_column.items() if is_present),
         "type of keys": _key_type(block.keys),
         "dates": block.origin.date_order,
@@ -198,6 +206,11 @@ def form_of(block: Columns) -> dict[str, str]:
 def _key_fields(origin: Origin) -> str:
     """Return the fields of a table's key. One access log can name a site where another has none."""
     return "" if origin.format == "access-log" else ", ".join(repr(plain(name)) for name in origin.fields_of("key"))
+
+
+def _named_columns(origin: Origin) -> str:
+    """Return the names of the columns that the user has selected, perhaps by their numbers."""
+    return ", ".join(repr(plain(name)) for role in origin.roles if not role.is_guessed for name in role.fields)
 
 
 def _key_type(keys: Any) -> str:

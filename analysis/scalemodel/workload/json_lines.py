@@ -1,24 +1,25 @@
 """JSON lines as a table. A field within an object has a dotted name, such as ``request.uri``.
 
-Arrow parses a block if each field has the type that it had in the first lines. Any other block is parsed in Python,
-which also finds the line that is damaged.
+Arrow parses the lines in which each field has its usual type. The others are parsed in Python, which also finds a line
+that is damaged.
 """
 
 import json
 import re
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from itertools import chain, islice
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-from .._base.arrays import Ints
+from .._base.arrays import Bools, Ints
 from .._base.check import quoted
 from .._base.lazy import pa
 from ..errors import InputError
 from .columns import Columns
-from .records import SAMPLED_RECORDS, Records
+from .records import MAX_EXAMINED_FIELDS, SAMPLED_RECORDS, Records
 from .roles import RequestedFields
 from .table_columns import TableColumns, find_columns
 from .text_source import Source, opened
@@ -28,9 +29,13 @@ BLOCK_BYTES = 2**24
 MAX_LINE_BYTES = 2**20
 MAX_DEPTH = 100
 
+MAX_SAMPLED_BYTES = 2**18
+
 _ONE_PER_LINE = "write one JSON object per line, as jq -c does"
 
 _STRING = re.compile(rb'"(?:[^"\\]|\\.)*"?', re.DOTALL)
+
+_VALUE_STARTS = {"string": b'"', "double": rb"[-\d]", "int64": rb"-?\d{1,19}+[^\d.eE]", "bool": b"[tf]"}
 
 FieldPath = tuple[str, ...]
 
@@ -54,6 +59,17 @@ class _Block(NamedTuple):
                 yield number, line
             start = end
 
+    def split(self, is_chosen: Bools) -> tuple["_Block", list[tuple[int, bytes]]]:
+        """Return a block of the lines that are not chosen, and the chosen lines with their numbers."""
+        starts = np.append(0, self.ends[:-1])
+        indices = np.flatnonzero(is_chosen)
+        spans = list(zip(starts[indices].tolist(), self.ends[indices].tolist(), strict=True))
+        cuts = [0, *chain.from_iterable(spans), len(self.data)]
+        data = b"".join(memoryview(self.data)[start:end] for start, end in zip(cuts[::2], cuts[1::2], strict=True))
+        lines = [self.data[start:end].strip() for start, end in spans]
+        others = _Block(data, np.cumsum((self.ends - starts)[~is_chosen]), self.first_line)
+        return others, list(zip((indices + self.first_line).tolist(), lines, strict=True))
+
 
 def read_json_lines(source: Source, requested: RequestedFields, dates: str | None = None) -> Iterator[Columns]:
     """Read a JSON object per line. Its keys are strings."""
@@ -62,6 +78,7 @@ def read_json_lines(source: Source, requested: RequestedFields, dates: str | Non
         return
     table = _JsonTable(first_block, [name for fields in requested.values() for name in fields])
     fields_by_role = find_columns(table.records, requested, "it")
+    table.key_names = fields_by_role["key"]
     columns = TableColumns(
         table.records,
         fields_by_role,
@@ -82,21 +99,21 @@ class _JsonTable:
     """The fields that the first lines have. A named field is looked for in the whole first block."""
 
     def __init__(self, first_block: _Block, named_fields: list[str]) -> None:
-        rows = [dict(_leaves(_parsed(*line))) for line in islice(first_block.lines(), SAMPLED_RECORDS)]
-        self._sampled_count = len(rows)
+        rows = _sampled_rows(first_block.lines())
+        self._first_rows = list(rows)
         for name in set(named_fields) - {".".join(path) for row in rows for path in row}:
             if (last_part := f'{name.rpartition(".")[2]}"'.encode(errors="replace")) in first_block.data:
-                lines = (line for line in first_block.lines() if last_part in line[1])
-                rows += [dict(_leaves(_parsed(*line))) for line in islice(lines, SAMPLED_RECORDS)]
+                rows += _sampled_rows(line for line in first_block.lines() if last_part in line[1])
         self._rows = rows
-        self._path_by_name = {_text(".".join(path)): path for row in rows for path in row}
+        self._path_by_name = {_text(".".join(path)): path for path in _examined_paths(rows, named_fields)}
         texts = [[_text(row.get(path)) or "" for path in self._path_by_name.values()] for row in rows]
         self.records = Records(list(self._path_by_name), texts, has_header=False)
-        self._schemas: dict[tuple[str, ...], Any] = {}
+        self.key_names: tuple[str, ...] = ()
+        self._types: dict[tuple[str, bool], Any] = {}
 
     def first_columns(self, names: list[str]) -> dict[str, Any]:
         """Return some fields of the first lines, as Arrow strings."""
-        rows = self._rows[: self._sampled_count]
+        rows = self._first_rows
         return {
             name: pa.array([_text(row.get(self._path_by_name[name])) for row in rows], pa.string()) for name in names
         }
@@ -104,21 +121,38 @@ class _JsonTable:
     def columns(self, block: _Block, names: list[str]) -> dict[str, Any]:
         """Return some fields of a block, as Arrow strings or numbers."""
         paths = [self._path_by_name[name] for name in names]
-        if tuple(names) not in self._schemas:
-            self._schemas[tuple(names)] = _struct_of({path: self._type_of(path) for path in paths})
-        if (struct := self._schemas[tuple(names)]) is not None and (table := _arrow_table(block, struct)) is not None:
-            return {name: _arrow_column(table, path) for name, path in zip(names, paths, strict=True)}
-        records = (_parsed(*line) for line in block.lines())
-        rows = [[_text(_value_at(record, path)) for path in paths] for record in records]
-        return {name: pa.array([row[index] for row in rows], pa.string()) for index, name in enumerate(names)}
+        for may_change_types in (True, False):
+            types = dict(zip(paths, map(self._type_of, names), strict=True))
+            if (struct := _struct_of(types)) is None:
+                break
+            if (table := _arrow_table(block, struct)) is not None:
+                return {name: _arrow_column(table, path) for name, path in zip(names, paths, strict=True)}
+            is_odd = _odd_lines(block, types)
+            if may_change_types and is_odd.mean() > 0.5:  # the log has changed its types for good
+                self._rows = _sampled_rows(block.split(is_odd & (np.cumsum(is_odd) % 100 == 1))[1])
+                self._types.clear()
+                continue
+            usual_lines, odd_lines = block.split(is_odd)
+            table = _arrow_table(usual_lines, struct) if is_odd.any() and not is_odd.all() else None
+            if table is not None and len(table) == len(usual_lines.ends):
+                odd_columns = _python_columns(odd_lines, paths)
+                sources = np.argsort(np.argsort(is_odd, kind="stable"))
+                return {
+                    name: pa.concat_arrays([_arrow_column(table, path).cast(pa.string()), odd_column]).take(sources)
+                    for name, path, odd_column in zip(names, paths, odd_columns, strict=True)
+                }
+            break
+        return dict(zip(names, _python_columns(block.lines(), paths), strict=True))
 
-    def _type_of(self, path: FieldPath) -> Any:
-        """Return the Arrow type of a field in the first lines, or None if it has several."""
-        values = [row[path] for row in self._rows if row.get(path) is not None]
-        kinds = set(map(type, values))
-        if kinds == {_Number}:
-            return pa.int64() if all(value.lstrip("-").isdecimal() for value in values) else pa.float64()
-        return {frozenset({bool}): pa.bool_(), frozenset({str}): pa.string()}.get(frozenset(kinds or {str}))
+    def _type_of(self, name: str) -> Any:
+        """Return the Arrow type that most values of a field have. A key is a number only if that keeps its digits."""
+        is_key = name in self.key_names
+        if (name, is_key) not in self._types:
+            path = self._path_by_name[name]
+            kinds = Counter(type(row[path]) for row in self._rows if row.get(path) is not None)
+            types = {_Number: pa.int64() if is_key else pa.float64(), bool: pa.bool_(), str: pa.string()}
+            self._types[name, is_key] = types.get(max(kinds, key=kinds.__getitem__, default=str))
+        return self._types[name, is_key]
 
     def check_keys(self, block: _Block, names: tuple[str, ...]) -> None:
         """Refuse the first line that has none of the fields of the key."""
@@ -129,6 +163,46 @@ class _JsonTable:
                     f"line {number:,} has no field {quoted(names[0])} (got {quoted(line.decode())}); keep only the "
                     "lines of requests"
                 )
+
+
+def _sampled_rows(lines: Iterable[tuple[int, bytes]]) -> list[dict[FieldPath, Any]]:
+    """Return the fields of the first lines. Long lines make a shorter sample."""
+    rows = []
+    size = 0
+    for number, line in islice(lines, SAMPLED_RECORDS):
+        rows.append(dict(_leaves(_parsed(number, line))))
+        size += len(line)
+        if size > MAX_SAMPLED_BYTES:
+            break
+    return rows
+
+
+def _examined_paths(rows: list[dict[FieldPath, Any]], named_fields: list[str]) -> list[FieldPath]:
+    """Return the fields of some rows in their order. Of too many, keep the named, the frequent and the outer ones."""
+    counts = Counter(chain.from_iterable(rows))
+    if len(counts) <= MAX_EXAMINED_FIELDS:
+        return list(counts)
+    names = {part.strip() for name in named_fields for part in (name, *name.split(","))}
+    kept_paths = set(sorted(counts, key=lambda path: (-counts[path], len(path)))[:MAX_EXAMINED_FIELDS])
+    return [path for path in counts if path in kept_paths or ".".join(path) in names]
+
+
+def _odd_lines(block: _Block, type_by_path: dict[FieldPath, Any]) -> Bools:
+    """Return the lines in which the name of some field is followed by a value of another type."""
+    is_odd = np.zeros(len(block.ends), np.bool_)
+    for path, kind in type_by_path.items():
+        name = re.escape(json.dumps(path[-1], ensure_ascii=False).encode())
+        pattern = rb"%s\s*+:\s*+(?!null|%s)" % (name, _VALUE_STARTS[str(kind)])
+        positions = [match.start() for match in re.finditer(pattern, block.data)]
+        is_odd[np.searchsorted(block.ends, positions, "right")] = True
+    return is_odd
+
+
+def _python_columns(lines: Iterable[tuple[int, bytes]], paths: list[FieldPath]) -> list[Any]:
+    """Return some fields of lines as Arrow strings. Numbers stay as they were written."""
+    records = (_parsed(*line) for line in lines)
+    rows = [[_text(_value_at(record, path)) for path in paths] for record in records]
+    return [pa.array([row[index] for row in rows], pa.string()) for index in range(len(paths))]
 
 
 def _blocks(source: Source) -> Iterator[_Block]:

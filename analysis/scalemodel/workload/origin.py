@@ -43,10 +43,14 @@ class Origin(NamedTuple):
     time_unit: float = 0.0
     """The seconds per number, if the unit of the times was guessed from their digits."""
     date_order: str = ""
-    """Either "day first" or "month first", for dates such as 03/05/2026."""
+    """The order of dates such as 03/05/2026."""
     lacks_zone: bool = False
     database: str = ""
     """The Redis database whose keys keep their names."""
+    declared_names: str = ""
+    """What the directive "#Fields:" calls the numbered fields that were read."""
+    positions: str = ""
+    """Where the numbered fields of a line stand, if quoted texts count as one."""
     is_http: bool = False
     sites: tuple[str, ...] = ()
     """The sites with which the keys of an access log begin, if it has several."""

@@ -13,11 +13,14 @@ from .._base.lazy import pa
 from .._tables.dates import form_of, is_date
 from .._tables.layout import is_empty
 from .operations import DELETES, effect_of, side_of
-from .origin import listed, shown, shown_name
+from .origin import MAX_SHOWN_FIELDS, listed, shown, shown_name
 from .time_order import runs_like_a_clock
 
 SAMPLED_RECORDS = 200
 MAX_EXAMINED_RECORDS = 1000
+
+MAX_EXAMINED_FIELDS = 200
+"""Further fields without a role are not examined for guesses and warnings."""
 
 MAX_OPERATIONS = 50
 """A field with more distinct values among the first records is not one of operations."""
@@ -50,7 +53,7 @@ class Records:
         rows = self.rows[:MAX_EXAMINED_RECORDS]
         return [row[index] for row in rows if index < len(row) and not is_empty(row[index])]
 
-    def example(self) -> str:
+    def example(self, limit: int = MAX_SHOWN_FIELDS) -> str:
         """Return a typical record with the names of its fields. The first line can be a header or a greeting.
 
         Examples
@@ -64,7 +67,7 @@ class Records:
             return ""
         row = rows[widths.index(Counter(widths).most_common(1)[0][0])]
         pairs = zip(self.names, row, strict=False)
-        return listed(f"{shown_name(name)}={shown(value)}" for name, value in pairs if value)
+        return listed((f"{shown_name(name)}={shown(value)}" for name, value in pairs if value), limit)
 
     def listing(self) -> str:
         """Return what a user needs to choose a field."""
@@ -114,7 +117,7 @@ def _is_prefixed_write(label: str, prefixes: set[str]) -> bool:
 def _is_moment(text: str) -> bool:
     """Return whether a text has both the day and the time of day. One of them alone could not order several files."""
     return bool(_UNIX_TIME.fullmatch(text)) or (
-        ":" in text and is_date(text) and form_of([text], "day first") != "clock"
+        ":" in text and is_date(text) and form_of([text], is_log=True) != "clock"
     )
 
 

@@ -9,7 +9,8 @@ import numpy as np
 
 from .._base.check import quoted, warn
 from .._tables import Table, is_value, plain
-from .._tables.layout import SEPARATORS, W3C_DIRECTIVE, TableLayout
+from .._tables.layout import SEPARATORS, TableLayout
+from .._tables.rows import W3C_DIRECTIVE
 from ..errors import InputError
 from . import logs
 from .counted import UNIQ_LINE
@@ -22,6 +23,7 @@ from .time_columns import TIME_NAMES
 from .time_order import runs_like_a_clock
 
 MIN_LINES_TO_DOUBT = 20
+MAX_COMPARED_FIELDS = 12
 MAX_LAST_LINES = 2**13
 
 MIN_LASTING_SHARE = 0.01
@@ -32,6 +34,7 @@ _JSON_START = re.compile(r'\s*(?:\[\n\s*)?\{\s*"')
 
 _JSON_ARRAY_START = re.compile(r'\s*\[\s*(?:[{\["]|-?\d+\s*,)')
 
+_QUOTED_TEXT = re.compile(r'"[^"]*"')
 _FIELD_SEPARATOR = re.compile(r"[\s,;|]+")
 _TIME_FIELD = re.compile(
     r'(?:\w+=)?["\[]?(?:1\d{9}(?:\d{3}){0,3}(?:\.\d+)?'
@@ -74,9 +77,7 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     ):
         return "uniq"
     if are_numbers(key):
-        layout = Table(source, named=False).layout
-        is_table = max(map(int, key)) <= len(layout.names) or _is_shown_as_table(layout, complete_lines)
-        return "csv" if _has_columns(layout) and is_table else "fields"
+        return _format_for_numbers(source, complete_lines)
     complete_lines = [line for line in complete_lines if not W3C_DIRECTIVE.match(line)] or complete_lines
     fields = [line.split() for line in complete_lines]
     widths = {len(line_fields) for line_fields in fields}
@@ -91,6 +92,45 @@ def detect_text_format(source: Source, key: Fields = ()) -> str:
     if not has_no_separator and (_is_table(source) or (key and _names_a_column(source, key[0]))):
         return "csv"
     return _format_of_lines(source, complete_lines, key)
+
+
+def _format_for_numbers(source: Source, lines: list[str]) -> str:
+    """Return whether numbers count the columns of a table, or the fields between spaces. Neither is guessed."""
+    layout = Table(source, named=False).layout
+    if layout.separator == "\t":
+        return "csv"
+    if any(line.startswith("#Fields:") for line in lines) or not _has_columns(layout, lines):
+        return "fields"
+    if not _most_have(lines, r"\S\s+\S") or _has_header_row(source):
+        return "csv"
+    raise InputError(
+        f"it can be split in two ways, so the number of a field is ambiguous: {_both_records(layout, lines)}"
+    )
+
+
+def _most_have(lines: list[str], pattern: str) -> bool:
+    """Return whether most lines have a pattern outside quotes. What a quoted user agent has belongs to its field."""
+    records = [line for line in lines if not W3C_DIRECTIVE.match(line)]
+    return 2 * sum(bool(re.search(pattern, _QUOTED_TEXT.sub("_", line))) for line in records) > len(records)
+
+
+def _has_columns(layout: TableLayout, lines: list[str]) -> bool:
+    return bool(layout.separator) and _most_have(lines, re.escape(layout.separator))
+
+
+def _has_header_row(source: Source) -> bool:
+    """Return whether a table begins with names. A line of a log has a number or a date among its words."""
+    layout = Table(source, [name for names in COLUMN_NAMES_BY_ROLE.values() for name in names]).layout
+    return layout.named and not any(is_value(word) for name in layout.names if " " in name for word in name.split())
+
+
+def _both_records(layout: TableLayout, lines: list[str]) -> str:
+    columns = Records.numbered(layout.sample).example(MAX_COMPARED_FIELDS)
+    fields = records_of_lines(lines[:SAMPLED_RECORDS]).example(MAX_COMPARED_FIELDS)
+    return (
+        f"with --format fields a record has {fields}, and with --format csv {columns}; state one of these formats, "
+        'which a plan writes as trace = { file = "...", format = "fields", key = NUMBER }'
+    )
 
 
 def _is_parquet(path: Path) -> bool:
@@ -154,27 +194,18 @@ def _key_field_advice(source: Source, lines: list[str]) -> str:
     """Return a record with the numbers of its fields, and how to select one."""
     records = records_of_lines(lines[:SAMPLED_RECORDS])
     layout = Table(source, named=False).layout
-    format_option = ""
-    if _has_columns(layout) and _is_shown_as_table(layout, lines):
-        records = Records.numbered(layout.sample)
-    elif _has_columns(layout):  # such as a list within one field
-        format_option = " and --format fields"
+    listing = records.listing()
+    is_declared = "#Fields:" in layout.title
+    if layout.separator == "\t" or (_has_columns(layout, lines) and not is_declared):
+        listing = Records.numbered(layout.sample).listing()
+        if layout.separator != "\t" and _most_have(lines, r"\S\s+\S") and not _has_header_row(source):
+            columns = Records.numbered(layout.sample).example(MAX_COMPARED_FIELDS)
+            listing = f"with --format fields, {records.listing()}; with --format csv, it has {columns}"
     return (
-        f" ({records.listing()}); select the key field with --column NUMBER{format_option}, or use --format txt if "
+        f" ({listing}); select the key field with --key NUMBER, or use --format txt if "
         'the whole line is the key. In a plan, write trace = { file = "...", key = NUMBER }, or format = "txt" in '
         "place of the key"
     )
-
-
-def _is_shown_as_table(layout: TableLayout, lines: list[str]) -> bool:
-    """Return whether a refusal numbers the columns of some lines, rather than their fields between spaces."""
-    return layout.separator == "\t" or 2 * len(layout.names) >= len(records_of_lines(lines[:SAMPLED_RECORDS]).names)
-
-
-def _has_columns(layout: TableLayout) -> bool:
-    """Return whether lines have a separator. One within quotes, as in a user agent, belongs to a field."""
-    split_quotes = sum(row[0].count('"') % 2 for row in layout.sample if '"' in "".join(row[1:]))
-    return layout.separator == "\t" or (bool(layout.separator) and 2 * split_quotes <= len(layout.sample))
 
 
 def _names_a_column(source: Source, name: str) -> bool:

@@ -10,7 +10,7 @@ The times are the first of these that the first rows show:
 5. Unordered numbers in `time`. If they look like response times, the log keeps its order, with a warning.
 
 Numbers have the unit that their name states, as in `ts_us` or `time (ms)`. Otherwise they are seconds, or with 12 or
-more digits ms, µs or ns since 1970.
+more digits ms, µs or ns since 1970, unless they can only be the serial dates of a spreadsheet.
 """
 
 import re
@@ -25,7 +25,8 @@ from .._base.check import floats, quoted, seconds, warn
 from .._base.lazy import pa, pc, pd
 from .._tables import dates as date_formats
 from .._tables import plain
-from .._tables.column_units import epoch_unit, split_time_unit
+from .._tables.column_units import split_time_unit
+from .._tables.time_numbers import SERIAL_DATES, are_serial_dates, epoch_unit, from_serial_dates
 from ..errors import PARSER_ERRORS, InputError
 from ..units import days, minutes
 from .roles import Fields
@@ -35,9 +36,6 @@ TIME_NAMES = ("time", "time_s", "ts", "timestamp", "clock_time", "time_ms", "dat
 
 MIN_UNIX_TIME = 1e8
 MIN_ROWS_TO_DOUBT = 100
-
-SERIAL_DATES = (36_526, 73_051)
-"""The numbers by which a spreadsheet stores the first days of 2000 and 2100."""
 
 _DURATION_NAMES = ("time", "times", "timems", "optime")
 _CLOCK_NAMES = (*_DURATION_NAMES, *map(plain, TIME_NAMES))
@@ -76,6 +74,7 @@ class TimeColumns:
         self._names_without_zone: set[Any] = set()
         self._date_formats: dict[Any, str] = {}
         self._units: dict[Any, float] = {}  # one for all blocks, or a clock that gains a digit would seem to jump back
+        self._serial_names: set[Any] = set()
         self._gapless_times = OrderingTimes()
         self._is_specified = bool(specified)
         read_start = read_start or (lambda names: next(iter(read(names)), None))
@@ -140,8 +139,13 @@ class TimeColumns:
 
     @property
     def date_order(self) -> str:
-        """Whether dates such as 03/05/2026 were read "day first" or "month first"; empty for other times."""
+        """The order in which dates such as 03/05/2026 were read; empty for other times."""
         return next((form for name in self.names if (form := self._date_formats.get(name)) in date_formats.ORDERS), "")
+
+    @property
+    def has_dates(self) -> bool:
+        """Whether the `named` column begins with dates, and not with numbers."""
+        return self.named in self._date_names
 
     def seconds(self, block: Any) -> Any:
         """Return the times of a block as seconds or dates, or None if the log has none."""
@@ -176,8 +180,9 @@ class TimeColumns:
         if isinstance(column, pa.Array):
             return self._arrow_times(column)
         if column.dtype.kind in "iuf":
-            is_parsed = self.named in self._date_names  # by the reader of text tables
-            return column if is_parsed else self._scaled(self.named, floats(column, "times"))
+            if self.has_dates:  # such as 20260302
+                return self._seconds_of(self.named, column)
+            return self._scaled(self.named, floats(column, "times"))
         if column.dtype.kind in "OU":
             if self.named not in self._units:  # which only numbers have
                 with suppress(*PARSER_ERRORS):
@@ -187,10 +192,6 @@ class TimeColumns:
         return column
 
     def _arrow_times(self, column: Any) -> Floats:
-        if self._date_formats.get(self.named) == "year":
-            with suppress(pa.ArrowException):  # ISO dates, which Arrow reads several times as fast
-                dates = column.cast(pa.timestamp("ns", None if self.lacks_zone else "UTC"))
-                return seconds(dates.to_numpy(zero_copy_only=False), "times", dates=True)
         try:
             return self._seconds_of(self.named, column)
         except (pa.ArrowException, OverflowError):
@@ -200,9 +201,17 @@ class TimeColumns:
             raise InputError(f"{quoted(example)} in the field {quoted(self.named)} is not a valid time") from None
 
     def _scaled(self, name: Any, numbers: Floats) -> Floats:
+        stated_unit = _name_and_unit(name)[1]
         if name not in self._units:
             self._units[name] = epoch_unit(numbers)
-        stated_unit = _name_and_unit(name)[1] or 1.0
+            if not stated_unit and are_serial_dates(
+                numbers, lambda: (_numbers(part[name]) for part in self._read([name]))
+            ):
+                self._serial_names.add(name)
+                self._names_without_zone.add(name)
+        if name in self._serial_names:
+            return from_serial_dates(numbers)
+        stated_unit = stated_unit or 1.0
         return to_seconds(numbers, stated_unit) if stated_unit != 1 else numbers * self._units[name]
 
     def _samples(self, block: Any, names: list[Any], usual_names: list[Any]) -> dict[Any, Floats]:
@@ -232,8 +241,7 @@ class TimeColumns:
         if self._is_specified and _is_utc_offset(texts):  # the second field of [02/Mar/2026:10:00:00 +0100]
             return date_formats.seconds(pc.binary_join_element_wise("00:00", texts, ""), "clock")
         if not _are_dates(texts):
-            numbers = pc.replace_substring(texts, ",", ".").cast(pa.float64()).to_numpy(zero_copy_only=False)
-            return self._scaled(name, numbers)
+            return self._scaled(name, _numbers(texts))
         self._date_names.add(name)
         if name not in self._date_formats:
             self._date_formats[name] = self._date_format(name, texts)
@@ -242,17 +250,21 @@ class TimeColumns:
         return date_formats.seconds(texts, self._date_formats[name])
 
     def _date_format(self, name: Any, texts: Any) -> str:
-        """Return the format of a column. Ambiguous dates are read so that the log covers the fewest days."""
-        form = date_formats.form_of(texts.drop_null()[:1].to_pylist(), "day first")
-        if form not in date_formats.ORDERS:
-            return form
-        all_days = set()
-        for block in self._read([name]):
-            column = pa.array(block[name], from_pandas=True).cast(pa.string()).drop_null()
-            all_days.update(pc.replace_substring_regex(column, r"\b,?\s.*", "").unique().to_pylist())
-        day_texts = sorted(all_days)
-        forms = [date_formats.form_of(day_texts, self._dates or order) for order in date_formats.ORDERS]
-        return min(forms, key=lambda form: np.ptp(date_formats.seconds(pa.array(day_texts), form)))
+        """Return the form of the dates in a column."""
+        return date_formats.column_form(
+            texts.drop_null()[0].as_py(),
+            lambda: (pa.array(block[name], from_pandas=True).cast(pa.string()) for block in self._read([name])),
+            self._dates,
+            is_log=True,
+        )
+
+
+def _numbers(column: Any) -> Floats:
+    """Return the numbers of a clock. Times have no groups of thousands, so a comma is a decimal sign."""
+    values = pa.array(column, from_pandas=True)
+    if not (pa.types.is_integer(values.type) or pa.types.is_floating(values.type)):
+        values = pc.replace_substring(values, ",", ".")
+    return np.asarray(values.cast(pa.float64(), safe=False).to_numpy(zero_copy_only=False))
 
 
 def to_seconds(numbers: Floats, unit: float) -> Floats:

@@ -1,6 +1,5 @@
 """Read series from exports of Grafana, Prometheus, CloudWatch, Datadog and spreadsheets."""
 
-import csv
 import io
 import json
 import re
@@ -19,7 +18,7 @@ from ..._io.encoding import ESCAPE, check_decoded
 from ..._tables import Table, Text, plain
 from ..._tables.column_units import parse_cells
 from ..._tables.layout import is_empty
-from ..._tables.table import TOTAL
+from ..._tables.rows import TOTAL, is_remark
 from ...errors import InputError, malformed_as
 from ..values.quantity import readings, split
 from .months import is_time, parse_times
@@ -29,8 +28,6 @@ from .table_cells import SeriesCells
 
 MAX_BYTES = 128 * 2**20
 """The maximum size of a history after decompression: about 4 million rows."""
-
-CHARACTERS_PER_STEP = 2**20
 
 TIME_COLUMNS = ("time", "timestamp", "date", "datetime", "day", "week", "month", "ts", "ds", "period")
 
@@ -94,10 +91,9 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
     clock_column = next(
         (name for name in table.names if name != time_name and _is_time_of_day_column(examples[name])), None
     )
-    body = content.decode()[table.layout.skipped :]
 
     def rows(*names: str) -> Iterator[Any]:
-        return _rows(table, body, time_name, names)
+        return _rows(table, len(content), time_name, names)
 
     numeric_columns = [
         name
@@ -123,7 +119,8 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
         numbers = _without_placeholders(texts)
         check_decoded([time_name, name, *times, *numbers])
         cells = parse_cells(table, name, numbers, of_sizes=of_sizes)
-        return Samples(*parse_times(times, date_order), *cells)
+        order = date_order or (_order_of_months(times) if plain(time_name) == "month" else None)
+        return Samples(*parse_times(times, order, table.other_dates(time_name)), *cells)
 
     # The output of df states the unit of "Used" only in the name of the total, such as "1K-blocks".
     blocks_column = next((name for name in table.names if re.fullmatch(r"\d\w*-blocks", name)), "")
@@ -143,6 +140,12 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
                 )
 
 
+def _order_of_months(texts: Sequence[str]) -> str | None:
+    """Return the order of dates such as 01/03/2026 in a column of months: the day is always the first."""
+    patterns = {"day first": r"0?1[-/]\d+[-/]\d+", "month first": r"\d+[-/]0?1[-/]\d+"}
+    return next((order for order, form in patterns.items() if all(re.match(form, text) for text in texts)), None)
+
+
 def _distinguishing_columns(label_columns: Sequence[str], rows: Iterator[tuple[str, ...]]) -> list[str]:
     """Return the columns that differ between rows of the same time, such as a region. A remark is not one of them.
 
@@ -157,37 +160,30 @@ def _distinguishing_columns(label_columns: Sequence[str], rows: Iterator[tuple[s
     ]
 
 
-def _rows(table: Table, body: str, time_name: str, names: Sequence[str]) -> Iterator[Any]:
-    """Yield the time and some fields of each row, without blank rows, repeated headers and totals."""
+def _rows(table: Table, size: int, time_name: str, names: Sequence[str]) -> Iterator[Any]:
+    """Yield the time and some fields of each row, without subtotals. Rows without a time may only end the table."""
     width = len(table.names)
     time_index = table.names.index(time_name)
     pick_cells = itemgetter(time_index, *map(table.names.index, names))
-    try:
-        for row in csv.reader(_lines(body), delimiter=table.layout.separator, skipinitialspace=True):
+    untimed_row: list[str] = []
+    with Stage("Reading the history", size / 1e6, "MB") as stage:
+        for row in table.records(lambda length: stage.advance(length / 1e6)):
             if len(row) != width:
                 if any(row[width:]):
                     raise InputError(f"a row has {len(row)} fields instead of {width}: {quoted(','.join(row))}")
                 row += [""] * (width - len(row))
             stamp = row[time_index]
-            if stamp[:1].isdigit() or not (is_empty(stamp) or stamp == time_name or _is_footer(stamp.strip())):
-                yield pick_cells(row)
-    except csv.Error as error:
-        raise InputError(f"the file is not a table ({error})") from None
-
-
-def _lines(text: str) -> Iterator[str]:
-    """Yield the lines of a text, and show the progress."""
-    start = 0
-    with Stage("Reading the history", len(text) / 1e6, "MB") as stage:
-        while start < len(text):
-            end = text.find("\n", start + CHARACTERS_PER_STEP) + 1 or len(text)
-            yield from io.StringIO(text[start:end])
-            stage.advance((end - start) / 1e6)
-            start = end
-
-
-def _is_footer(text: str) -> bool:
-    return text.startswith("```") or bool(TOTAL.fullmatch(text))
+            if not stamp[:1].isdigit():
+                label = next(filter(None, map(str.strip, row)), "")
+                if stamp == time_name or is_remark(label) or TOTAL.fullmatch(stamp.strip()):
+                    continue
+                if is_empty(stamp):
+                    is_data = not TOTAL.fullmatch(label) and any(map(_is_number, pick_cells(row)))
+                    untimed_row = untimed_row or (row if is_data else [])
+                    continue
+            if untimed_row:
+                raise InputError(f"the row {quoted(','.join(untimed_row))} has no time: add it, or remove the row")
+            yield pick_cells(row)
 
 
 def _are_mostly_numbers(texts: Sequence[str]) -> bool:
