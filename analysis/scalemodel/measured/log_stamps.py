@@ -60,7 +60,21 @@ def _are_starts(part: list[Rows]) -> bool:
         return True
     period = period_seconds(np.ptp(stamps) + 1, latency[ok], np.ones(ok.sum()))
     as_ends, as_starts = (_most_within(ends, period) for ends in (stamps, _response_seconds(stamps, latency)))
-    return as_ends - as_starts > max(MIN_THROUGHPUT_DROP * as_ends, math.sqrt(as_ends))  # a small count varies more
+    is_lower = as_ends - as_starts > max(MIN_THROUGHPUT_DROP * as_ends, math.sqrt(as_ends))  # a small count varies more
+    return is_lower and _growth_correlation(stamps[ok], latency[ok]) > 0
+
+
+def _growth_correlation(stamps: Floats, latency: Floats) -> float:
+    """Return how the lines of a second correlate with the growth of the latency, while that exceeds a second.
+
+    More arrivals lengthen a queue, and more responses shorten it. Without this sign, a log of ends that stops during
+    an overload would look like one of starts. A log without such seconds gives 1.
+    """
+    seconds, second_of_line, counts = np.unique(stamps, return_inverse=True, return_counts=True)
+    means = np.bincount(second_of_line, latency) / counts
+    is_queued = (np.minimum(means[:-2], means[2:]) > 1) & (seconds[2:] - seconds[:-2] == 2)
+    lines, growth = counts[1:-1][is_queued], (means[2:] - means[:-2])[is_queued]
+    return float(np.corrcoef(lines, growth)[0, 1]) if len(lines) > 2 and np.ptp(lines) * np.ptp(growth) else 1.0
 
 
 def _most_within(seconds: Floats, period: float) -> int:
