@@ -122,3 +122,13 @@ def test_a_slow_period_gives_a_steady_log_no_peak_with_either_timestamp(log, sta
     fitted = fit_plan(written(log, starts, latencies, stamp, unit))
     assert fitted.load.peak is None
     assert fitted.tables["latency"]["read"]["p99"] == pytest.approx(8, rel=0.01)
+
+
+@pytest.mark.parametrize("stamp", ["end", "start"])
+def test_a_sorted_log_that_stops_during_an_overload_keeps_its_capacity_and_peak(log, stamp):
+    rng = np.random.default_rng(0)
+    starts = arrivals(rng, (60, 50), (90, 140))
+    latencies = queued(starts, rng.gamma(3, 4 / 300, len(starts)), 4)
+    fitted = fit_plan(written(log, starts, latencies, stamp, None, is_sorted=True))
+    assert fitted.capacity.estimate.value == pytest.approx(100, rel=0.06)
+    assert fitted.load.rate.value * fitted.load.peak.value == pytest.approx(140, rel=0.15)
