@@ -46,7 +46,9 @@ def test_python_prints_names_as_text_and_keeps_them_as_they_are(tmp_path):
     verdict = plan.evaluate()
     for text in str(plan), str(verdict), verdict.full_text():
         assert_is_only_text(text)
-    assert r"A\x1b]0;t\x07" in str(verdict)
+    lines = str(verdict).splitlines()
+    assert lines[0].startswith(r"A\x1b]0;t\x07\x9b\r\n::error::ev: ")
+    assert any(line[2:].startswith(r"A\x1b]0;t\x07\x9b\r\n::error::ev  ") and "3k" in line for line in lines)
     assert plan.title == "A\x1b]0;t\x07\x9b\r\n::error::ev"
 
 

@@ -7,7 +7,7 @@ from itertools import zip_longest
 from shutil import get_terminal_size
 from typing import NamedTuple
 
-from ...._base.terminal import COLUMN_GAP, WIDTH, wrap_cell
+from ...._base.terminal import COLUMN_GAP, WIDTH, escaped, wrap_cell
 from ...._planner.checks import Check
 from ....display import html_text
 
@@ -77,7 +77,10 @@ def _lines(rows: Sequence[Sequence[TableEntry]], label_columns: int, block: Sequ
     """Lay out some columns with the rows that have a value in them. Wrap cells, then labels, only if necessary."""
     head, *body = ([*row[:label_columns], *(row[column] for column in block)] for row in rows)
     table = [[TableEntry(re.sub(r" (?=[≤≥])|(?<=,) ", "\n", entry.text, count=1)) for entry in head]]
-    table += [row for row in body if any(entry.text for entry in row[label_columns:])]
+    for row in body:
+        if any(entry.text for entry in row[label_columns:]):
+            labels = [entry._replace(text=escaped(entry.text)) for entry in row[:label_columns]]
+            table.append([*labels, *row[label_columns:]])
     lines = _aligned_lines(table, label_columns, _columns(), _columns())
     if not _fits(lines):
         lines = _aligned_lines(table, label_columns, _columns(), NARROW_CELL_WIDTH)
@@ -110,7 +113,8 @@ def padded_lines(columns: Iterable[Sequence[str]], *, left_aligned: Container[in
     ['mean      9%', 'at peak  70%']
     """
     padded_columns = []
-    for index, cells in enumerate(columns):
+    for index, column in enumerate(columns):
+        cells = list(map(escaped, column))
         width = max(map(len, cells))
         padded_columns.append([cell.ljust(width) if index in left_aligned else cell.rjust(width) for cell in cells])
     return [COLUMN_GAP.join(row).rstrip() for row in zip(*padded_columns, strict=True)]
