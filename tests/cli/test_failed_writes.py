@@ -1,6 +1,7 @@
 """On a full disk, each command leaves the user's old file, or none, and names it."""
 
 import json
+import os
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -119,3 +120,12 @@ def test_a_missing_folder_is_refused_before_the_work(monkeypatch, arguments):
     assert (result.exit_code, result.stdout) == (2, "")
     assert arguments[-1] in result.stderr.replace("\\", "/")
     assert contents(Path()) == before
+
+
+def test_a_read_only_report_is_refused_before_the_work(monkeypatch):
+    monkeypatch.setattr(page, "page", lambda plan, ask: pytest.fail("the page was made"))
+    monkeypatch.setattr("os.access", lambda path, mode: Path(path).name != "r.html" or mode != os.W_OK)  # also for root
+    Path("r.html").write_text("old", encoding="utf-8")
+    result = run("report", "-o", "r.html", "store.toml")
+    assert (result.exit_code, Path("r.html").read_text(encoding="utf-8")) == (2, "old")
+    assert "r.html" in result.stderr
