@@ -291,7 +291,7 @@ def test_a_new_cache_must_beat_the_recommended_option():
 @pytest.mark.slow
 def test_a_comparison_shows_the_hits(read, tmp_path):
     text = output("compare", read(CLUSTER).file, "--vary", "cache.bytes=6.5GB,13GB,52GB", "--all")
-    assert "verdict fail ✗ pass ✓ pass ✓" in text
+    assert "verdict fail ✗ not confirmed ? not confirmed ?" in text
     assert "hit ratio 79% 83% 90%" in text
     (tmp_path / "half.toml").write_text(SYSTEM.replace("nodes = 4", "nodes = 2"), "utf-8")
     assert "83.07%" in output("compare", read(SYSTEM).file, tmp_path / "half.toml", "--all")

@@ -111,7 +111,7 @@ def test_a_component_of_a_system_has_a_short_key():
 
 def test_comparisons_and_reports_show_the_overridden_value(path):
     path.write_text(TEXT + '[alternatives.strict]\ntargets.read_p99 = "5 ms"', encoding="utf-8")
-    table = run("compare", path, "--set", "read_p99=33 ms").stdout
+    table = run("compare", path, "--set", "read_p99=33 ms", "--all").stdout
     assert ("33 ms" in table, "20 ms" in table) == (True, False)
     plan = read_plan(path, {"nodes": 9})
     assert "cluster.nodes = 9" in source(plan.file, plan._overrides)
