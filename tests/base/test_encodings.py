@@ -12,6 +12,7 @@ from scalemodel._tables.text import CHUNK_BYTES
 from scalemodel.errors import InputError
 from scalemodel.plan import read_plan
 from scalemodel.plan.history.readers import series_in
+from scalemodel.plan.infrastructure.documents import read_documents
 from scalemodel.plan.values.price_list import machines
 from scalemodel.workload import Trace
 
@@ -138,6 +139,15 @@ def test_a_chunk_of_ascii_is_decoded_where_it_must_be():
     filler = b"a" * (CHUNK_BYTES - 1)
     assert Text(io.BytesIO(filler + b"\xe9" + b"b")).read() == filler + rb"\xe9b"
     assert Text(io.BytesIO(filler.decode().encode("utf-16") + b"b\0")).read() == filler + b"b"
+
+
+def test_an_accent_leaves_a_json_manifest_valid(saved):
+    assert read_documents(saved('{"owner": "Jörg"}', "state.json")) == [{"owner": r"J\xf6rg"}]
+
+
+def test_a_log_may_begin_with_the_nuls_of_logrotate(saved):
+    with Text(saved(b"\0" * 100 + b"a\nb\n", "keys.log")) as text:
+        assert text.read().endswith(b"a\nb\n")
 
 
 def test_a_binary_file_is_no_list_of_keys(saved):
