@@ -499,6 +499,14 @@ def test_read_returns_the_rows_of_one_folder_and_names_the_others(tmp_path, rele
     assert contents(tmp_path) == files
 
 
+def test_read_names_the_subfolders_of_subfolders(tmp_path, caplog):
+    inner_folder = tmp_path / "0.9-09090909" / "recomputed"
+    for folder in (tmp_path, inner_folder.parent, inner_folder):
+        sweep(area, {"width": [1]}, None, store=folder)
+    read(tmp_path)
+    assert caplog.messages == [f"{tmp_path}: other rows are in {inner_folder.parent}, {inner_folder}"]
+
+
 def test_read_counts_the_blocks_that_are_missing(tmp_path, caplog):
     sweep(area, {"width": range(7)}, None, store=tmp_path, block=2)
     (tmp_path / "block-00000.parquet").unlink()

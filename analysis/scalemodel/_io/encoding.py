@@ -24,6 +24,10 @@ _ESCAPE_FOR_STRINGS = "scalemodel.escape_for_strings"
 _AS_WINDOWS_1252 = "scalemodel.as_windows_1252"
 
 
+class NotUtf8(InputError):
+    """A number, a date or a header has a byte that is not UTF-8. Saving the file again makes it readable."""
+
+
 def _escape_for_strings(error: UnicodeError) -> tuple[str, int]:
     escapes, end = codecs.backslashreplace_errors(error)
     return str(escapes).replace("\\", "\\\\"), end
@@ -58,4 +62,4 @@ def check_decoded(texts: Iterable[str]) -> None:
     for text in texts:
         if "\\" in text and ESCAPE.search(text):
             shown_text = quoted(text).replace("\\\\", "\\")
-            raise InputError(f"{shown_text} is not UTF-8: {SAVE_AS_UTF8}")
+            raise NotUtf8(f"{shown_text} is not UTF-8: {SAVE_AS_UTF8}")

@@ -11,6 +11,7 @@ from .._base.arrays import Floats
 from .._base.check import array_of, one_of, seconds, truths
 from .._base.lazy import pc
 from .._base.mapping import without_none
+from .._io.encoding import NotUtf8
 from ..errors import InputError, InputTypeError
 from .operations import FOREIGN, GET, SET, effect_of, ignored_among, side_of, without_namespaces
 from .origin import Origin
@@ -38,6 +39,8 @@ def reading_role(role: str, origin: Origin) -> Iterator[None]:
     """Turn an error about the values of a guessed role into `UnreadableRole`."""
     try:
         yield
+    except NotUtf8:
+        raise
     except (InputError, InputTypeError) as error:
         if any(other.name == role and other.is_guessed for other in origin.roles):
             raise UnreadableRole(str(error), role) from None
