@@ -96,8 +96,8 @@ UNUSABLE_TTLS = {
 }
 
 
-@pytest.mark.parametrize("reason", UNUSABLE_TTLS)
-def test_ttls_that_cannot_be_applied_draw_one_warning(reason, tmp_path):
+@pytest.mark.parametrize("reason", ["only days", "such as '-1'", "such as 'soon'"])
+def test_values_that_are_no_times_or_no_ttls_draw_one_warning(reason, tmp_path):
     for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
         with pytest.warns(UserWarning, match=reason) as warnings:
             assert route().misses.tolist() == misses_in_a_server(LOG.assign(ttl=0))
@@ -109,10 +109,13 @@ def test_serial_dates_of_a_spreadsheet_let_keys_expire(tmp_path):
         assert route().misses.tolist() == misses_in_a_server(LOG)
 
 
-def test_a_search_for_a_size_does_not_repeat_the_warning():
-    with pytest.warns(UserWarning, match="no times") as warnings:
-        compare_curves(UNUSABLE_TTLS["no times"], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
-    assert len(warnings) == 1
+@pytest.mark.parametrize("reason", ["no times", "operation that sets one"])
+def test_ttls_that_cannot_be_applied_are_refused(reason, tmp_path):
+    for route in routes_of(UNUSABLE_TTLS[reason], tmp_path):
+        with pytest.raises(InputError, match="the log has TTLs"):
+            route()
+    with pytest.raises(InputError, match="the log has TTLs"):
+        compare_curves(UNUSABLE_TTLS[reason], ["lru", "lru"], sizes=[1, 8]).sizes_for(0.5)
 
 
 def test_an_invalid_ttl_leaves_the_others_in_force(tmp_path):

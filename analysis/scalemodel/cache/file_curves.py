@@ -24,7 +24,7 @@ from ..workload.trace import as_replayed, rows_of
 from .admission import as_admission
 from .curve import GRID_POINTS, MissRatioCurve, with_limits
 from .file_sampler import SampleDesign, SampledFiles, read_samples
-from .loaded_curves import CurveSettings, LoadedCurves, require_sizes, warn_of_unused_ttls
+from .loaded_curves import CurveSettings, LoadedCurves, check_logged_ttls, require_sizes
 from .policies import PolicyLike, find_policy, policy_with
 from .replay import By, cache_sizes, warmup_length
 from .replay_limits import first_reads
@@ -218,11 +218,11 @@ def curves_of_files(
             _check.warn(f"the whole trace is loaded into memory for the exact curve, because {reason}")
         else:
             assert curves is not None
-            warn_of_unused_ttls(curves.trace, settings.options)
+            check_logged_ttls(curves.trace, settings.options)
             return curves
     with Stage("Reading"):
         trace = Trace.read(files, **read_options)
-    warn_of_unused_ttls(trace, settings.options)
+    check_logged_ttls(trace, settings.options)
     return LoadedCurves(trace, settings, may_sample=is_pipe)
 
 

@@ -64,8 +64,8 @@ def require_sizes(by: By, has_sizes: bool) -> None:
         )
 
 
-def warn_of_unused_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
-    """Warn if a cache's log has TTLs that its curve cannot apply, unless the options replace them."""
+def check_logged_ttls(trace: Trace, options: Mapping[str, Any]) -> None:
+    """Refuse TTLs of a cache's log that its curve cannot apply, unless the options replace them."""
     if trace.operations is not None and options.get("ttl") is None:
         check_ttls(logged_rows(trace, "objects"))
     if options.get("renew") and keeps_logged_ttls(options.get("ttl")) and has_logged_ttl(trace).any():

@@ -5,7 +5,7 @@ from typing import NamedTuple
 import numpy as np
 
 from .._base.arrays import Bools, Ints
-from .._base.check import warn
+from ..errors import InputError
 from ..workload.columns import Columns
 from ..workload.operations import COUNTS, DELETES, SETS_TTL, STORES
 from ..workload.origin import Origin
@@ -53,11 +53,11 @@ def first_reads(rows: Columns, distances: Ints, is_known: Bools) -> Ints:
 
 
 def check_ttls(rows: Columns) -> bool:
-    """Return whether some rows of a cache's log have TTLs. Warn if they cannot be applied."""
+    """Return whether some rows of a cache's log have TTLs. Refuse them if they cannot be applied."""
     if rows.ttls is None or not (has_ttl := np.isfinite(rows.ttls)).any():
         return False
     if rows.times is None:
-        warn("no key expires, because the log has TTLs but no times: name their column 'timestamp'")
-    elif not (has_ttl & (rows.operations & SETS_TTL > 0)).any():
-        warn("no key expires, because no TTL of the log is in the row of an operation that sets one, such as 'set'")
+        raise InputError("the log has TTLs but no times: name their column 'timestamp', or remove the TTLs")
+    if not (has_ttl & (rows.operations & SETS_TTL > 0)).any():
+        raise InputError("the log has TTLs, but none in a row that sets one, such as 'set': remove the TTLs")
     return True

@@ -12,7 +12,7 @@ from ..workload.popularity import Popularity
 from ..workload.trace import TraceLike, as_trace
 from .curve import MissRatioCurve
 from .file_curves import FileCurves, curves_of_files, files_named_by
-from .loaded_curves import CurveSettings, LoadedCurves, Method, warn_of_unused_ttls
+from .loaded_curves import CurveSettings, LoadedCurves, Method, check_logged_ttls
 from .policies import PolicyLike, find_policy, label_of
 from .replay import By, cache_sizes
 from .sampled_curves import DEFAULT_SAMPLING_RATE
@@ -160,7 +160,7 @@ def curves_of(
         elif value is not None:
             raise InputError(f'{name} applies only to files: pass their path with the method "minisim", or omit it')
     trace = as_trace(trace)
-    warn_of_unused_ttls(trace, options)
+    check_logged_ttls(trace, options)
     return LoadedCurves(trace, settings)
 
 

@@ -238,6 +238,21 @@ def test_a_pass_that_many_placements_of_the_hot_keys_reverse_is_not_confirmed():
     assert not plan.replace(confidence="95%").evaluate().holds
 
 
+def test_an_unknown_round_trip_is_a_guess():
+    plan = SystemPlan.of(
+        {
+            "regions": ["east", "west"],
+            "requests": {"get": {"rate": 100, "service": "web", "calls": ["db"], "p99": "40 ms"}},
+            "services": {"web": {"nodes": 4, "regions": 2, "workers": 64, "latency": "1 ms", "routing": "random"}},
+            "stores": {"db": {"nodes": 1, "capacity": 10_000, "latency": "1 ms"}},
+        }
+    )
+    keys = plan.evaluate().to_dict()["keys_to_state"]
+    assert keys == {"round_trips": [{"between": ["east", "west"], "seconds": "0 ms"}]}
+    assert plan.replace(**keys).evaluate()
+    assert not plan.replace(round_trips=[{"between": ["east", "west"], "seconds": "70 ms"}]).evaluate().holds
+
+
 @pytest.mark.parametrize(("hour", "is_confirmed"), [(2, True), (9, False)], ids=["nightly backup", "under load"])
 def test_samples_above_the_target_count_under_load(hour, is_confirmed):
     times = pd.date_range("2026-03-02", periods=7 * 24 * 12, freq="5min")

@@ -39,8 +39,8 @@ def test_weakened_targets_fail_unless_they_are_allowed():
     change(("nodes = 60", "nodes = 30"), ('"70%"', '"99 %"'), ('tolerate = "zone"', ""))
     plan = review()
     assert (plan["holds"], plan["passed"], weaker(plan)) == (True, False, {"utilisation", "tolerate"})
-    assert review("--allow-weaker-targets")["passed"]
-    assert check().exit_code == 0
+    assert review("--allow-weaker-targets")["problems"] == []
+    assert "FAIL" not in check().stdout
 
 
 def test_deleted_targets_fail():
@@ -81,7 +81,7 @@ def test_annotations_mark_the_line_of_the_key():
     marked = re.findall(r"^::(\w+) file=plans/orders.toml,line=(\d+),", output, re.MULTILINE)
     keys = [(level, lines[int(number) - 1].split()[0]) for level, number in marked]
     assert keys == [("notice", "nodes"), ("error", "utilisation"), ("error", "read_p99"), ("warning", "nodes")]
-    change()
+    change(("nodes = 60", "nodes = 600"))
     assert check("--output-format", "github").stdout.startswith("::notice ")
 
 

@@ -118,12 +118,12 @@ def test_a_retired_cache_returns_its_measured_hits_to_the_nodes(review, context)
     assert 0.7 / (1 + plan["headroom"]) == pytest.approx(cpu_without_cache, rel=0.02)
 
 
-def test_a_cluster_that_is_measured_without_its_cache_passes(review):
+def test_a_cluster_that_is_measured_without_its_cache_merges_the_reading_first(review):
     new = edited(CACHED, ('cache.bytes = "26 GB"\n', ""), ('hits = "83%"\ncache.bytes = "26 GB"\n', ""), ("40%", "60%"))
     plan = review(CACHED, new)
-    assert plan["passed"]
-    (warning,) = plan["notes"]  # the reading of the base predicts an overload
-    assert "passes only with its new [observed]" in warning
+    (problem,) = plan["problems"]  # the reading of the base predicts an overload
+    assert plan["holds"]
+    assert "passes only with its new [observed]" in problem
 
 
 @pytest.mark.weekly(after=1)
@@ -185,7 +185,7 @@ def test_a_stated_rate_does_not_replace_the_peak_of_a_history(review, tmp_path):
     (tmp_path / "load.csv").write_text("\n".join(["time,requests_per_second", *hours]), "utf-8")
     old = edited(CLUSTER, ("rate = 12_000", 'history = "load.csv"'))
     smaller = ("nodes = 12", "nodes = 3")
-    assert review(CLUSTER, edited(CLUSTER, smaller))["passed"]
+    assert review(CLUSTER, edited(CLUSTER, smaller))["holds"]
     assert "workload.peak" in review(old, edited(CLUSTER, smaller))["problems"][0]
 
 

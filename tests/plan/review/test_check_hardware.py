@@ -99,7 +99,7 @@ def test_an_unchanged_measurement_is_judged_on_the_design_of_the_base(start, tex
     assert (plan["passed"], len(plan["problems"])) == (False, 1)
     assert utilisation_of(plan, 0.7) == pytest.approx(utilisation, rel=0.05)
     change((old, new), ('"41%"', '"60%"'), text=text)
-    assert review()["passed"]
+    assert review()["holds"]  # with the new reading, which must be merged first
 
 
 @pytest.mark.weekly

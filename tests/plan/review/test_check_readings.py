@@ -102,7 +102,7 @@ def test_the_figures_and_the_fix_are_those_of_the_true_plan(gate, added):
 @pytest.mark.parametrize(("share", "passed"), [(0.5, False), (0.93, True)])
 def test_a_share_of_reads_in_both_tables_is_judged_on_the_measured_share(gate, share, passed):
     review = gate.review(PRIMARY, PRIMARY.replace("0.95", str(share)) + f"read_fraction = {share}")
-    assert review["passed"] == passed
+    assert review["holds"] == passed
     assert review["headroom"] == pytest.approx(read_plan(gate.base).replace(read_fraction=share).evaluate().headroom)
 
 
@@ -113,13 +113,13 @@ def test_a_share_of_reads_in_both_tables_is_judged_on_the_measured_share(gate, s
         (RING, RING.replace("20_000", "34_000").replace("50%", "51%")),
         (RING, RING.replace("\nnodes", "\ncluster.nodes")),
         (RING.replace("nodes = 6,", "nodes = 9,"), RING),
-        (RING + 'read_p99 = "9 ms"', RING.replace("= 6", "= 3").replace("50%", "51%") + 'read_p99 = "9 ms"'),
+        (RING + 'read_p99 = "9 ms"', RING.replace("= 6", "= 9").replace("50%", "51%") + 'read_p99 = "9 ms"'),
         (RING + 'read_p99 = "9 ms"', RING.replace("20_000", "34_000").replace("50%", "51%") + 'read_p99 = "9 ms"'),
         (RING, RING + 'read_p99 = "9 ms"'),
         (RING, RING.replace('"ONE"', '"ALL"').replace("nodes = 6,", "nodes = 18,") + 'consistency.reads = "ONE"'),
         (RING, CACHED.replace("50%", "30%")),
         (RING, RING.replace("[observed]", 'cache.bytes = "4 GB"\n[observed]') + 'cache = "not set"'),
-        (PRIMARY, PRIMARY.replace('"1 TB"', '"1 TB", iops = 12_000')),
+        (PRIMARY, PRIMARY.replace('"1 TB"', '"1 TB", iops = 12_000, memory = "61 GiB"')),
         (CACHED, CACHED.replace('data = "20 GB", ', "") + 'disk = "10 GB"'),
         (WITH_DISK + "iops = 3000", RING.replace("20 GB", "600 GB") + "iops = 3000"),
     ],
@@ -163,7 +163,7 @@ def test_a_new_cpu_does_not_renew_the_disk(gate, disk, passed, deleted):
     """Half the nodes hold twice the data each, and 80% of a disk of 937 GB are 750 GB."""
     old = WITH_DISK.replace("300 GB", disk)
     text = gate.text(old + deleted, old.replace("= 6", "= 3").replace("50%", "51%"))
-    assert ("PASS" in text) == passed
+    assert ("Missed target" not in text) == passed
     assert "observed.disk is unchanged" in text
 
 

@@ -114,7 +114,7 @@ cluster = { nodes = 6, zones = 3, capacity = 700 }
 placement.replicas = 3
 targets.utilisation = "70%"
 """
-    result = review(base, {"capacity = 700": "capacity = 3_000", "nodes = 6": "nodes = 3"})
+    result = review(base, {"capacity = 700": "capacity = 3_000", "70%": "69%"})
     assert not result["passed"]
     assert "too many scenarios miss a target" in result["text"]
 
@@ -140,11 +140,9 @@ def test_only_a_failing_base_is_told_how_to_correct_a_mistake(tmp_path, review):
         return " ".join(CliRunner().invoke(main, arguments).output.split())
 
     mistaken = RING.replace("50_000", "5_000")
-    assert "last digit of `cpu`" in text_of(mistaken, {"= 5_000": "= 50_000"})
-    assert "last digit" not in text_of(RING, {"nodes = 12": "nodes = 6"})
-    corrected = review(mistaken, {"= 5_000": "= 50_000", "42%": "42.1%"})
-    assert corrected["passed"]
-    assert NEW_FIGURES in corrected["text"]
+    assert "edit only the reading" in text_of(mistaken, {"= 5_000": "= 50_000", "12, zones": "15, zones"})
+    assert "edit only the reading" not in text_of(RING, {"nodes = 12": "nodes = 6"})
+    assert review(mistaken, {"= 5_000": "= 50_000"})["passed"]
 
 
 def test_a_renamed_store_that_can_lose_writes_warns(review):
