@@ -85,9 +85,10 @@ def test_a_number_a_date_or_a_used_header_is_refused(saved, read, text):
         read(saved(text))
 
 
-def test_the_name_of_a_used_json_field_is_refused(saved):
+@pytest.mark.parametrize("field", ['"time_µs": 1', '"time": "1 März 2026"', '"size": "1\xa0500"'], ids=range(3))
+def test_a_used_json_field_is_refused(saved, field):
     with pytest.raises(InputError, match=ADVICE):
-        Trace.read(saved('{"key": "a", "time_µs": 1}\n{"key": "b", "time_µs": 2000000}\n', "keys.jsonl"))
+        Trace.read(saved(f'{{"key": "a", {field}}}\n{{"key": "b", {field}}}\n', "keys.jsonl"))
 
 
 LOG_LINE = '::1 - - [22/Dec/2026:09:00:0{} +0000] "GET / HTTP/1.1" 200 5 "-" "Müller/1.0" {}\n'

@@ -23,6 +23,7 @@ import numpy as np
 from .._base.arrays import Floats
 from .._base.check import floats, quoted, seconds, warn
 from .._base.lazy import pa, pc, pd
+from .._io.encoding import check_decoded
 from .._tables import dates as date_formats
 from .._tables import plain
 from .._tables.column_units import split_time_unit
@@ -198,6 +199,7 @@ class TimeColumns:
             texts = column.cast(pa.string())
             others = texts.filter(pc.invert(pc.match_substring_regex(texts, r"^\d+(\.\d+)?$")))
             example = (others if len(others) else texts)[0].as_py()
+            check_decoded([str(example)])
             raise InputError(f"{quoted(example)} in the field {quoted(self.named)} is not a valid time") from None
 
     def _scaled(self, name: Any, numbers: Floats) -> Floats:
