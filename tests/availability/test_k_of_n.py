@@ -123,7 +123,7 @@ def test_a_design_does_not_depend_on_the_designs_before_it():
 
 @pytest.mark.parametrize(("designs", "max_replicas"), [(40_000, 3), (3_000, 24)])
 def test_a_design_has_the_same_result_among_others_as_alone(designs, max_replicas):
-    """Few layouts fill their queues and several blocks. Many layouts take each other's queues."""
+    """Few layouts fill their queues. Many layouts take each other's queues."""
     generator = np.random.default_rng(0)
     replicas, zones = generator.integers(1, max_replicas + 1, (2, designs))
     columns = [generator.integers(1, replicas + 1), replicas, zones, *generator.uniform(0, 0.3, (3, designs))]

@@ -13,6 +13,7 @@ from reference import replication as reference
 
 from scalemodel.latency import (
     Constant,
+    Discrete,
     Empirical,
     Erlang,
     Exponential,
@@ -632,3 +633,11 @@ EXP = Exponential(1 * ms)
 def test_bad_input_is_refused_in_one_sentence(make, error, says):
     with pytest.raises(error, match=says):
         make()
+
+
+def test_a_seeded_simulation_gives_each_sample_its_own_draws():
+    """A shuffle and a handoff take further draws. The figures are those of a plain loop over the samples."""
+    write = Discrete([0.001, 0.002, 0.004], [0.5, 0.25, 0.25])
+    handoff = Discrete([0.003, 0.01], [0.5, 0.5])
+    result = Replication(4, 2, 1, write=write, send_to="r", down=(1,), handoff=handoff).simulate(1000, seed=1)
+    assert [result.staleness(0.0005), result.staleness(0.0045, 1, 1)] == pytest.approx([0.035, 0.093])
