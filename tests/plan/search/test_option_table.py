@@ -64,12 +64,12 @@ def test_a_row_has_the_price_of_its_choice(three):
     cells = cells_of(three)
     assert [row["writes lost with"] for row in cells.values()] == ["1 region", "1 node", "3 nodes"]
     assert [row["stale reads"] == "never" for row in cells.values()] == [True, False, True]
-    assert cells["global"]["read p99"] == "77 ms"
+    assert cells["global"]["read p99"] == "80 ms"
 
 
 def test_the_summary_names_the_latency_of_a_global_quorum(three):
     offer = next(reason for reason in three.reasons if reason.startswith('"global"'))
-    assert "the read p99 is 77 ms" in offer.partition(", but ")[2]
+    assert "the read p99 is 80 ms" in offer.partition(", but ")[2]
 
 
 def test_a_small_difference_in_latency_adds_no_text():
