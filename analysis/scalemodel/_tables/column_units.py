@@ -304,7 +304,9 @@ def parse_cells(table: Table, name: str, texts: Sequence[str], *, of_sizes: bool
     examples = one_of_each_shape(texts)
     sign = table.decimal(name, examples)
     if texts and all(example.isascii() and plain_number(example, sign) for example in examples if example):
-        return np.array([text or "nan" for text in without_groups("\0".join(texts), sign).split("\0")], float), ""
+        is_plain = all(without_groups(example, sign) == example for example in examples)
+        numbers = texts if is_plain else without_groups("\0".join(texts), sign).split("\0")
+        return np.array([number or "nan" for number in numbers] if "" in examples else numbers, float), ""
     stated_units = [""]
 
     @cache

@@ -21,7 +21,7 @@ _SPACERS = " '’_"
 """These can only separate groups. NFKC turns the other kinds of space into a plain one."""
 
 _DIGITS_WITH_SIGN = re.compile(rf"[\d.,{_SPACERS}]*\d")
-_SAME_DIGITS = str.maketrans("23456789", "11111111")
+_SAME_DIGITS = bytes.maketrans(b"23456789", b"11111111")
 
 
 def _group_signs(sign: str) -> str:
@@ -62,8 +62,9 @@ def without_groups(text: str, sign: str) -> str:
 
 def one_of_each_shape(texts: Sequence[str]) -> list[str]:
     """Return one text for all that differ only in their digits other than 0. These are valid alike."""
-    shapes = "\0".join(texts).translate(_SAME_DIGITS).split("\0")
-    return list(dict(zip(reversed(shapes), reversed(texts), strict=False)).values())
+    distinct_texts = list(dict.fromkeys(texts))[::-1]
+    shapes = "\0".join(distinct_texts).encode(errors="replace").translate(_SAME_DIGITS).split(b"\0")
+    return list(dict(zip(shapes, distinct_texts, strict=False)).values())[::-1]
 
 
 class SignEvidence:

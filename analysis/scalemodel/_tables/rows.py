@@ -33,6 +33,8 @@ W3C_DIRECTIVE = re.compile(r"#(?:Version|Fields|Software|Start-Date|End-Date|Dat
 _HELD_BYTES = 2**12
 """The end of each chunk waits for the next one, because it can have the totals."""
 
+_CACHED_BYTES = 2**17
+
 _BADLY_CLOSED = re.compile(rb'"(?:[^"]++|"")*+"[^\s,;|]')
 _BYTE_ORDER_MARK = "\ufeff".encode()
 
@@ -63,7 +65,18 @@ def _quoting(separator: bytes) -> _Quoting:
     )
 
 
-def with_closed_quotes(data: bytes, separator: str, *, is_last: bool = True) -> tuple[bytes, bytes]:
+def positions_of(data: bytes, character: str, added_bits: int = 0) -> Ints:
+    """Find a character in pieces that stay in the CPU cache."""
+    codes = np.frombuffer(data, np.uint8)
+    starts = range(0, max(len(codes), 1), _CACHED_BYTES)
+    pieces = (codes[start : start + _CACHED_BYTES] for start in starts)
+    matches = ((piece | added_bits if added_bits else piece) == ord(character) for piece in pieces)
+    return np.concatenate([np.flatnonzero(match) + start for match, start in zip(matches, starts, strict=True)])
+
+
+def with_closed_quotes(
+    data: bytes, separator: str, *, is_last: bool = True, newlines: Ints | None = None
+) -> tuple[bytes, bytes]:
     r"""Return whole lines in which no stray quote joins rows, and the rest, whose quote may end in later lines.
 
     Tables with tabs and single columns often have no quoting, so there a stray quote is text. Elsewhere it is refused.
@@ -81,7 +94,7 @@ def with_closed_quotes(data: bytes, separator: str, *, is_last: bool = True) -> 
     may_lack_quoting = separator in ("\t", "")
     pieces = []
     copied = checked = 0
-    for start, end in _lines_with_odd_quotes(data):
+    for start, end in _lines_with_odd_quotes(data, positions_of(data, "\n") if newlines is None else newlines):
         if start < checked or (line := quoting.open_line.fullmatch(data, start, end)) is None:
             continue
         record = quoting.record.match(data, start) if separator else None
@@ -106,12 +119,18 @@ def _is_closed(data: bytes, line: re.Match[bytes]) -> bool:
     return bool(_BADLY_CLOSED.match(data, line.start("field")))
 
 
-def _lines_with_odd_quotes(data: bytes) -> list[tuple[int, int]]:
+def _lines_with_odd_quotes(data: bytes, newlines: Ints) -> list[tuple[int, int]]:
     codes = np.frombuffer(data, np.uint8)
-    ends = np.flatnonzero(codes == ord("\n")) + 1
-    starts = np.append(0, ends[:-1])[: len(ends)]
-    is_odd = np.bitwise_xor.reduceat(codes == ord('"'), starts) if len(ends) else np.zeros(0, np.bool_)
-    return list(zip(starts[is_odd].tolist(), ends[is_odd].tolist(), strict=True))
+    quotes = np.packbits(codes == ord('"'), bitorder="little")
+    words = np.pad(quotes, (0, -len(quotes) % 8)).view("<u8")
+    # A bit for each byte is much faster than a position for each quote. XOR keeps the parity of the bits.
+    word_numbers = newlines >> 6
+    parities = np.bitwise_xor.accumulate(words)[word_numbers] ^ (words[word_numbers] >> (newlines & 63).view(np.uint64))
+    for shift in (32, 16, 8, 4, 2, 1):
+        parities ^= parities >> shift
+    odd_lines = np.flatnonzero(np.diff(parities & 1 > 0, prepend=False))
+    starts = np.append(0, newlines + 1)
+    return list(zip(starts[odd_lines].tolist(), starts[odd_lines + 1].tolist(), strict=True))
 
 
 def _has_only_whole_rows(record: bytes, sign: bytes) -> bool:
@@ -169,27 +188,29 @@ class DataRows(io.RawIOBase):
         return data
 
     def _next_lines(self, size: int) -> bytes:
-        data = self._held + (self._next_chunk or self._text.read(size))
+        chunk = self._next_chunk or self._text.read(size)
         self._next_chunk = self._text.read(size)  # so the last rows need no block of their own
         self._has_ended = not self._next_chunk
         if self._has_ended:
+            data = self._held + chunk
             lines = self._without_totals(data if data.endswith(b"\n") or not data else data + b"\n")
             self._held = b""
         else:
-            end = data.rfind(b"\n", 0, max(len(data) - _HELD_BYTES, 0)) + 1
-            lines, self._held = data[:end], data[end:]
+            end = chunk.rfind(b"\n", 0, max(len(chunk) - _HELD_BYTES, 0)) + 1
+            lines = b"".join([self._held, memoryview(chunk)[:end]]) if end else b""
+            self._held = chunk[end:] if end else self._held + chunk
             if len(self._held) > 2 * MAX_ROW_BYTES:
                 raise InputError(f"a row is longer than {MAX_ROW_BYTES >> 20} MiB: remove it")
-        lines, open_lines = with_closed_quotes(lines, self._separator, is_last=self._has_ended)
+        newlines = positions_of(lines, "\n")
+        first_bytes = np.bincount(np.frombuffer(lines, np.uint8)[newlines[:-1] + 1], minlength=256)
+        lines, open_lines = with_closed_quotes(lines, self._separator, is_last=self._has_ended, newlines=newlines)
         self._held = open_lines + self._held
-        return self._without_repeated_lines(lines)
+        return self._without_repeated_lines(lines, first_bytes)
 
-    def _without_repeated_lines(self, data: bytes) -> bytes:
-        if not self._repeated_lines or not data:
-            return data
-        first_bytes = _first_bytes_of_lines(data)  # faster than one search for a whole line
+    def _without_repeated_lines(self, data: bytes, first_bytes: Ints) -> bytes:
+        """`first_bytes` counts how the lines begin, which spares most searches for a whole line."""
         for line in self._repeated_lines:
-            while line[0] in first_bytes and b"\n" + line in data:  # consecutive matches share a newline
+            while first_bytes[line[0]] and b"\n" + line in data:  # consecutive matches share a newline
                 data = data.replace(b"\n" + line, b"\n")
         while line := next(filter(data.startswith, self._repeated_lines), b""):
             data = data[len(line) :]
@@ -223,9 +244,3 @@ class DataRows(io.RawIOBase):
         """Close the file."""
         self._text.close()
         super().close()
-
-
-def _first_bytes_of_lines(data: bytes) -> Ints:
-    """Return the distinct bytes that follow a newline."""
-    codes = np.frombuffer(data, np.uint8)
-    return np.flatnonzero(np.bincount(codes[np.flatnonzero(codes[:-1] == ord("\n")) + 1]))

@@ -12,11 +12,11 @@ from itertools import chain, islice
 from typing import Any, NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from .._base.arrays import Bools, Ints
 from .._base.check import quoted
 from .._base.lazy import pa
+from .._tables.rows import positions_of
 from ..errors import InputError
 from .columns import Columns
 from .records import MAX_EXAMINED_FIELDS, SAMPLED_RECORDS, Records
@@ -223,25 +223,15 @@ def _blocks(source: Source) -> Iterator[_Block]:
 
 
 def _checked_block(data: bytes, first_line: int) -> _Block:
-    codes = np.frombuffer(data, np.uint8)
-    ends = _positions(codes, "\n") + 1
+    ends = positions_of(data, "\n") + 1
     lengths = np.diff(ends, prepend=0)
     if lengths.max() > MAX_LINE_BYTES + 1:
         raise _too_long(first_line + int(np.argmax(lengths > MAX_LINE_BYTES + 1)))
-    opening_counts = np.diff(np.searchsorted(_positions(codes, "{", 0x20), ends), prepend=0)  # "[" lacks that bit
+    opening_counts = np.diff(np.searchsorted(positions_of(data, "{", 0x20), ends), prepend=0)  # "[" lacks that bit
     for index in np.flatnonzero(opening_counts > MAX_DEPTH).tolist():
         if _depth(data[ends[index] - lengths[index] : ends[index]]) > MAX_DEPTH:
             raise InputError(f"line {first_line + index:,} is nested more than {MAX_DEPTH} levels deep; remove it")
     return _Block(data, ends, first_line)
-
-
-def _positions(codes: NDArray[np.uint8], character: str, added_bits: int = 0) -> Ints:
-    """Find a character in pieces that stay in the CPU cache."""
-    step = 2**17
-    pieces = (codes[start : start + step] | added_bits for start in range(0, len(codes), step))
-    return np.concatenate(
-        [np.flatnonzero(piece == ord(character)) + step * index for index, piece in enumerate(pieces)]
-    )
 
 
 def _too_long(number: int) -> InputError:

@@ -117,7 +117,7 @@ def _series_of_table(table: Table, content: bytes, date_order: str | None, *, of
         if not times:
             return NO_SAMPLES
         numbers = _without_placeholders(texts)
-        check_decoded([time_name, name, *times, *numbers])
+        check_decoded([time_name, name, *numbers] if b"\\" in content else [])  # the dates check themselves
         cells = parse_cells(table, name, numbers, of_sizes=of_sizes)
         order = date_order or (_order_of_months(times) if plain(time_name) == "month" else None)
         return Samples(*parse_times(times, order, table.other_dates(time_name)), *cells)
