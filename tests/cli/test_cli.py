@@ -235,7 +235,8 @@ def test_only_the_keys_of_a_table_matter_for_balance(tmp_path):
     np.savez(tmp_path / "k.npz", id=np.arange(1000) % 300, size=np.full(1000, -1), time=-np.arange(1000))
     np.savez(tmp_path / "bare.npz", id=np.arange(1000) % 300)
     assert balance_of(tmp_path / "k.npz") == balance_of(tmp_path / "bare.npz")
-    assert says(refusal("mrc", tmp_path / "k.npz"), snapshot("request {} has a size of -{} bytes"), "0", 1)
+    message = refusal("mrc", tmp_path / "k.npz", "--size", "size")
+    assert says(message, snapshot("request {} has a size of -{} bytes"), "0", 1)
 
 
 def test_pickles_are_refused(tmp_path):

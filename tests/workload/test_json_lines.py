@@ -134,3 +134,11 @@ def test_named_and_usual_fields_are_found_among_many_others(tmp_path):
         for row in range(5)
     ]
     assert Trace.read(saved(tmp_path, lines), key="request.uri").sizes.tolist() == [9] * 5
+
+
+def test_a_long_record_is_shown_without_its_longest_fields(tmp_path):
+    headers = {f"Header-{number}": ["x" * 70] for number in range(15)}
+    line = json.dumps({"request": {"uri": "/a", "headers": headers}, "size": 9, "resp_headers": headers})
+    with pytest.raises(InputError, match=r"request\.uri='/a'.* size='9'") as error:
+        Trace.read(saved(tmp_path, [line]))
+    assert len(str(error.value)) < 1000

@@ -39,6 +39,15 @@ def test_a_suffix_a_header_or_a_format_makes_a_table(tmp_path):
         assert counts(saved(tmp_path, [row.replace(old, new) for row in ROWS]), key=2) == (20, 4)
 
 
+def test_a_directive_with_commas_is_the_header_of_a_table(tmp_path):
+    path = saved(tmp_path, ["#Version: 15.0", "#Fields: date-time,page,bytes", *ROWS])
+    assert counts(path, key=2) == counts(path, key="page") == (20, 4)
+
+
+def test_a_line_with_countless_brackets_is_checked_too(tmp_path):
+    assert counts(saved(tmp_path, [f"/{'a[]' * 50_000} k1", "/b k2"]), "fields", key=2) == (2, 2)
+
+
 def test_one_comma_in_a_url_changes_nothing(tmp_path):
     lines = [f"{START + row} GET /p{row % 3}" for row in range(8)] + [f"{START + 8} GET /map/1,2,3"]
     assert counts(saved(tmp_path, lines), key=3) == (9, 4)

@@ -320,7 +320,7 @@ def test_missing_files_and_invalid_options_are_rejected(tmp_path):
         (([[1, 2]],), ValueError, r"all of one type \(got list\)"),
         (([1, 2], [1]), ValueError, r"sizes must have one value for each of the 2 requests \(got shape \(1,\)\)"),
         (([1, 2], [1, -4]), ValueError, "request 1 has a size of -4 bytes"),
-        (([1, 2], [1.5, 2]), TypeError, r"sizes must be whole numbers of bytes \(got type float64\)"),
+        (([1, 2], [1.5, 2]), TypeError, r"sizes must be whole numbers of bytes \(got 1\.5\)"),
         (([1, 2], [1, np.inf]), ValueError, "request 1 has no size; set its size in bytes, or remove the request"),
         (
             ([1, 2], None, [3, np.nan]),

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 import numpy as np
 
@@ -11,12 +11,32 @@ from .._base.check import quoted
 from .._base.lazy import pa, pc
 from .._io.encoding import check_decoded
 from ..errors import InputError
+from .layout import TableLayout
 from .rows import MAX_ROW_BYTES, NO_SEPARATOR, TOTAL, is_remark
 
-if TYPE_CHECKING:
-    from .table import Table
-
 _NULLS = ["", "-", "--", "n/a", "N/A", "NA", "NaN", "nan", "null", "NULL", "None", "#N/A"]
+
+
+class TextTable(Protocol):
+    """What the reader asks of a `Table`."""
+
+    layout: TableLayout
+    directives: dict[str, None]
+
+    def has_dates(self, name: str) -> bool:
+        """Return whether a column has dates."""
+
+    def sign_in_sample(self, name: str) -> str:
+        """Return the decimal sign that the first rows show."""
+
+    def decimal(self, name: str) -> str:
+        """Return the decimal sign that the whole table shows."""
+
+    def seconds(self, name: str, column: Any) -> Floats:
+        """Convert dates."""
+
+    def amounts(self, name: str, column: Any, quantity: str) -> Floats:
+        """Convert numbers."""
 
 
 class BlockReader:
@@ -26,14 +46,14 @@ class BlockReader:
     """
 
     def __init__(
-        self, table: "Table", kinds: Mapping[str, str], open_body: Callable[[], Any], block_bytes: int
+        self, table: TextTable, kinds: Mapping[str, str], open_body: Callable[[], Any], block_bytes: int
     ) -> None:
         check_decoded(name for name, kind in kinds.items() if kind != "text")  # texts are also read to probe them
         self.table = table
         self.open_body = open_body
         self.block_bytes = block_bytes
         self.kinds = dict(kinds)
-        self.first_column = table.names[0]
+        self.first_column = table.layout.names[0]
         self.rows_read = 0
         self.date_columns = {name for name, kind in kinds.items() if kind == "time" and table.has_dates(name)}
         self.signs = {
@@ -56,7 +76,7 @@ class BlockReader:
                 if "Empty CSV" in reason:
                     return
                 column = re.match(r"In CSV column #(\d+): .*onversion error", reason)
-                if column is None or (name := self.table.names[int(column[1])]) not in self.signs:
+                if column is None or (name := self.table.layout.names[int(column[1])]) not in self.signs:
                     raise InputError(_explain_arrow_error(reason)) from None
                 if not self.signs.pop(name):
                     self.signs[name] = self.table.decimal(name)

@@ -190,7 +190,7 @@ def _split_rows(lines: Sequence[str], separator: str) -> Iterator[tuple[int, tup
             return
         except csv.Error:
             fields = []
-        if not (fields and is_remark(fields[0])):
+        if not (fields and is_remark(fields[0]) and (len(fields) == 1 or not fields[0].startswith("#Fields:"))):
             yield line_number, tuple(field.strip() for field in fields)
         line_number = reader.line_num
 

@@ -92,7 +92,7 @@ def with_closed_quotes(
     sign = (separator or NO_SEPARATOR).encode()
     quoting = _quoting(sign)
     may_lack_quoting = separator in ("\t", "")
-    pieces = []
+    pieces: list[bytes] = []
     copied = checked = 0
     for start, end in _lines_with_odd_quotes(data, positions_of(data, "\n") if newlines is None else newlines):
         if start < checked or (line := quoting.open_line.fullmatch(data, start, end)) is None:

@@ -147,6 +147,8 @@ def _checked_sizes(sizes: NDArray, start: int) -> NDArray:
         raise InputError(
             f"request {start + np.isfinite(sizes).argmin()} has no size; set its size in bytes, or remove the request"
         )
+    if sizes.dtype.kind == "f" and (has_fraction := sizes % 1 > 0).any():
+        raise InputTypeError(f"sizes must be whole numbers of bytes (got {sizes[has_fraction][0]:g})")
     if sizes.dtype.kind not in "iu":
         raise InputTypeError(f"sizes must be whole numbers of bytes (got type {sizes.dtype})")
     if (sizes < 0).any():

@@ -18,6 +18,7 @@ STABLE_FIELDS_ADVICE = "log it before the user agent and other texts of several 
 MAX_PATTERNS = 20
 """The lines of a block with further arrangements of quotes and brackets are checked one by one."""
 
+MAX_PATTERN_LENGTH = 10_000
 MAX_SHOWN_LINE = 300
 
 _ITEM = re.compile(
@@ -36,7 +37,7 @@ def declared_names(directives: Sequence[str], numbers: Sequence[int]) -> str:
     """Return what some lines that begin with "#Fields:" call the numbered fields, and refuse them if they disagree."""
     directive_by_names = {}
     for directive in directives:
-        names = directive.removeprefix("#Fields:").split()
+        names = re.findall(r"[^\s,]+", directive.removeprefix("#Fields:"))
         if all(number <= len(names) for number in numbers):
             directive_by_names[", ".join(names[number - 1] for number in numbers)] = directive
     if len(directive_by_names) > 1:
@@ -77,7 +78,10 @@ class FieldPositions:
             if index == len(self._patterns):
                 line = lines[0].as_py()
                 self._check_line(line)
-                self._patterns.append(_pattern_like(line, max(self._numbers)))
+                pattern = _pattern_like(line, max(self._numbers))
+                if len(pattern) > MAX_PATTERN_LENGTH:
+                    break
+                self._patterns.append(pattern)
             is_known = pc.match_substring_regex(lines, self._patterns[index])
             lines = lines[:0] if pc.all(is_known).as_py() else lines.filter(pc.invert(is_known))
         for line in lines.to_pylist():

@@ -4,7 +4,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from itertools import zip_longest
+from itertools import compress, zip_longest
 from typing import Any
 
 import numpy as np
@@ -21,6 +21,8 @@ MAX_EXAMINED_RECORDS = 1000
 
 MAX_EXAMINED_FIELDS = 200
 """Further fields without a role are not examined for guesses and warnings."""
+
+MAX_EXAMPLE_LENGTH = 600
 
 MAX_OPERATIONS = 50
 """A field with more distinct values among the first records is not one of operations."""
@@ -66,8 +68,14 @@ class Records:
         if not rows:
             return ""
         row = rows[widths.index(Counter(widths).most_common(1)[0][0])]
-        pairs = zip(self.names, row, strict=False)
-        return listed((f"{shown_name(name)}={shown(value)}" for name, value in pairs if value), limit)
+        pairs = [f"{shown_name(name)}={shown(value)}" for name, value in zip(self.names, row, strict=False) if value]
+        if len(", ".join(pairs[:limit])) <= MAX_EXAMPLE_LENGTH:
+            return listed(pairs, limit)
+        # A command would cut the middle of a longer message. Headers are long, and the fields of roles are short.
+        by_length = sorted(range(len(pairs[:limit])), key=lambda index: len(pairs[index]))
+        fitting = np.cumsum([len(pairs[index]) + 2 for index in by_length]) <= MAX_EXAMPLE_LENGTH
+        shown_pairs = [pairs[index] for index in sorted(compress(by_length, fitting))]
+        return f"{', '.join(shown_pairs)}, and {len(pairs) - len(shown_pairs):,} more"
 
     def listing(self) -> str:
         """Return what a user needs to choose a field."""

@@ -99,7 +99,9 @@ def _format_for_numbers(source: Source, lines: list[str]) -> str:
     layout = Table(source, named=False).layout
     if layout.separator == "\t":
         return "csv"
-    if any(line.startswith("#Fields:") for line in lines) or not _has_columns(layout, lines):
+    if directive := next((line for line in lines if line.startswith("#Fields:")), ""):
+        return "csv" if layout.separator and layout.separator in directive else "fields"
+    if not _has_columns(layout, lines):
         return "fields"
     if not _most_have(lines, r"\S\s+\S") or _has_header_row(source):
         return "csv"
