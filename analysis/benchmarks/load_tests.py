@@ -21,7 +21,7 @@ PAGE = ROOT / "docs" / "accuracy" / "load_tests.md"
 
 SEEDS = {
     "tuned": ((staged_test, range(200)), (labelled_profile, range(1000, 1160))),
-    "others": ((staged_test, range(5000, 5160)), (labelled_profile, range(7000, 7160))),
+    "others": ((staged_test, range(5000, 5160)), (labelled_profile, range(5000, 5160))),
 }
 GRADES = ("right", "cautious", "optimistic")
 FIGURES = ("capacity", "peak", "p50", "p99", "rate", "errors")

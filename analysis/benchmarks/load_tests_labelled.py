@@ -4,6 +4,7 @@ import heapq
 from bisect import bisect_right
 from collections.abc import Callable, Iterable
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import pandas as pd
@@ -61,7 +62,8 @@ def closed_loop(
     rng: Random, workers: int, script: list[tuple[str, float]], due: list[tuple[float, int]], think: float, end: float
 ) -> pd.DataFrame:
     """Return the requests of users who repeat a script. Each has a first time, and a first place in the script."""
-    server, rows = Server(workers, np.inf, []), []
+    server = Server(workers, np.inf, [])
+    rows: list[tuple[float, float, float, str, int]] = []
     factors, joins = varied(rng, 4 * REQUESTS_AT_CAPACITY).tolist(), sorted(time for time, _ in due)
     heapq.heapify(due)
     while due[0][0] < end:
@@ -125,7 +127,7 @@ def labelled_test(features: list[str], rows: pd.DataFrame, workers: int, edges: 
     busy = np.histogram(ends, edges, weights=rows["work"])[0] / lengths / workers
     shown = np.minimum(served, busy * capacity).max()  # a stage of cheap requests shows only the work that it did
     has_limit = shown > 0.93 * capacity
-    ranges = {"capacity" if has_limit else "no limit": (0.85 * shown, 1.1 * capacity)}
+    ranges: dict[str, tuple[Any, Any]] = {"capacity" if has_limit else "no limit": (0.85 * shown, 1.1 * capacity)}
     if busy.min() < 0.8:
         quiet = rows["latency"][rows["time"].between(*edges[busy.argmin() :][:2])]
         slowest = max(rows["work"].quantile(0.995), quiet.quantile(0.995))
