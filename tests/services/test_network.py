@@ -255,6 +255,18 @@ def test_users_can_send_messages_to_a_consumer_that_waits_for_its_calls():
     assert SystemState(plan.system).rate("db") == pytest.approx(10 / 0.101, rel=0.01)
 
 
+@pytest.mark.slow
+def test_users_behind_two_levels_of_threads_keep_their_rate():
+    services = {
+        "web": {"nodes": 12, "latency": "33.7 ms", "workers": 16, "threads": 21, "routing": "random"},
+        "api": {"nodes": 12, "latency": "6 ms", "workers": 5, "threads": 6, "calls": ["db", "db"]},
+    }
+    stores = {"db": {"nodes": 6, "latency": "1.9 ms", "workers": 4}}
+    plan = plan_of([{"to": "api", "times": 2}], 0, services, {"users": 130, "think_time": "10 ms"}, stores=stores)
+    simulated = simulate(plan.system, calls=3e5, progress=False).components.set_index("component")
+    assert SystemState(plan.system).rate("web") == pytest.approx(simulated["calls_per_s"]["web"], rel=0.1)
+
+
 def test_the_users_of_all_regions_add_up():
     plan = users_plan(40, API, **in_regions(*REGIONS))
     assert SystemState(plan.system).requests["page"] == pytest.approx(40 / 0.031, rel=0.01)

@@ -71,7 +71,8 @@ NEVER_SECONDS = 1e9
 
 MeanTimes = Mapping[tuple[str, str], float]
 """Mean seconds by component and key. "worker" and "thread" are the wait plus the use of a worker or thread, "held"
-is the use of a thread, and "below" is the downstream time. "full" is the probability that no thread is free."""
+is the use of a thread, and "below" is the downstream time. "full" is 1 plus the probability that no thread is
+free, so that it has a logarithm like the others."""
 
 
 class ClosedResponseTimes(ResponseTimes):
@@ -95,7 +96,7 @@ class ClosedResponseTimes(ResponseTimes):
         self._kind = kind
         self._arguments = arguments
         self._views: dict[int, ClosedResponseTimes] = {}
-        self.full: dict[tuple[str, str], float] = {}
+        self._full: dict[str, float] = {}
 
     def seen_by(self, kind: int) -> "ClosedResponseTimes":
         """Return the distributions as one request type sees them."""
@@ -113,6 +114,7 @@ class ClosedResponseTimes(ResponseTimes):
             if part.threads is not None and self.nodes[name] and name not in self._threaded_consumers:
                 means[name, "thread"] = self.mean(self._thread_wait(part)) + self.shared.held[name]
                 means[name, "held"] = self.shared.held[name]
+                means[name, "full"] = 1 + self._full.get(name, 0.0)
         for load in self.pools.values():
             queue = self._queue_of_pool(load)
             holding_time = discretize(load.holding_time, self.width)
@@ -271,7 +273,8 @@ class ClosedResponseTimes(ResponseTimes):
         )
         queues: list[tuple[float, WorkerQueue]] = []
         for name, rate in rates_holding_thread.items():
-            if thread_waiter_share := self._mean_times.get((name, "full"), 0.0) * rate / calls:
+            full_share = min(max(self._mean_times.get((name, "full"), 1.0) - 1, 0.0), 1.0)
+            if thread_waiter_share := full_share * rate / calls:
                 time_away = self._mean_times[name, "held"] * self._callers.calls[name].sum() / rate - previous_seconds
                 return_rate = np.array([1 / max(time_away, 1e-3 * previous_seconds) / spread[name]])
                 queues.append(
@@ -288,6 +291,10 @@ class ClosedResponseTimes(ResponseTimes):
             work = self.occupied(part)
             self._waits[part.name] = np.sum([share * queue.wait(work) for share, queue in self.queues(part)], axis=0)
         return super().worker_wait(part)
+
+    def _shortened(self, wait: Transform, factor: float) -> Transform:
+        """Let fewer calls wait. The wait of a limited number of callers is no sum of independent parts."""
+        return 1 - factor + factor * wait
 
     def _thread_queue(self, part: Part, holding_time: ServiceTime) -> WorkerQueue | None:
         """Return the queue for threads with the given holding time; None if there are too few threads."""
@@ -317,7 +324,7 @@ class ClosedResponseTimes(ResponseTimes):
 
         kind = self._kind if self._kind is None or calls[self._kind] else None
         queue = queue_for(_fixed_point(residence_time, holding_time.mean, previous_seconds), kind)
-        self.full[part.name, "full"] = queue.wait_probability
+        self._full[part.name] = queue.wait_probability
         return queue
 
     def _pool_queue(self, load: PoolLoad) -> WorkerQueue | None:
@@ -493,7 +500,7 @@ class ClosedNetwork:
         if means and not self._mean_times:  # without earlier mean times, a small residual is only chance
             self._history[-1] = point, np.full(len(point), math.inf)
         self._response_times[kinds] = estimate[: len(kinds)]
-        self._mean_times = dict(zip(means, estimate[len(kinds) :].tolist(), strict=True)) | model.full
+        self._mean_times = dict(zip(means, estimate[len(kinds) :].tolist(), strict=True))
         self._update_rates()
         residuals = abs(self._history[-1][1][: len(kinds)])
         return bool(residuals.max(initial=0.0) < TOLERANCE * TOLERANCE_GROWTH ** len(self._history))

@@ -395,8 +395,12 @@ class ResponseTimes:
                 work = self.occupied(part)
                 wait = sum((share * queue.wait(work) for share, queue in self.queues(part)), np.zeros_like(NEVER))
                 factor = dispersion_factor(part, self.arrivals[part.name], self.groups(part)[0])
-                self._waits[part.name] = split_wait(wait, factor)[0] if factor < 1 else wait
+                self._waits[part.name] = self._shortened(wait, factor) if factor < 1 else wait
         return self._waits[part.name]
+
+    def _shortened(self, wait: Transform, factor: float) -> Transform:
+        """Return a wait with `factor` times the mean and the same decay of its tail."""
+        return split_wait(wait, factor)[0]
 
     def request_calls(self, part: Part) -> list[tuple[float, Steps]]:
         """Return the calls that a component makes for individual request types, with each type's share of its load."""
