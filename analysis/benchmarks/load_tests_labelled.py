@@ -23,7 +23,7 @@ class LabelledTest(LoadTest):
         rows = self.rows.assign(end=self.rows["time"] + self.rows["latency"]).sort_values("end")
         is_log = "access log" in self.features
         path = folder / ("0.log" if is_log else "0.jtl")
-        path.write_text("".join(self.access_lines(rows) if is_log else self.jmeter_lines(rows)))
+        path.write_text("".join(self.access_lines(rows) if is_log else self.jmeter_lines(rows)), encoding="utf-8")
         return [path]
 
     def jmeter_lines(self, rows: pd.DataFrame) -> Iterable[str]:

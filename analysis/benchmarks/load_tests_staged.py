@@ -100,7 +100,7 @@ class LoadTest:
         paths = [folder / f"{part}.{'log' if 'nginx' in self.features else 'jtl'}" for part in range(count)]
         for part, path in enumerate(paths):
             own = rows[rows["user"] % count == part]
-            path.write_text("".join(nginx(own) if "nginx" in self.features else jmeter(own, count)))
+            path.write_text("".join(nginx(own) if "nginx" in self.features else jmeter(own, count)), encoding="utf-8")
         return paths
 
 

@@ -73,7 +73,8 @@ def _growth_correlation(stamps: Floats, latency: Floats) -> float:
     seconds, second_of_line, counts = np.unique(stamps, return_inverse=True, return_counts=True)
     means = np.bincount(second_of_line, latency) / counts
     is_queued = (np.minimum(means[:-2], means[2:]) > 1) & (seconds[2:] - seconds[:-2] == 2)
-    lines, growth = counts[1:-1][is_queued], (means[2:] - means[:-2])[is_queued]
+    lines = counts[1:-1][is_queued]
+    growth = (means[2:] - means[:-2])[is_queued]
     return float(np.corrcoef(lines, growth)[0, 1]) if len(lines) > 2 and np.ptp(lines) * np.ptp(growth) else 1.0
 
 

@@ -138,7 +138,8 @@ def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latenci
 
 def _varies(counts: Floats, expected: Floats) -> bool:
     """Return whether some counts differ from the expected ones by more than chance, by Pearson's chi-squared."""
-    counts, expected = counts[expected > 0], expected[expected > 0]
+    counts = counts[expected > 0]
+    expected = expected[expected > 0]
     excess = (np.square(counts - expected) / expected).sum() - len(counts)
     return bool(excess > MIN_DEVIATIONS * math.sqrt((2 + 1 / expected).sum()))  # the variance for Poisson counts
 
