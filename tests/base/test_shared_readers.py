@@ -209,6 +209,11 @@ def test_a_stray_quote_joins_no_rows(tmp_path, small_blocks, agents):
             Trace.read(saved(tmp_path, text.replace("\t", ",")))
 
 
+def test_a_stray_quote_in_a_single_column_is_text(tmp_path):
+    trace = Trace.read(saved(tmp_path, 'key\na\n"b\nc\n"d e\nf\n'))
+    assert trace.names.tolist() == ["a", '"b', "c", '"d e', "f"]
+
+
 @pytest.mark.parametrize("separator", ",\t")
 def test_quoted_separators_and_newlines_stay_in_their_field(tmp_path, small_blocks, separator):
     keys = ["a\tb\nc", 'say "hi"\nand, go\n\nthen', "plain", '5" disk'] * 800

@@ -41,7 +41,7 @@ def test_a_suffix_a_header_or_a_format_makes_a_table(tmp_path):
 
 def test_a_directive_with_commas_is_the_header_of_a_table(tmp_path):
     path = saved(tmp_path, ["#Version: 15.0", "#Fields: date-time,page,bytes", *ROWS])
-    assert counts(path, key=2) == counts(path, key="page") == (20, 4)
+    assert counts(path, key=2) == counts(path, "csv", key="page") == (20, 4)
 
 
 def test_a_line_with_countless_brackets_is_checked_too(tmp_path):

@@ -95,7 +95,7 @@ class BlockReader:
             "read_options": arrow.ReadOptions(block_size=self.block_bytes, column_names=layout.names),
             "parse_options": arrow.ParseOptions(
                 delimiter=layout.separator or NO_SEPARATOR,
-                newlines_in_values=bool(layout.separator),
+                newlines_in_values=True,
                 invalid_row_handler=self._handle_invalid_row,
             ),
             "convert_options": arrow.ConvertOptions(

@@ -97,10 +97,10 @@ def with_closed_quotes(
     for start, end in _lines_with_odd_quotes(data, positions_of(data, "\n") if newlines is None else newlines):
         if start < checked or (line := quoting.open_line.fullmatch(data, start, end)) is None:
             continue
-        record = quoting.record.match(data, start) if separator else None
+        record = quoting.record.match(data, start)
         if record and not (may_lack_quoting and _has_only_whole_rows(record[0], sign)):
             checked = record.end()
-        elif separator and not (record or is_last or len(data) - start > MAX_ROW_BYTES or _is_closed(data, line)):
+        elif not (record or is_last or len(data) - start > MAX_ROW_BYTES or _is_closed(data, line)):
             return b"".join([*pieces, data[copied:start]]), data[start:]
         elif may_lack_quoting:
             field = line["field"].rstrip(b"\r").partition(sign)[0]
