@@ -179,10 +179,10 @@ def test_three_replicas_need_three_remaining_nodes_or_zones(zones, needs_replace
 
 @pytest.mark.parametrize(
     ("placement", "lost", "most_copied"),
-    [({}, 27, 14), ({"partitions": 30}, 2, 1), ({"replicas": 3}, 40, 14), ({"rebuilds": False}, 27, 27)],
+    [({}, 27, 26), ({"partitions": 30}, 2, 1), ({"replicas": 3}, 40, 14), ({"rebuilds": False}, 27, 27)],
 )
 def test_the_shards_of_a_search_node_are_rebuilt_in_parallel(placement, lost, most_copied):
-    """By default a node has 27 shards, which its two neighbours send. A replacement receives them all."""
+    """By default a node has 27 shards, of which one partner sends 26. A replacement receives them all."""
     plan = Plan.of(
         system="elasticsearch",
         workload={"rate": 100, "data": "20 TB", "object_bytes": "1 kB"},

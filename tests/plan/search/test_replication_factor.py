@@ -288,7 +288,8 @@ def test_a_standby_next_to_the_primary_ends_the_synchronous_replication_between_
     values = {"consistency.writes": "sync", "risks.down.region": 1e-4, "cluster.regions": regions}
     best, option = plan_of("postgresql", zones=1, tolerate="region", **values).evaluate().options
     assert best.change["cluster.zones"] == 2
-    assert option.change == {"cluster.nodes": 4}
+    assert option.change.keys() == {"cluster.nodes", "cluster.max_connections"}  # remote writes hold their connections
+    assert option.change["cluster.nodes"] == 4
     assert says(option.tradeoffs, snapshot("a zone or region failure can lose acknowledged writes"))
 
 
