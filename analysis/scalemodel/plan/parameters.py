@@ -55,11 +55,13 @@ def with_parameters(
     >>> small.nodes, small.zones, small.replicas, round(small.latency.read.quantile(0.99), 3)
     (2, 2, 2, 0.12)
     """
-    given = without_none({"nodes": nodes, "zones": zones, "node_down": node_down, "p50": p50, "p99": p99, "log": log})
-    if not given:
+    names = list(
+        without_none({"nodes": nodes, "zones": zones, "node_down": node_down, "p50": p50, "p99": p99, "log": log})
+    )
+    if not names:
         return plan
     if not isinstance(plan, Plan):
-        raise InputError(f"{next(iter(given))} describes one cluster, but the plan is a whole system: set it to None")
+        raise InputError(f"{names[0]} describes one cluster, but the plan is a whole system: set it to None")
     values = without_none({"cluster.zones": zones, "risks.down.node": node_down, "workload.trace": log})
     replaced_readings = set() if log is None else {"hits"}
     if nodes is not None:

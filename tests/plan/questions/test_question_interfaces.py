@@ -68,6 +68,16 @@ def test_json_has_the_same_numbers(name):
     assert json.loads(found.output) == {"question": name} | answer_to(name, PLANS[0]).to_dict()
 
 
+OWN_NUMBERS = {
+    "load-balance": ("nodes", "max_imbalance"),
+    "tail-latency": ("p50", "p99"),
+    "consistency": ("p50", "p99"),
+    "cache-size": ("log", "hit_ratio"),
+    "replicas-and-zones": ("nodes", "zones", "node_down"),
+}
+"""The parameters of a notebook that are no options of its question."""
+
+
 @each_question
 def test_each_notebook_calls_its_question_with_its_options(name):
     question = QUESTIONS[name]
@@ -76,7 +86,7 @@ def test_each_notebook_calls_its_question_with_its_options(name):
         for cell in json.loads((ROOT / "notebooks" / f"{question.notebook}.ipynb").read_text("utf-8"))["cells"]
         if cell["cell_type"] == "code"
     ]
-    assert re.findall(r"^(\w+) = ", cells[0], re.MULTILINE) == ["plan", *question.options]
+    assert re.findall(r"^(\w+) = ", cells[0], re.MULTILINE) == ["plan", *OWN_NUMBERS.get(name, ()), *question.options]
     assert f".{question.method}(" in cells[1]
 
 
