@@ -263,7 +263,7 @@ def local_seconds(
 
 def _days_and_clocks(texts: Sequence[str]) -> tuple[Sequence[str], Sequence[str]]:
     """Split dates before their hours. Most forms need no pattern for that."""
-    cuts = [max(text.find(":") - 2, 0) if ":" in text else len(text) for text in texts]
+    cuts = [colon - 2 if (colon := text.find(":")) > 1 else len(text) * (colon < 0) for text in texts]
     clocks = [text[cut:] for text, cut in zip(texts, cuts, strict=True)]
     if not any(_split(clock.strip())[0] for clock in set(clocks)):
         return [text[:cut] for text, cut in zip(texts, cuts, strict=True)], clocks

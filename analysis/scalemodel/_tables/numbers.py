@@ -62,9 +62,9 @@ def without_groups(text: str, sign: str) -> str:
 
 def one_of_each_shape(texts: Sequence[str]) -> list[str]:
     """Return one text for all that differ only in their digits other than 0. These are valid alike."""
-    distinct_texts = list(dict.fromkeys(texts))[::-1]
-    shapes = "\0".join(distinct_texts).encode(errors="replace").translate(_SAME_DIGITS).split(b"\0")
-    return list(dict(zip(shapes, distinct_texts, strict=False)).values())[::-1]
+    shapes = "\0".join(texts).encode(errors="replace").translate(_SAME_DIGITS).split(b"\0")
+    first_texts = dict(zip(reversed(shapes), reversed(texts), strict=False))
+    return list(reversed(first_texts.values()))
 
 
 class SignEvidence:
