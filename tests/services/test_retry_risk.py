@@ -10,7 +10,7 @@ RISK = "Risk: after an outage, retries keep db overloaded. To recover, "
 
 def shop(**db):
     """10 workers of 10 ms do 1,000 requests/s; 400 callers a second send 1,200 if three calls fail, 800 if two do."""
-    db = {"nodes": 10, "workers": 1, "latency": "10 ms", "timeout": "100 ms", "attempts": 3} | db
+    db = {"nodes": 10, "workers": 1, "latency": "10 ms", "timeout": "100 ms", "attempts": 3, "routing": "least"} | db
     return Plan.of(
         requests={"GET /": {"rate": 400, "service": "web", "calls": ["db"]}},
         services={"web": {"nodes": 3, "workers": 8, "latency": "1 ms"}, "db": db},

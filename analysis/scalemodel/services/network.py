@@ -91,7 +91,7 @@ def _routes(requests: Collection[Request], *, joins_routes: bool) -> dict[str, R
     groups: dict[object, list[Request]] = defaultdict(list)
     for request in requests:
         groups[(request.service, request.calls) if joins_routes and not request.users else request.name].append(request)
-    routes = {}
+    routes: dict[str, Request] = {}
     for first, *others in groups.values():
         route = replace(first, rate=math.fsum(request.rate for request in (first, *others))) if others else first
         routes |= {request.name: route for request in (first, *others)}

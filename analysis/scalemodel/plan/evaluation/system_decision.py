@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
+from typing import Any
 
 from ..._planner.fix import Fix, Rebuild, Search
 from ..._planner.interface import Change
@@ -45,9 +46,11 @@ class SystemDecision(Decision[SystemModel]):
             simulated_corrections = (confirm(model).corrections for model in models)
             if (new := next((other for other in simulated_corrections if other != corrections), None)) is None:
                 return search
-            decision = replace(
-                self, planned=with_corrections(self.planned, new), rebuild=corrected_rebuild(self.rebuild, new)
-            )
+            changes: dict[str, Any] = {
+                "planned": with_corrections(self.planned, new),
+                "rebuild": corrected_rebuild(self.rebuild, new),
+            }
+            decision = replace(self, **changes)
         return Search()
 
     @property
