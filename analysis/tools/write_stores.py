@@ -36,7 +36,7 @@ ONLY_IN_FILE = {
 }
 """The keys that a page leaves out: the structure that its text describes, and the costs that users should measure."""
 
-IN_OVERVIEW = {"reads_from", "fresh", "consistency", "elects"}
+IN_OVERVIEW = {"reads_from", "linearizable", "consistency", "majority_failover"}
 """The keys that the overview shows for stores. A page lists them only for products."""
 
 URL = re.compile(r"https://\S+")
@@ -69,8 +69,6 @@ SIZES = {
 
 SIZE_UNITS = {"TiB": 2**40, "GiB": 2**30, "GB": 10**9, "MiB": 2**20, "MB": 10**6, "KiB": 2**10, "B": 1}
 
-CURRENT_NAMES = {"placement.elects": "placement.majority_failover", "placement.fresh": "placement.linearizable"}
-"""The documented names of the keys that rules know by an older name."""
 
 READ_LABELS = {
     "primary": "the primary",
@@ -83,7 +81,7 @@ LINEARIZABLE_READ_LABELS = {
     "leader": "any replica, after checking with the leader",
     "majority": "any member, after a quorum check",
 }
-"""The replica that serves a linearizable read, by `placement.fresh`."""
+"""The replica that serves a linearizable read, by `placement.linearizable`."""
 
 LEVEL_LABELS = {
     1: "one replica",
@@ -100,7 +98,7 @@ MAJORITY_LABELS = {
     "voters": "a majority of the sentinels",
     "nodes": "a majority of the nodes",
 }
-"""The majority that a failover needs, by `placement.elects`."""
+"""The majority that a failover needs, by `placement.majority_failover`."""
 
 
 def written(page: Path) -> str:
@@ -142,7 +140,7 @@ def _overview_row(store: Store) -> Iterator[str]:
     yield _link(store)
     yield f"`{store.name}`"
     yield (
-        LINEARIZABLE_READ_LABELS.get(defaults.get("fresh", ""))
+        LINEARIZABLE_READ_LABELS.get(defaults.get("linearizable", ""))
         or READ_LABELS.get(defaults.get("reads_from", ""))
         or LEVEL_LABELS[levels["reads"]]
     )
@@ -159,7 +157,7 @@ def _failover_text(defaults: dict[str, Any]) -> str:
     if not defaults.get("primary"):
         return "no failover"
     hosted = "partition" in defaults or "storage" in defaults
-    requirement = "the service" if hosted else MAJORITY_LABELS.get(defaults.get("elects", ""), "any replica")
+    requirement = "the service" if hosted else MAJORITY_LABELS.get(defaults.get("majority_failover", ""), "any replica")
     return f"{requirement}, {defaults['takeover']:g} s" if "takeover" in defaults else requirement
 
 
@@ -229,7 +227,7 @@ def _inheritance_text(store: Store, parent: Store) -> str:
 
 
 def _keys(store: Store) -> list[str]:
-    keys = [CURRENT_NAMES.get(rule.key, rule.key) for rule in all_rules(store)]
+    keys = [rule.key for rule in all_rules(store)]
     return list(dict.fromkeys([*keys, *(f"placement.{quota.key}" for quota in store.quotas)]))
 
 
@@ -265,7 +263,7 @@ def _quota_row(quota: Quota) -> tuple[str, str]:
 
 def toml_line(key: str, value: Any) -> str:
     """Return a key and its value as a plan would state them, with units."""
-    return f"{CURRENT_NAMES.get(key, key)} = {_toml_value(value, key.rpartition('.')[2])}"
+    return f"{key} = {_toml_value(value, key.rpartition('.')[2])}"
 
 
 def _toml_value(value: Any, name: str) -> str:

@@ -111,12 +111,11 @@ def test_completion_omits_implementation_modules_which_stay_importable():
 
 
 def test_plan_of_shows_every_table_of_a_file():
-    from scalemodel.plan.file.inputs.differences import current_name
     from scalemodel.plan.file.tables.cluster_tables import PlanTables
     from scalemodel.plan.file.tables.system_tables import SystemTables
 
     *keywords, _ = inspect.signature(sm.Plan.of).parameters
-    assert set(keywords) == set(map(current_name, [*PlanTables.model_fields, *SystemTables.model_fields]))
+    assert set(keywords) == {*PlanTables.model_fields, *SystemTables.model_fields}
     assert "title: str = ..., " in str(inspect.signature(sm.Plan.of))
 
 

@@ -1,4 +1,4 @@
-"""The former spelling of a key gives the same plan as the current one, and a message uses the one that was typed."""
+"""The former spelling of a key gives the same plan as the current one, and a message uses the current one."""
 
 import pytest
 
@@ -56,8 +56,8 @@ def read(folder, text):
 
 def test_old_and_new_names_make_the_same_plan(tmp_path):
     old, new = (read(tmp_path, START + text) for text in (OLDER, NEWER))
-    assert (old.design, old.promises, old.workload) == (new.design, new.promises, new.workload)
-    assert new.promises.survive == "zone"
+    assert (old.design, old.targets, old.workload) == (new.design, new.targets, new.workload)
+    assert new.targets.tolerate == "zone"
     assert (new.design.placing.fresh, new.design.placing.elects) == ("majority", "members")
     assert (new.design.clients.policy.retries.pause, new.design.clients.policy.at_once) == ("fixed", 100)
 
@@ -65,11 +65,11 @@ def test_old_and_new_names_make_the_same_plan(tmp_path):
 @pytest.mark.parametrize(
     ("text", "says"),
     [
-        (START + OLDER + '[targets]\nread_p99 = "20 ms"\n', r"\[targets\] and \[promises\] are the same table"),
-        (START + NEWER + 'survive = "zone"\n', r"tolerate and .*survive are the same key: remove one"),
+        (START + OLDER + '[targets]\nread_p99 = "20 ms"\n', r"\[promises\] and \[targets\] are the same table"),
+        (START + NEWER + 'survive = "zone"\n', r"survive and .*tolerate are the same key: remove one"),
         (
             START + NEWER.replace("[clients]", "[clients]\npause = 'full'"),
-            r"clients.backoff and clients.pause are the same key",
+            r"clients.pause and clients.backoff are the same key",
         ),
     ],
 )
@@ -78,10 +78,10 @@ def test_both_names_at_once_are_refused(tmp_path, text, says):
         read(tmp_path, text)
 
 
-def test_messages_use_the_key_names_of_the_file(tmp_path):
+def test_messages_use_the_documented_names(tmp_path):
     with pytest.raises(ValueError, match=r"targets\.tolerate must .*got 'rack'"):
         read(tmp_path, START + NEWER.replace('tolerate = "zone"', 'tolerate = "rack"'))
-    with pytest.raises(ValueError, match=r"promises\.survive must .*got 'rack'"):
+    with pytest.raises(ValueError, match=r"targets\.tolerate must .*got 'rack'"):
         read(tmp_path, START + OLDER.replace('survive = "zone"', 'survive = "rack"'))
     with pytest.raises(ValueError, match=r"targets\.read_p99 is 20 without a unit"):
         read(tmp_path, START + NEWER.replace('"20 ms"', "20"))
@@ -92,7 +92,18 @@ def test_python_takes_both_names():
     old, new = (
         Plan.of(**tables, **more) for more in ({"promises": {"survive": "zone"}}, {"targets": {"tolerate": "zone"}})
     )
-    assert old.promises == new.promises
+    assert old.targets == new.targets
     for plan in (old, new):
         assert plan.value("targets.tolerate") == plan.value("promises.survive") == "zone"
-        assert plan.with_values({"targets.tolerate": "node"}).promises.survive == "node"
+        assert plan.with_values({"targets.tolerate": "node"}).targets.tolerate == "node"
+
+
+@pytest.mark.parametrize("key", ["fresh", "linearizable"])
+def test_a_store_of_a_system_takes_both_names_without_their_table(key):
+    plan = Plan.of(
+        requests={"GET /": {"rate": 100, "service": "db"}},
+        stores={"db": {"system": "etcd", "nodes": 3, "capacity": 5000, key: "majority"}},
+    )
+    changed = plan.replace(**{"stores.db.linearizable": False})
+    assert plan.system.parts["db"].rules.design.placing.fresh == "majority"
+    assert not changed.system.parts["db"].rules.design.placing.fresh

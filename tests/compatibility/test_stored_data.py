@@ -82,7 +82,7 @@ def test_a_plan_from_to_toml_is_read_as_it_was_meant(release):
     plan = read_plan("written.toml")
     assert plan.workload.load.mean() == pytest.approx(6000, rel=0.01)
     assert plan.workload.popularity.n == pd.concat(map(pd.read_csv, ["server_a.csv", "server_b.csv"]))["key"].nunique()
-    targets = plan.promises
+    targets = plan.targets
     limits = (targets.read_p90, targets.read_p95, targets.write_p90, targets.write_p95)
     assert limits == pytest.approx((0.02, 0.03, 0.04, 0.05))
 
@@ -140,7 +140,7 @@ def test_rf_is_read_as_the_total_that_it_was_meant_to_be(release):
 @releases_with("passive.toml")
 def test_counts_of_failures_idle_regions_and_semisync_are_read_as_they_were_meant(release):
     plan = read_plan("passive.toml")
-    assert plan.promises == plan.replace(tolerate=["node", "node"]).promises != plan.replace(tolerate="node").promises
+    assert plan.targets == plan.replace(tolerate=["node", "node"]).targets != plan.replace(tolerate="node").targets
     assert plan.value("workload.regions") == {"us-east-1": 1, "eu-west-1": 0}
     semisync = read_plan("semisync.toml")
     for level in ("sync", "async"):

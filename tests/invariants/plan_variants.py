@@ -18,7 +18,7 @@ NODE_FACTORS = (1, 1.3, 1.5, 2, 3, 5)
 LARGER_MACHINES = 4
 VOLUME_FACTORS = (1.5, 4)
 MAX_IOPS = 16_000
-TARGETS_OF_A_SYSTEM = {"utilisation", "disk", "cost", "lead_time", "survive"}
+TARGETS_OF_A_SYSTEM = {"utilisation", "disk", "cost", "lead_time", "tolerate"}
 
 
 def stores_of(plan):
@@ -194,7 +194,7 @@ def with_targets_of_a_system(plan):
     if not targets.keys() - TARGETS_OF_A_SYSTEM and plan.value("clients") is None:
         return plan
     system_targets = {key: value for key, value in targets.items() if key in TARGETS_OF_A_SYSTEM}
-    return Plan.of(**_without(plan._tables, "clients", "promises"), targets=system_targets)
+    return Plan.of(**_without(plan._tables, "clients", "targets"), targets=system_targets)
 
 
 def as_only_store(plan):

@@ -17,7 +17,7 @@ from scalemodel.errors import InputError
 from scalemodel.plan import Plan, read_plan
 from scalemodel.plan.file import PlanTables
 from scalemodel.plan.file.inputs import normalise
-from scalemodel.plan.file.inputs.differences import current_name, differences, inputs_of
+from scalemodel.plan.file.inputs.differences import differences, inputs_of
 from scalemodel.plan.file.inputs.editing import edited, has_value
 from scalemodel.plan.file.tables.system_tables import SystemTables
 from scalemodel.plan.file.tables.values import Bandwidth, BytePrice, Throughput, WholeNumber
@@ -134,7 +134,7 @@ def keys_with_units(allowed_types, path=()):
     if path and path[-1] != "law" and (amount := normalise._amount(allowed_types, path)):
         special_kinds = {Bandwidth: "bandwidth", Throughput: "bandwidth", BytePrice: "byte price"}
         is_whole = isinstance(normalise._annotated_amount(allowed_types), WholeNumber)
-        yield current_name(".".join(path)), "whole" if is_whole else special_kinds.get(type(amount), amount.kind)
+        yield ".".join(path), "whole" if is_whole else special_kinds.get(type(amount), amount.kind)
     names = {
         name for choice in allowed_types if normalise._is_table(choice.type) for name in normalise._fields(choice.type)
     }

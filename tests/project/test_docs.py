@@ -111,9 +111,7 @@ def test_everything_is_two_clicks_from_the_readme():
     assert len(keys) > 80
     assert [key for key in sorted(keys) if f"| `{key}` |" not in text] == []
     systems = write_keys.PAGE.read_text(encoding="utf-8").partition("\n## A whole system\n")[2]
-    assert [
-        key for key in sorted(keys_of(SystemTables) - {"promises", "survive"}) if not re.search(rf"\b{key}\b", systems)
-    ] == []
+    assert [key for key in sorted(keys_of(SystemTables)) if not re.search(rf"\b{key}\b", systems)] == []
     assert [name for name in (*STORES, *QUESTIONS) if f"`{name}`" not in text] == []
     assert [name for name in main.commands if not re.search(rf"\n\| \[?`{name}`", text)] == []
 

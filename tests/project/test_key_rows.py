@@ -163,9 +163,7 @@ def test_every_key_of_a_system_has_a_row():
     sections = [SYSTEM_SECTIONS, {"Queues": "queues.NAME."}, *({"Components": f"{kind}.NAME."} for kind in KINDS)]
     tables = SystemTables.model_fields.keys() - {"title", "regions", "round_trips"}
     assert set(field_paths(SystemTables)) - tables - set().union(*map(row_paths, sections)) == set()
-    assert [name for name in tables if not re.search(rf"`(\[{name}\]`|{name}\.)", PAGE.read_text("utf-8"))] == [
-        "promises"  # shown as `targets`
-    ]
+    assert [name for name in tables if not re.search(rf"`(\[{name}\]`|{name}\.)", PAGE.read_text("utf-8"))] == []
     assert {row.key for row in ROWS["Calls"]} == set(field_paths(CallTable))
     assert {row.key for row in ROWS["Autoscaling"]} == set(field_paths(ScaleTable))
 

@@ -460,7 +460,7 @@ class System:
         The peak load of every request, as a multiple of its mean.
     events : mapping of str to float
         Expected loads by name, as multiples of the mean.
-    survive : tuple of {"node", "zone", "region"}
+    tolerate : tuple of {"node", "zone", "region"}
         The simultaneous failures with which all targets must be met at peak.
     utilisation : float, optional
         Target: the largest share of its capacity that a component may need.
@@ -476,7 +476,7 @@ class System:
         Growth of every request's load per year: 0.4 is 40%.
     once : mapping of str to float
         Years until each event that happens once. Its load in `events` includes the growth until then.
-    survive_during : mapping of str to tuple
+    tolerate_during : mapping of str to tuple
         The simultaneous failures with which all targets must be met during an event, by the name of the event.
 
     Raises
@@ -490,14 +490,14 @@ class System:
     parts: Mapping[str, Part]
     peak: float = 1.0
     events: Mapping[str, float] = field(default_factory=dict)
-    survive: tuple[Level, ...] = ()
+    tolerate: tuple[Level, ...] = ()
     utilisation: float | None = None
     availability: float | None = None
     cost: float | None = None
     down: Mapping[str, float] = field(default_factory=dict)
     growth: float = 0.0
     once: Mapping[str, float] = field(default_factory=dict)
-    survive_during: Mapping[str, tuple[Level, ...]] = field(default_factory=dict)
+    tolerate_during: Mapping[str, tuple[Level, ...]] = field(default_factory=dict)
     disk: float | None = None
     _billed_share: float = field(default=1.0, repr=False)
     """The share of the load that is expected, and billed. The rest is the margin of a forecast."""
@@ -505,7 +505,7 @@ class System:
     _corrections: Corrections = field(default=NO_CORRECTIONS, repr=False)
 
     def __post_init__(self) -> None:
-        for name in ("parts", "events", "down", "once", "survive_during"):
+        for name in ("parts", "events", "down", "once", "tolerate_during"):
             object.__setattr__(self, name, FrozenMapping(getattr(self, name)))
         callers: list[Request | Part] = [*self.requests, *self.parts.values()]
         for caller in callers:

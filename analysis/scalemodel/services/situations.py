@@ -29,7 +29,7 @@ def situations(system: System) -> tuple[SystemSituation, ...]:
     named_situations = [
         SystemSituation(**vars(situation))
         for situation in demand_of(system).situations
-        if situation.binding and (situation.event or situation.lost in ((), system.survive))
+        if situation.binding and (situation.event or situation.lost in ((), system.tolerate))
     ]
     return tuple(sorted(named_situations, key=lambda situation: bool(situation.lost)))
 
@@ -54,13 +54,13 @@ def demand_of(system: System) -> Demand:
         ),
         "region": max((part.regions for part in self_managed_parts), default=1),
     }
-    for lost in (system.survive, *system.survive_during.values()):
+    for lost in (system.tolerate, *system.tolerate_during.values()):
         domain_counts |= dict.fromkeys(lost, math.inf)  # a component without nodes left is reported as down
     return Demand(
         peak=system.peak,
         events=system.events,
-        tolerate=system.survive,
-        tolerate_during=system.survive_during,
+        tolerate=system.tolerate,
+        tolerate_during=system.tolerate_during,
         domains=domain_counts,
         growth=system.growth,
         once=frozenset(system.once),

@@ -41,7 +41,9 @@ COCKROACHDB = Store(
         Rule(
             "consistency", {"reads": 1, "writes": "QUORUM"}, "a write waits for a majority", REPLICATION_DOCS, "quorum"
         ),
-        Rule("placement.elects", "members", "a majority of each range's replicas must be up", REPLICATION_DOCS),
+        Rule(
+            "placement.majority_failover", "members", "a majority of each range's replicas must be up", REPLICATION_DOCS
+        ),
         Rule("placement.takeover", 5.0, "a lease expires a few seconds after its node disconnects", REPLICATION_DOCS),
         Rule(
             "placement.rebuilds",

@@ -89,7 +89,7 @@ ELASTICSEARCH = Store(
             REPLICATION_DOCS,
         ),
         Rule(
-            "placement.elects",
+            "placement.majority_failover",
             "nodes",
             "every node is master-eligible, and a majority must be up",
             SETTINGS_DOCS,

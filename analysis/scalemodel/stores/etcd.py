@@ -65,7 +65,7 @@ ETCD = Store(
         Rule("placement.shards", True, "every member holds all keys", FAQ_URL),
         Rule("placement.replicas", "nodes", "every member holds all keys", FAQ_URL, measured=MEASURED_VERSION),
         Rule(
-            "placement.fresh",
+            "placement.linearizable",
             "majority",
             "reads are linearizable: the leader first checks with a majority",
             GUARANTEES_DOCS,
@@ -80,7 +80,13 @@ ETCD = Store(
             "quorum",
             MEASURED_VERSION,
         ),
-        Rule("placement.elects", "members", "a majority of members must be up", FAQ_URL, measured=MEASURED_VERSION),
+        Rule(
+            "placement.majority_failover",
+            "members",
+            "a majority of members must be up",
+            FAQ_URL,
+            measured=MEASURED_VERSION,
+        ),
         Rule("placement.most_nodes", 7, "at most seven members are recommended", FAQ_URL),
         Rule(
             "placement.takeover",
@@ -129,7 +135,7 @@ CONSUL = replace(
         Rule(
             "placement.reads_from", "primary", "by default, the leader serves reads under its lease", CONSUL_READ_DOCS
         ),
-        Rule("placement.fresh", False, "only `consistent` reads check with a majority", CONSUL_READ_DOCS),
+        Rule("placement.linearizable", False, "only `consistent` reads check with a majority", CONSUL_READ_DOCS),
         Rule(
             "placement.takeover",
             6.0,
@@ -153,7 +159,7 @@ ZOOKEEPER = replace(
     rules=_derived_rules(
         ETCD,
         Rule(
-            "placement.fresh",
+            "placement.linearizable",
             False,
             "any server serves reads from its own copy (not verified)",
             "https://zookeeper.apache.org/doc/current/zookeeperInternals.html",

@@ -84,7 +84,7 @@ MONGODB = Store(
             MEASURED_VERSION,
         ),
         Rule(
-            "placement.elects",
+            "placement.majority_failover",
             "members",
             "a majority of the replica set must be up",
             ELECTION_DOCS,

@@ -47,7 +47,7 @@ NODE_QUOTA_REMEDY = "Ask AWS to raise the quota, up to 500 nodes per cluster"
 def promotion_rules(source: str) -> tuple[Rule, ...]:
     """Return the rules of a Redis whose provider replaces a failed primary."""
     return (
-        Rule("placement.elects", False, "the service promotes a replica without a vote", source),
+        Rule("placement.majority_failover", False, "the service promotes a replica without a vote", source),
         Rule("placement.least_shards", 1, "one primary with one replica is enough", source),
     )
 
@@ -236,13 +236,13 @@ RDS = POSTGRESQL.product(
 OPENSEARCH_SERVICE = ELASTICSEARCH.product(
     "opensearch-service",
     "Amazon OpenSearch Service",
-    Rule("placement.elects", False, "with dedicated masters, data nodes do not vote", OPENSEARCH_GUIDE),
+    Rule("placement.majority_failover", False, "with dedicated masters, data nodes do not vote", OPENSEARCH_GUIDE),
     Rule(
         "placement.coordinator",
         {"members": 3, "zones": 3},
         "three dedicated masters run in three zones, even if the data nodes use only two",
         OPENSEARCH_GUIDE,
-        "placement.elects",
+        "placement.majority_failover",
     ),
     Rule(
         "placement.max_fill",
@@ -298,7 +298,9 @@ MSK = KAFKA.product(
 REDPANDA = KAFKA.product(
     "redpanda",
     "Redpanda",
-    Rule("placement.elects", "members", "each partition is a Raft group: a majority must be up", REDPANDA_DOCS),
+    Rule(
+        "placement.majority_failover", "members", "each partition is a Raft group: a majority must be up", REDPANDA_DOCS
+    ),
     Rule("consistency", {"reads": 1, "writes": "QUORUM"}, "acks=all waits for a majority", REDPANDA_DOCS, "quorum"),
     Rule("placement.min_in_sync", 1, "the Raft majority applies instead", REDPANDA_DOCS),
     write_levels=FrozenMapping({**KAFKA.write_levels, **dict.fromkeys(ACKS_ALL_WORDS, "QUORUM")}),

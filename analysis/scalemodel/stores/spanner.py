@@ -26,7 +26,7 @@ SPANNER = Store(
         Rule("placement.scheme", "table", "splits are created by size and load", REPLICATION_DOCS, "placement.scheme"),
         Rule("placement.replicas", 3, "read-write replicas in three zones", REPLICATION_DOCS),
         Rule("placement.hosted", True, "each node spans all zones; the service places the replicas", REPLICATION_DOCS),
-        Rule("placement.fresh", "leader", "a strong read checks with the leader first", REPLICATION_DOCS),
+        Rule("placement.linearizable", "leader", "a strong read checks with the leader first", REPLICATION_DOCS),
         Rule("placement.primary", True, "the leader of a split handles its writes", REPLICATION_DOCS),
         Rule(
             "consistency",
@@ -35,7 +35,9 @@ SPANNER = Store(
             REPLICATION_DOCS,
             "quorum",
         ),
-        Rule("placement.elects", "members", "a majority of the voting replicas must be up", REPLICATION_DOCS),
+        Rule(
+            "placement.majority_failover", "members", "a majority of the voting replicas must be up", REPLICATION_DOCS
+        ),
         Rule(
             "placement.write_cost",
             6.43,

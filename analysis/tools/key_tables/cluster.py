@@ -1,7 +1,5 @@
 """The keys of a cluster's plan, and their other names."""
 
-import tomllib
-
 from pydantic import BaseModel
 
 from scalemodel.plan.file import PlanTables, models_in
@@ -9,7 +7,7 @@ from scalemodel.plan.values.names import KEY_ALIASES, TABLE_ALIASES
 from scalemodel.stores import STORES
 
 from .cells import code_list, default_text
-from .rows import COMMENTS, EXAMPLE, MEANINGS, Row, explained, field_rows, markdown, rows_of, table_text
+from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, rows_of, table_text
 
 UNITS_BY_KEY = {
     "workload.rate": "requests per second",
@@ -26,7 +24,6 @@ UNITS_BY_KEY = {
 }
 """The keys whose type does not give their unit."""
 
-TABLE_NAMES = {canonical: current for current, canonical in TABLE_ALIASES.items()}
 
 SET_BY_STORES = {rule.key for store in STORES.values() for rule in store.rules}
 
@@ -37,8 +34,6 @@ DEFAULT_DOWNTIMES = {
     for level, share in rule.value.items()
 }
 
-EXAMPLE_TABLES = tomllib.loads(EXAMPLE.read_text(encoding="utf-8"))
-
 
 def cluster_tables() -> str:
     """Return the top-level keys, and a section for each table."""
@@ -47,7 +42,7 @@ def cluster_tables() -> str:
     text = markdown(explained(top_rows, COMMENTS))
     for name, field in fields.items():
         for model in models_in(field.annotation):
-            heading = TABLE_NAMES.get(name, name) + ".NAME" * (name in ("tables", "events"))
+            heading = name + ".NAME" * (name in ("tables", "events"))
             text += f"\n### [{heading}]\n\n{markdown(_table_rows(name, model))}"
     return text
 
@@ -56,7 +51,6 @@ def _table_rows(name: str, model: type[BaseModel]) -> list[Row]:
     meanings = COMMENTS | {f"events.{key}": meaning for key, meaning in MEANINGS["events"].items()}
     return [
         row._replace(
-            key=current_key(name, row.key),
             value=UNITS_BY_KEY.get(f"{name}.{row.key}", row.value),
             default=_default(name, row),
         )
@@ -72,20 +66,11 @@ def _default(table: str, row: Row) -> str:
     return "*store*" if has_store_default else row.default
 
 
-def current_key(table: str, key: str) -> str:
-    """Return the name that the example of every key uses for a key of a table."""
-    used_keys = EXAMPLE_TABLES.get(TABLE_NAMES.get(table, table), {})
-    aliases = KEY_ALIASES.get(table, {})
-    return next((alias for alias, canonical in aliases.items() if canonical == key and alias in used_keys), key)
-
-
 def alias_table() -> str:
     """Return the other names of tables and keys."""
-    rows = [[f"`{current}`", f"`{canonical}`"] for current, canonical in TABLE_ALIASES.items()]
+    rows = [[f"`{table}`", f"`{alias}`"] for alias, table in TABLE_ALIASES.items()]
     for table, aliases in KEY_ALIASES.items():
         for key in dict.fromkeys(aliases.values()):
-            current = current_key(table, key)
-            names = [key, *(alias for alias in aliases if aliases[alias] == key)]
-            other_names = code_list(name for name in names if name != current)
-            rows.append([f"`{TABLE_NAMES.get(table, table)}.{current}`", other_names])
+            other_names = code_list(alias for alias in aliases if aliases[alias] == key)
+            rows.append([f"`{table}.{key}`", other_names])
     return table_text(["key", "other names"], rows)

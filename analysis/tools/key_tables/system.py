@@ -19,7 +19,7 @@ from scalemodel.stores import QUEUES
 from scalemodel.stores.queues import Brokers, VendorQueue
 
 from .cells import code_list, default_text
-from .cluster import TABLE_NAMES, UNITS_BY_KEY, current_key
+from .cluster import UNITS_BY_KEY
 from .rows import COMMENTS, MEANINGS, Row, explained, field_rows, markdown, merged, rows_of, table_text
 
 COMPONENTS: dict[str, type[ComponentTable]] = {
@@ -35,7 +35,7 @@ REFUSED_KEYS = {"services": ("max_connections", "pooler"), "queues": ("max_conne
 STORE_ROWS = (Row("system", "text"), Row("plan", "text"))
 """The keys that make a store a cluster with rules of its own. No table has them, because they replace the table."""
 
-SETTINGS = ("workload", "promises", "risks", "explore")
+SETTINGS = ("workload", "targets", "risks", "explore")
 """The tables that apply to all components."""
 
 DEFAULTS = {
@@ -70,17 +70,11 @@ def settings_table() -> str:
     meanings = COMMENTS | _meanings("system", round_trips="cluster.round_trips")
     return markdown(
         row._replace(
-            key=_current_path(row.key),
             value=UNITS_BY_KEY.get(row.key, row.value),
             default=DEFAULTS.get(row.key, row.default),
         )
         for row in explained(rows, meanings)
     )
-
-
-def _current_path(path: str) -> str:
-    table, dot, key = path.partition(".")
-    return TABLE_NAMES.get(table, table) + dot + current_key(table, key)
 
 
 def request_table() -> str:

@@ -26,7 +26,7 @@ REGIONS = {
 
 def states(level, *situations, replicas=6):
     plan = orders(**REGIONS, placement__replicas=replicas, consistency={"reads": level, "writes": level})
-    answer = evaluate(plan.design, plan.workload, Targets(survive="region"))
+    answer = evaluate(plan.design, plan.workload, Targets(tolerate="region"))
     by_name = {situation.name: state for situation, state in answer.states.items()}
     return [by_name[name] for name in situations]
 

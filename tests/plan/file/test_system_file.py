@@ -21,7 +21,7 @@ def test_calls_are_read_as_sequential_steps_of_parallel_calls():
         (Call("emails"),),
     )
     assert system.order.index("catalog") < system.order.index("products")
-    assert (system.peak, system.survive, system.utilisation) == (2.0, ("zone",), 0.8)
+    assert (system.peak, system.tolerate, system.utilisation) == (2.0, ("zone",), 0.8)
 
 
 def test_workers_follow_from_capacity_and_latency():

@@ -88,7 +88,7 @@ READ = [
     ("targets", "utilisation = 70", "targets.utilisation", 0.7),
     ("targets", "read_p99 = 0.02", "targets.read_p99", 0.02),
     ("targets", 'read_p99 = "20 MS"', "targets.read_p99", 0.02),
-    ("targets", 'tolerate = "AZ"', "targets.survive", "zone"),
+    ("targets", 'tolerate = "AZ"', "targets.tolerate", "zone"),
     ("targets", 'cost = "120,000"', "targets.cost", 120_000),
     ("risks", 'down = { node = "0.5 %" }', "design.risks.failures.node", 0.005),
     ("risks", 'down = { node = "99.5 %" }', "design.risks.failures.node", 0.005),

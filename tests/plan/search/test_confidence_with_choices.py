@@ -55,7 +55,7 @@ def test_each_attribute_keeps_its_type():
     for name in ("best", "space", "designs", "now", "comparison", "binding", "found", "change", "current", "title"):
         assert type(getattr(optimum, name)) is type(getattr(medians, name)), name
     assert optimum.design.nodes == optimum.change["cluster.nodes"] == nodes_for(2.326)
-    assert optimum.binding.promise == "utilisation"
+    assert optimum.binding.target == "utilisation"
     assert optimum.best.cost == NODE_PRICE * optimum.design.nodes
     assert json.loads(json.dumps(optimum.to_dict())).keys() >= medians.to_dict().keys()
     assert optimum.to_dict()["kept"] == optimum.hedge.kept >= 0.99

@@ -41,11 +41,11 @@ def one_by_one(design, workload, targets, most=400):
 
 @pytest.mark.slow(after=2)
 @pytest.mark.weekly(unless=["2-None", "2-node", "3-None"])
-@pytest.mark.parametrize("survive", [None, "node", "zone"])
+@pytest.mark.parametrize("tolerate", [None, "node", "zone"])
 @pytest.mark.parametrize("replicas", [2, 3, 5])
-def test_fewest_nodes_matches_an_exhaustive_search(replicas, survive):
+def test_fewest_nodes_matches_an_exhaustive_search(replicas, tolerate):
     plan = orders(**SMALL, placement__replicas=replicas, consistency={"reads": 1, "writes": 1})
-    targets = replace(plan.targets, survive=survive)
+    targets = replace(plan.targets, tolerate=tolerate)
     found = fewest_nodes(plan.design, plan.workload, targets)
     assert found == one_by_one(plan.design, plan.workload, targets)
 
@@ -189,7 +189,7 @@ def test_the_optimum_is_the_cheapest_of_all_designs():
     table = explore(plan.design, plan.workload, plan.targets, **how).kept
     assert Model(best.design, plan.workload).cost == pytest.approx(table["cost"].min())
     assert best.found
-    assert best.binding.promise == "utilisation"
+    assert best.binding.target == "utilisation"
 
 
 def test_the_closest_design_is_reported_if_none_meets_the_targets():

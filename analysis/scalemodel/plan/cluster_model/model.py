@@ -58,9 +58,9 @@ class ClusterModel(MeasuredCluster):
     """A design under a workload, with its targets and the changes that may meet them."""
 
     @classmethod
-    def of(cls, design: Design, workload: Workload, promises: Targets) -> Self:
+    def of(cls, design: Design, workload: Workload, targets: Targets) -> Self:
         """Return the model of a design."""
-        return cls(Model(design, workload), promises)
+        return cls(Model(design, workload), targets)
 
     def having(self, design: Design) -> Self:
         """Return the model with another design."""
@@ -341,9 +341,9 @@ class ClusterModel(MeasuredCluster):
         """Describe what the cluster loses with another number of replicas than the original's."""
         return [LostGuarantee(clause, clause) for clause in lost_guarantees(original.design, self.design)]
 
-    def sized(self, design: Design, promises: Targets, allowed: Sequence[int] | None = None) -> Design | None:
+    def sized(self, design: Design, targets: Targets, allowed: Sequence[int] | None = None) -> Design | None:
         """Return another design with its fewest nodes under this workload, or None if no number is enough."""
-        return at_fewest(design, self.workload, promises, allowed)
+        return at_fewest(design, self.workload, targets, allowed)
 
     def resized(self, original: Self) -> Change:
         """Return the plan keys for the nodes, if they differ from those of the original."""

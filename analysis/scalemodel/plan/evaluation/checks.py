@@ -15,7 +15,7 @@ class Checks(tuple[Check, ...]):
         rows = [
             (
                 check.target.subject,
-                "tolerate" if check.target.metric.name == "survive" else check.target.metric.name,
+                check.target.metric.name,
                 check.situation.label if check.target.metric.per_situation else "whole plan",
                 check.value,
                 check.target.limit,

@@ -13,7 +13,7 @@ from ..._planner.fix import Rebuild
 from ...display import format_count
 from ...stores import store_of
 from ..cluster_model.checks.explanation import Explanation, explain
-from ..cluster_model.checks.measurements import SURVIVAL_TARGET
+from ..cluster_model.checks.measurements import TOLERATE_TARGET
 from ..cluster_model.checks.situations import ClusterSituation, cannot_lose
 from ..cluster_model.checks.targets import Targets
 from ..cluster_model.design.design import Design
@@ -193,7 +193,7 @@ class Evaluation(Verdict[ClusterModel]):
     @property
     def broken(self) -> list[str]:
         """One line for each missed target, with its values."""
-        cannot_tolerate = any(check.target == SURVIVAL_TARGET for check in self.missed)
+        cannot_tolerate = any(check.target == TOLERATE_TARGET for check in self.missed)
         return [cannot_lose(self.model.design, self.asked), *super().broken] if cannot_tolerate else super().broken
 
     @property

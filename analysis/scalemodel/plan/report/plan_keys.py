@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from ..file.tables.cluster_tables import PlanTables
 from ..file.tables.system_tables import SystemTables
 
-_TABLES = "|".join(sorted({*PlanTables.model_fields, *SystemTables.model_fields, "targets"}))
+_TABLES = "|".join(sorted({*PlanTables.model_fields, *SystemTables.model_fields}))
 _FILE_ENDINGS = "csv|tsv|json|jsonl|toml|txt|log|parquet|tf|yaml|yml"
 _KEY = re.compile(rf"(?<![\w./-])({_TABLES})\.(?!({_FILE_ENDINGS})\b)\w|\[({_TABLES})[].]|[a-z\"] = \S")
 

@@ -31,7 +31,7 @@ CURES = {
 }
 """The keys whose deletion is the only way to say that something is gone. Every other key can state its new value."""
 
-OTHERWISE_REVIEWED = ("promises", *TargetKeys.model_fields, FILL_KEY, "events.*", "events.*.tolerate", "observed")
+OTHERWISE_REVIEWED = ("targets", *TargetKeys.model_fields, FILL_KEY, "events.*", "events.*.tolerate", "observed")
 """Targets and measurements, whose deletion has rules of its own."""
 
 EQUIVALENT_KEYS = {
@@ -138,7 +138,7 @@ def _missing_values(
     for name, before in old.items():
         path = (*parent, name)
         after: Any = new.get(name)
-        if general_name(path) in (*NON_INPUT_KEYS, "promises", "observed"):
+        if general_name(path) in (*NON_INPUT_KEYS, "targets", "observed"):
             continue
         is_region_count = name == "regions" and isinstance(before, int)  # by default, a component has all regions
         if after is None and general_name(path) in (*CURES, *OTHERWISE_REVIEWED) and not is_region_count:

@@ -16,7 +16,8 @@ from ..evaluation.estimates.estimate_wording import (
     unconfirmed_sentence,
     verdict_remarks,
 )
-from ..file.inputs.differences import current_name, flattened
+from ..file.inputs.differences import flattened
+from ..values.names import canonical_key
 from ..values.note import WARNING_KINDS, last_line, of_kind, texts_of
 from ..values.text import joined
 from .result import Review
@@ -183,4 +184,4 @@ def line_of(path: Path, keys: Iterable[str]) -> int:
         line_by_key = key_lines(toml_text(path.read_bytes(), path)) if path.is_file() else {}
     except (InputError, OSError):
         return 1
-    return next((line_by_key[key] for key in map(current_name, keys) if key in line_by_key), 1)
+    return next((line_by_key[key] for key in map(canonical_key, keys) if key in line_by_key), 1)

@@ -88,7 +88,7 @@ class PricedQueue(QueueRules):
 
 def with_sized_volumes(system: System, store_margin: float = 1.0) -> System:
     """Return a system whose stores and queues price their volumes for its targets, the stores with a margin."""
-    targets = Targets(utilisation=system.utilisation, survive=system.survive, survive_during=system.survive_during)
+    targets = Targets(utilisation=system.utilisation, tolerate=system.tolerate, tolerate_during=system.tolerate_during)
     sized = partial(with_volumes_for, targets=targets, events=system.events, dated=system.once)
     store_targets = replace(targets, utilisation=(system.utilisation or 1.0) / store_margin)
     parts = dict(system.parts)

@@ -79,9 +79,9 @@ class BrokerCluster(ClusterModel):
     rate: float
     situations: tuple[Situation, ...]
 
-    def of(self, design: Design, workload: Workload, promises: Targets) -> Self:  # type: ignore[override]
+    def of(self, design: Design, workload: Workload, targets: Targets) -> Self:  # type: ignore[override]
         """Return the model of another design for the same queue."""
-        return replace(self, model=Model(design, workload), stated_targets=promises)
+        return replace(self, model=Model(design, workload), stated_targets=targets)
 
     @cached_property
     def _changed_rules(self) -> PricedQueue:

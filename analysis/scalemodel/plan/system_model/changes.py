@@ -40,11 +40,11 @@ MOVES_BY_COMPONENT_SETTING: dict[str, tuple[Move, ...]] = {
     **dict.fromkeys(("timeout", "attempts"), (moves.CLIENT_SETTINGS,)),
     **dict.fromkeys(("pool", "pooler", "max_connections", "threads"), (moves.CONNECTION_SETTINGS,)),
     **dict.fromkeys(QUOTA_UNITS, (moves.QUOTA,)),
+    **dict.fromkeys(("linearizable", "fresh"), (moves.CONSISTENCY,)),
     "nodes": (moves.NODES,),
     "pricing": (moves.BILLING,),
     "regions": (moves.REGIONS,),
     "reads_from": (moves.REPLICA_READS,),
-    "fresh": (moves.CONSISTENCY,),
 }
 """The kinds of move that another value of a setting can make. Any other setting is a store setting."""
 

@@ -334,7 +334,7 @@ class SystemModel(MeasuredSystem):
             max_nodes = max(consumer.scale.max_replicas, math.ceil(partitions / consumer.workers))
             sizes = {partitions_of(queue): partitions, f"{consumer.name}.{MAX_REPLICAS_KEY}": max_nodes}
             return self.having(with_sizes(self.system, sizes))
-        for lost in {missed.situation.lost, self.system.survive}:
+        for lost in {missed.situation.lost, self.system.tolerate}:
             while 0 < nodes_left(consumer.with_nodes(nodes), lost) * consumer.workers < partitions:
                 nodes += 1
         return self.having(with_sizes(self.system, {partitions_of(queue): partitions, consumer.name: nodes}))

@@ -150,10 +150,10 @@ def _failure_risk(system: System) -> str:
     Each cache node holds different items. Caches with a store's rules have replicas, and the nodes of a cache with
     random routing all hold the same items, so both are skipped.
     """
-    if not system.survive:
+    if not system.tolerate:
         return ""
     surviving_shares = {
-        name: nodes_left(part, system.survive) / part.nodes
+        name: nodes_left(part, system.tolerate) / part.nodes
         for name, part in system.parts.items()
         if part.hits and part.rules is None and not part.hosted and part.routing == "key"
     }
@@ -161,14 +161,14 @@ def _failure_risk(system: System) -> str:
         name: replace(system.parts[name], hits=system.parts[name].hits * share)
         for name, share in surviving_shares.items()
     }
-    failure = loss(system, system.survive)
+    failure = loss(system, system.tolerate)
     limit = min(system.utilisation or 1.0, FULL)
     warm_state = failure.of(system)
     state = failure.of(replace(system, parts={**system.parts, **partly_empty_caches}))
     if state.use(state.busiest) <= limit or warm_state.use(warm_state.busiest) > limit:
         return ""
     effect = overuse_text(state, state.busiest, limit)
-    failed_domains = " and one ".join(system.survive)
+    failed_domains = " and one ".join(system.tolerate)
     emptied_text = " and ".join(
         f'{format_share(1 - share)} of the cache "{name}"' for name, share in surviving_shares.items() if share < 1
     )

@@ -43,7 +43,7 @@ def _even_counts(system: System, queue: Part) -> Iterator[int]:
     assert queue.partitions is not None
     consumer = system.parts[queue.consumer.to]
     nodes = consumer.nodes if consumer.scale is None else consumer.scale.max_replicas
-    surviving_nodes = nodes_left(consumer, system.survive) if consumer.scale is None else nodes
+    surviving_nodes = nodes_left(consumer, system.tolerate) if consumer.scale is None else nodes
     workers = max(surviving_nodes, 1) * consumer.workers
     for min_count in (PARTITION_MARGIN * queue.partitions, queue.partitions):
         multiples = range(nodes * math.ceil(min_count / nodes), MAX_PARTITION_FACTOR * queue.partitions + nodes, nodes)

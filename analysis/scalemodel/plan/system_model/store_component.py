@@ -146,8 +146,8 @@ class StoreRules:
             utilisation=system.utilisation,
             disk=system.disk,
             default_disk=self.design.placing.fill_limit if system.disk is None else None,
-            survive=system.survive,
-            survive_during=system.survive_during,
+            tolerate=system.tolerate,
+            tolerate_during=system.tolerate_during,
         )
 
     def down(self, zones: int, node: float, write: bool) -> float:

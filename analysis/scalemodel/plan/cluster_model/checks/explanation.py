@@ -34,12 +34,12 @@ class Explanation(Shown):
 
     Attributes
     ----------
-    promise, situation : str
+    target, situation : str
     steps : tuple of (str, float)
         Each cause, and the value with this cause and all earlier ones.
     """
 
-    promise: str
+    target: str
     situation: str
     steps: tuple[tuple[str, float], ...]
     _when: str = ""
@@ -48,7 +48,7 @@ class Explanation(Shown):
     @property
     def title(self) -> str:
         """The number, and its largest cause."""
-        measure = MEASURES[self.promise]
+        measure = MEASURES[self.target]
         increases = [
             (after - before, cause) for (_, before), (cause, after) in zip(self.steps, self.steps[1:], strict=False)
         ]
@@ -69,8 +69,8 @@ class Explanation(Shown):
     @property
     def _formatted(self) -> "pd.DataFrame":
         frame = self.to_frame()
-        format_value = MEASURES[self.promise].text
-        is_availability = self.promise == "availability"  # its format would round a small loss to zero
+        format_value = MEASURES[self.target].text
+        is_availability = self.target == "availability"  # its format would round a small loss to zero
         changes = [format_share(step) if is_availability and step < 0 else format_value(step) for step in frame["adds"]]
         return frame.assign(value=frame["value"].map(format_value), adds=changes)
 
@@ -87,7 +87,7 @@ class Explanation(Shown):
         before = np.concatenate([[0.0], values[:-1]])
         ax.barh([plot_text(name) for name in names], np.subtract(values, before), left=before)
         ax.invert_yaxis()
-        ax.set(title=plot_text(self.title), xlabel=f"{MEASURES[self.promise].words} ({MEASURES[self.promise].unit})")
+        ax.set(title=plot_text(self.title), xlabel=f"{MEASURES[self.target].words} ({MEASURES[self.target].unit})")
         return ax
 
 

@@ -30,7 +30,7 @@ def demand_of(design: Design, workload: Workload, targets: Targets) -> Demand:
         peak=workload.load.peak() / mean if mean else 1.0,
         events=workload.events,
         tolerate=targets.lost,
-        tolerate_during=targets.survive_during,
+        tolerate_during=targets.tolerate_during,
         domains=counts,
         cached=design.cache is not None,
         growth=workload.growth,
@@ -41,7 +41,7 @@ def demand_of(design: Design, workload: Workload, targets: Targets) -> Demand:
 
 def cannot_lose(design: Design, targets: Targets) -> str:
     """Return why a failure to tolerate would leave no nodes, or an empty string."""
-    demand = Demand(tolerate=targets.lost, tolerate_during=targets.survive_during, domains=domains(design))
+    demand = Demand(tolerate=targets.lost, tolerate_during=targets.tolerate_during, domains=domains(design))
     for lost in demand.tolerated:
         if level := demand.exhausted(lost):
             count = demand.domains[level]

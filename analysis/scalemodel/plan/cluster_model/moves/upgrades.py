@@ -77,7 +77,7 @@ class UpgradedCluster(CapacityModel, Protocol):
     def stated_targets(self) -> Targets:
         """The targets of the plan."""
 
-    def of(self, design: Design, workload: Workload, promises: Targets) -> Self:
+    def of(self, design: Design, workload: Workload, targets: Targets) -> Self:
         """Return the model of a design."""
 
     def having(self, design: Design) -> Self:

@@ -140,7 +140,7 @@ def _provisioned_speeds(
 
 def _keeps_targets(cluster: MeasuredCluster, speeds: Mapping[str, float]) -> bool:
     """Return whether a cluster still meets its targets on volumes that are fast enough for its median utilisation."""
-    settled_names = ("survive", "without_quorum", "disk", "quota", "" if cluster.limits.confidence else "utilisation")
+    settled_names = ("tolerate", "without_quorum", "disk", "quota", "" if cluster.limits.confidence else "utilisation")
     targets = [target for target in without_cost(cluster) if target.metric.name not in settled_names]
     design = with_node(cluster.design, **{SPEED_KEYS[resource]: speed or None for resource, speed in speeds.items()})
     slower = MeasuredCluster(Model(design, cluster.workload), cluster.stated_targets)

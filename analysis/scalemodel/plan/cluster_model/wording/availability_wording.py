@@ -144,7 +144,7 @@ def _missed_targets_text(spread: ClusterModel, distant: ClusterModel | None) -> 
 
 def _missed_targets(cluster: ClusterModel) -> list[str]:
     return [
-        measure_of(cluster.design, name).promised(getattr(cluster.limits, name))
+        measure_of(cluster.design, name).limit_text(getattr(cluster.limits, name))
         for name in cluster.limits.given
         if not holds(cluster, [cluster.target(name)])
     ]

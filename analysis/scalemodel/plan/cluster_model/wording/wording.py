@@ -15,7 +15,7 @@ from ....display import format_count, format_share, format_time
 from ....stores.quotas import QUANTITIES
 from ....workload import Workload
 from ...values.text import digits_near, fails, joined, listed, period, sentence, share_text
-from ..checks.measurements import SURVIVAL_TARGET
+from ..checks.measurements import TOLERATE_TARGET
 from ..checks.situations import ClusterSituation, cannot_lose
 from ..checks.targets import MEASURES, MIN_SHOWN_SHARE, OVERLOADED, Measure, Targets, breach, busiest_term, measure_of
 from ..design.clients import MAX_RECOVERY_TIME
@@ -92,7 +92,7 @@ class ClusterWording:
 
     def target(self, target: Target) -> str:
         """Write a target: "read p99 ≤ 20 ms"."""
-        return self._measure(target).promised(target.limit or 0.0)
+        return self._measure(target).limit_text(target.limit or 0.0)
 
     def value(self, check: Check) -> str:
         """Write the measured value of a check, and what it measures if a dashboard would show another figure."""
@@ -113,7 +113,7 @@ class ClusterWording:
 
     def breach(self, check: Check) -> str:
         """Say what is the case where a check is missed: "2.7% of the keys lose their quorum with one node down"."""
-        if check.target == SURVIVAL_TARGET:
+        if check.target == TOLERATE_TARGET:
             return cannot_lose(self.cluster.design, self.cluster.stated_targets)
         if check.met is None:
             return MEASURES[check.target.metric.name].untold
@@ -127,7 +127,7 @@ class ClusterWording:
 
     def failure(self, check: Check) -> str:
         """Write the sentences that say how a check is missed, and why."""
-        if check.target == SURVIVAL_TARGET or check.met is None:
+        if check.target == TOLERATE_TARGET or check.met is None:
             return sentence(self.breach(check))
         if check.target.metric.name == CONNECTIONS:
             return limit_failure(self.cluster, check.situation)
@@ -562,7 +562,7 @@ def infeasible_reason(cluster: ClusterModel) -> str:
     if check is None:
         return "the hottest key alone exceeds the limit of its nodes" if hottest_key(cluster)[0] > 1 else ""
     wording = ClusterWording(cluster)
-    if check.target == SURVIVAL_TARGET or check.met is None:
+    if check.target == TOLERATE_TARGET or check.met is None:
         return wording.breach(check)
     return f"{joined(wording._breach_clause(check), check.situation.when if check.situation.lost else '')}, at any load"
 
@@ -574,7 +574,7 @@ def _without_quorum(share: float) -> str:
 class MissedTarget(NamedTuple):
     """A missed target, the situation in which it is missed, and a clause that says so."""
 
-    promise: str
+    target: str
     situation: ClusterSituation
     words: str
 

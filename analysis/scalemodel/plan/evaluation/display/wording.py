@@ -220,7 +220,7 @@ def with_unit(key: str, value: Any) -> Any:
         texts = (format_bytes(value, decimal=decimal) for decimal in (True, False))
         return next((text for text in texts if abs(quantity(text, "bytes", key) - value) < 1), value)
     table, _, name = key.rpartition(".")
-    is_of_volume = name in ("disk", "disk_bandwidth") and not table.endswith(("targets", "promises", "observed"))
+    is_of_volume = name in ("disk", "disk_bandwidth") and not table.endswith(("targets", "observed"))
     return volume_text(name, value) if is_of_volume and isinstance(value, int | float) else value
 
 

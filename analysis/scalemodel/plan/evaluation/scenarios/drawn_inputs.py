@@ -46,8 +46,7 @@ def _valid_values(plan: "ClusterDescription", key: str, values: Floats) -> Float
     quantiles = plan.uncertain[key]
     if key == "cluster.compression":  # a number on the other side of 1 would be read as its inverse
         return np.maximum(values, 1.0) if quantiles.p50 >= 1 else np.minimum(values, 1.0)
-    current_name = key.replace("promises.", "targets.", 1)
-    if quantiles.p95 <= 1 and any(fnmatchcase(current_name, pattern) for pattern in SHARE_KEYS):
+    if quantiles.p95 <= 1 and any(fnmatchcase(key, pattern) for pattern in SHARE_KEYS):
         values = np.clip(values, min(MIN_SHARE, quantiles.p5), max(1 - MIN_SHARE, quantiles.p50))
     elif takes_whole_numbers(plan, key):
         values = np.maximum(np.round(values), 1.0)

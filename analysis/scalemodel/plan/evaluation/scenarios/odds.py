@@ -161,7 +161,7 @@ def odds_of(scenarios: Scenarios) -> Odds:
     design = plan.design
     needed_nodes = np.maximum(scenarios.needed(scenarios.designs()), scenarios.filled(design))
     if cannot_lose(design, plan.targets):
-        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.survive == "node" else math.inf)
+        needed_nodes = np.maximum(needed_nodes, 2 if plan.targets.tolerate == "node" else math.inf)
     needed_nodes = round_up_nodes(needed_nodes, design.step)
     table = {
         **scenarios.drawn,
@@ -176,6 +176,6 @@ def missed_targets(scenarios: Scenarios) -> "np.ndarray[Any, Any]":
     design = scenarios.plan.design
     uses = scenarios.uses(scenarios.designs()) | {"disk": scenarios.disk(design), "cost": scenarios.cost_use({})}
     if cannot_lose(design, scenarios.plan.targets):
-        uses["survive"] = np.full(len(scenarios), math.inf)
+        uses["tolerate"] = np.full(len(scenarios), math.inf)
     shares = np.array(list(uses.values()))
     return np.where(shares.max(axis=0) > 1 + 1e-9, np.array(list(uses))[shares.argmax(axis=0)], "")

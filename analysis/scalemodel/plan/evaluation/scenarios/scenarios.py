@@ -448,7 +448,7 @@ def _missed_targets(plan: "ClusterDescription") -> tuple[tuple[str, bool], ...]:
     """
     peak = plan.workload.load.peak()
     limits = plan.targets.least
-    uses = use_by_target(_model_of(plan), limits, limits.survive)
+    uses = use_by_target(_model_of(plan), limits, limits.tolerate)
     return tuple((name, math.isinf(use)) for name, use in uses.items() if use * peak > 1)
 
 

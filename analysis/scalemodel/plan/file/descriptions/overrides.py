@@ -5,7 +5,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from ....errors import InputError
-from ..inputs.differences import current_name, parsed_for_tables, parsed_values, value_text
+from ...values.names import canonical_key
+from ..inputs.differences import parsed_for_tables, parsed_values, value_text
 from ..inputs.editing import BaseDescription, edited
 from ..inputs.lower_bound import replacing_bound
 from ..inputs.reading import read_edited_tables, read_tables
@@ -18,7 +19,7 @@ P = TypeVar("P", bound=BaseDescription)
 
 def overridden(plan: P, overrides: Mapping[str, Any]) -> tuple[P, dict[str, Any]]:
     """Return a plan as `replace` changes it, and the values by their full names, with those that had to follow."""
-    values = {current_name(key): value for key, value in plan._by_full_keys(overrides).items()}
+    values = plan._by_full_keys(overrides)
     changed = plan._changed(replacing_bound(plan._tables, parsed_values(plan, values)))
     return changed.plan, values | scaled_keys(changed.scalings)
 
@@ -35,7 +36,7 @@ def tables_to_override(path: Path, overrides: Mapping[str, Any] | None) -> dict[
 
 def _by_full_names(tables: Mapping[str, Any], overrides: Mapping[str, Any]) -> dict[str, Any]:
     values = overrides if "requests" in tables else by_full_keys(tables, overrides)
-    return {current_name(key): value for key, value in values.items()}
+    return {canonical_key(key): value for key, value in values.items()}
 
 
 def completed(
@@ -48,7 +49,7 @@ def completed(
 
 def scaling_notes(plan: BaseDescription, overrides: Mapping[str, Any]) -> list[str]:
     """Return a note for each capacity or hit ratio that has followed the overridden hardware."""
-    stated_keys = {current_name(plan.full_key(name)) for name in overrides}
+    stated_keys = {plan.full_key(name) for name in overrides}
     return [
         f"{key} is {_scaling_text(key, value)}. To use a measured value, set it too."
         for key, value in plan._overrides.items()

@@ -138,7 +138,7 @@ def _is_single_server(tables: Mapping[str, Any], store: Store) -> bool:
 
 def _one_group(tables: Mapping[str, Any], rules: Sequence[Rule], replicas: Any) -> int | dict[str, int]:
     """Return the replicas of a plan whose odd number of nodes can only be one shard, or else 0."""
-    is_replica_set = _default(rules, "placement.shards") and _default(rules, "placement.elects") == "members"
+    is_replica_set = _default(rules, "placement.shards") and _default(rules, "placement.majority_failover") == "members"
     allows_one_shard = is_replica_set or (replicas == 2 and _default(rules, "placement.least_shards") == 1)
     if not allows_one_shard or _default(rules, "placement.hosted") or _default(rules, "placement.partition"):
         return 0

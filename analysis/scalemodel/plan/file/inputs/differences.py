@@ -45,7 +45,7 @@ def flattened(
             yield from flattened(value, (*path, name), keeps_aliases=keeps_aliases)
         else:
             key = ".".join((*path, name))
-            yield key if keeps_aliases else current_name(key), value
+            yield key if keeps_aliases else canonical_key(key), value
 
 
 def _is_one_value(path: Sequence[str], table: Mapping[str, Any]) -> bool:
@@ -54,14 +54,6 @@ def _is_one_value(path: Sequence[str], table: Mapping[str, Any]) -> bool:
         return set(table) == QUANTILES
     is_latency = "latency" in path[-2:] and is_one_distribution(table)
     return path[-1] in PER_PLACE_KEYS or is_latency or set(table) == QUANTILES
-
-
-def current_name(key: str) -> str:
-    """Return the name that the manual has for a key."""
-    table, dot, rest = canonical_key(key).partition(".")
-    if table != "promises":
-        return table + dot + rest
-    return "targets" + dot + ("tolerate" if rest == "survive" else rest)
 
 
 def inputs_of(plan: BaseDescription) -> dict[str, KeyValue]:

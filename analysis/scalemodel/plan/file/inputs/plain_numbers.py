@@ -11,7 +11,6 @@ import numpy as np
 
 from ....capacity.growth import IMPLAUSIBLE_GROWTH
 from ....errors import InputError
-from ...values.names import as_typed
 from ..tables.amounts import Unavailability
 from ..tables.values import MIN_PLAIN_THROUGHPUT, Amount, Bandwidth, YearlyGrowth
 from .normalise import QUANTILES, amounts_at, as_in_a_file
@@ -45,7 +44,7 @@ def question_numbers(
             for number, amount in amounts_at(model_of(tables), path, value):
                 is_new = number in given_numbers and number not in _numbers_in(earlier_values.get(path))
                 if is_new and (doubt := _doubt(number, amount, ".".join(path))):
-                    raise InputError(as_typed(doubt, {"targets": {}}))
+                    raise InputError(doubt)
 
 
 def question_choices(key: str, choices: Iterable[Any], tables: Mapping[str, Any]) -> None:
@@ -59,7 +58,7 @@ def question_choices(key: str, choices: Iterable[Any], tables: Mapping[str, Any]
                     doubts.setdefault(path, []).append(_doubt(number, amount, ".".join(path)))
     for path, texts in doubts.items():
         if all(texts) and path[0] != "alternatives":
-            raise InputError(as_typed(texts[0], {"targets": {}}))
+            raise InputError(texts[0])
 
 
 def _values_by_path(table: Mapping[str, Any], path: tuple[str, ...] = ()) -> Iterator[tuple[tuple[str, ...], Any]]:

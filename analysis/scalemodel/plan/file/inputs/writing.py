@@ -21,7 +21,6 @@ from ....workload.responses import methods_and_statuses
 from ....workload.traced import Recording
 from ...values.quantity import Quantiles
 from ..tables.latency import table_of_distribution
-from .differences import current_name
 from .kept_files import FILE_KEYS, KeyPath
 from .normalise import as_in_a_file, with_units
 from .reading import model_of
@@ -50,7 +49,7 @@ class PlanWriter:
     def texts(self, tables: Mapping[str, Any]) -> dict[Path, str]:
         """Return the text of each file. That of the plan comes first."""
         plain_tables = with_units(self._plain(tables, ()), model_of(tables))
-        return {self.path: "\n".join([*_lines(_with_current_names(plain_tables)), ""]).lstrip(), **self._data}
+        return {self.path: "\n".join([*_lines(plain_tables), ""]).lstrip(), **self._data}
 
     def check_traces(self) -> None:
         """Refuse a trace whose written file has other keys. A CSV file loses outer spaces, and "NA" is no key."""
@@ -138,16 +137,7 @@ def _exists(name: Path, place: KeyPath) -> bool:
 
 
 def _key_at(place: KeyPath) -> str:
-    return current_name(".".join(map(str, place)))
-
-
-def _with_current_names(tables: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the tables with the targets spelled as in the manual."""
-    renamed = {current_name(name): table for name, table in tables.items()}
-    if "targets" in renamed:
-        targets = renamed["targets"].items()
-        renamed["targets"] = {current_name(f"targets.{name}").partition(".")[2]: value for name, value in targets}
-    return renamed
+    return ".".join(map(str, place))
 
 
 def _lines(tables: Mapping[str, Any], heading: tuple[str, ...] = ()) -> Iterator[str]:

@@ -10,7 +10,7 @@ from pydantic_core import ErrorDetails
 from ...._base import check as _check
 from ...._base.check import nearest
 from ....errors import InputError
-from ...values.names import KEY_ALIASES, TABLE_ALIASES
+from ...values.names import KEY_ALIASES
 from .values import KEY_PLACEHOLDER, key_of
 
 SYNONYMS = {
@@ -54,10 +54,10 @@ MISLEADING_KEYS = {
     "cluster.bytes": "set cluster.disk to the storage of one node, or workload.data",
     **{
         f"{table}.cpu": "set observed.cpu to the measured share, or targets.utilisation"
-        for table in ("workload", "promises")
+        for table in ("workload", "targets")
     },
-    "promises.errors": "set targets.availability",
-    "promises.latency": "set a percentile, such as targets.read_p99",
+    "targets.errors": "set targets.availability",
+    "targets.latency": "set a percentile, such as targets.read_p99",
     "workload.peak_rate": "set workload.peak to the peak over the mean",
     "cluster.shards": "set cluster.nodes to the shards times their replicas, or placement.partitions",
     "cluster.bandwidth": "set cluster.network or cluster.disk_bandwidth",
@@ -154,8 +154,6 @@ def unknown_key_message(
         What to do if no key is similar. By default, all allowed keys are listed.
     """
     key_text = _check.quoted(key)[1:-1]
-    aliases = {name: alias for alias, name in (*TABLE_ALIASES.items(), *KEY_ALIASES["promises"].items())}
-    allowed = [aliases.get(name, name) for name in allowed]
     canonical_key = SYNONYMS.get(key, key)
     typo = canonical_key in allowed or nearest(key, allowed, MIN_TYPO_SIMILARITY)  # rather than a key of another table
     if tables is not None and not typo and (location_advice := place_of(key, tables, within)):
@@ -192,9 +190,7 @@ def place_of(key: str, tables: type[BaseModel], within: str = "") -> str:
             continue
         canonical_key = KEY_ALIASES.get(name, {}).get(key, key)
         if any(canonical_key in map(key_of, model.model_fields) for model in models_in(field.annotation)):
-            table = next((alias for alias, old_name in TABLE_ALIASES.items() if old_name == name), name)
-            is_current = canonical_key == key or name in TABLE_ALIASES.values()
-            places.append(f"[{table}]" if is_current else f"[{table}] as `{canonical_key}`")
+            places.append(f"[{name}]" if canonical_key == key else f"[{name}] as `{canonical_key}`")
     return f"is a key of {' and '.join(places)}: move it there" if places else ""
 
 

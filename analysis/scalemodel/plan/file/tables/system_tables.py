@@ -88,7 +88,7 @@ class SystemTargetsTable(StrictTable):
     cost: Price | None = None
     lead_time: Months | None = None
     confidence: Share | None = None
-    survive: Tolerated = ()
+    tolerate: Tolerated = ()
 
 
 class SystemExploreTable(StrictTable):
@@ -142,7 +142,7 @@ class SystemTables(StrictTable):
     stores: dict[str, ComponentTable] = Field(default_factory=dict)
     queues: dict[str, AnyQueue] = Field(default_factory=dict)
     workload: SystemLoadTable = SystemLoadTable()
-    promises: SystemTargetsTable = SystemTargetsTable()
+    targets: SystemTargetsTable = SystemTargetsTable()
     risks: SystemRisksTable = SystemRisksTable()
     events: dict[str, Times | EventTable] = Field(default_factory=dict)
     explore: SystemExploreTable = SystemExploreTable()
@@ -152,9 +152,9 @@ class SystemTables(StrictTable):
         """Return the plan's timeline."""
         timeline = replace(
             Timeline.of(self.workload),
-            lead_time=self.promises.lead_time,
+            lead_time=self.targets.lead_time,
             horizon=self.explore.horizon,
-            confidence=self.promises.confidence,
+            confidence=self.targets.confidence,
         )
         return with_events(timeline, self.events, timeline.replacing(self.workload).get("peak", self.workload.peak))
 
@@ -241,7 +241,7 @@ class SystemTables(StrictTable):
                     f"{part.kind}s.{part.name}.scale applies only to services and to consumers of a queue: remove it"
                 )
         requests = tuple(request.build(name, stores) for name, request in self.requests.items())
-        tolerated_failures = self.promises.survive
+        tolerated_failures = self.targets.tolerate
         if self.workload.peak < 1:
             raise InputError(
                 f"workload.peak must be at least 1, as a multiple of the mean (got {self.workload.peak:g})"
@@ -261,12 +261,12 @@ class SystemTables(StrictTable):
             events=events,
             growth=load["growth"],
             once=years_until_event,
-            survive_during=tolerated_during(self.events),
-            survive=(tolerated_failures,) if tolerated_failures in get_args(Level) else tolerated_failures,  # type: ignore[arg-type]
-            utilisation=self.promises.utilisation,
-            disk=self.promises.disk,
-            availability=self.promises.availability,
-            cost=self.promises.cost,
+            tolerate_during=tolerated_during(self.events),
+            tolerate=(tolerated_failures,) if tolerated_failures in get_args(Level) else tolerated_failures,  # type: ignore[arg-type]
+            utilisation=self.targets.utilisation,
+            disk=self.targets.disk,
+            availability=self.targets.availability,
+            cost=self.targets.cost,
             down=self.risks.all_down,
             _regions=self._regions,
         )

@@ -86,7 +86,7 @@ class ConsistencyOption:
             largest_failure = "zone"
         else:
             largest_failure = "node"
-        failures = dict.fromkeys((self.plan.targets.survive or "node", largest_failure))
+        failures = dict.fromkeys((self.plan.targets.tolerate or "node", largest_failure))
         peak = self.plan.workload.load.peak()
         return {lost: 1 - model.under(peak, lost).without_quorum for lost in failures}
 

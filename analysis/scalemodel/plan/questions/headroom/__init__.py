@@ -87,7 +87,7 @@ class Headroom(Result):
         return {
             "headroom": None if tightest is None else tightest.room - 1,
             "situation": None if tightest is None else tightest.situation.name,
-            "first_missed": None if tightest is None else tightest.promise,
+            "first_missed": None if tightest is None else tightest.target,
             "alert_rate": None if self.lowest is None else self.lowest.rate,
             "alert_data": alert.multiple if (alert := data_alert(self.evaluation.outlook)) else None,
             "capacity": self.capacity,

@@ -13,7 +13,7 @@ from ...._base.reprs import summarised
 from ...._planner.moves import RESIZES, MoveChoice
 from ....errors import BAD_INPUT, InputError
 from ...evaluation.display.speed_wording import scaled_note, unscaled_note
-from ...file.inputs.differences import alternatives_of, current_name, differences, inputs_of, value_text
+from ...file.inputs.differences import alternatives_of, differences, inputs_of, value_text
 from ...file.inputs.editing import BaseDescription
 from ...file.inputs.held_data import with_held_data
 from ...file.inputs.kept_files import with_plain_names
@@ -132,7 +132,7 @@ class ComparedOption:
         return replace(option, note="No number of nodes is enough.", has_no_size=True)
 
     def _with_sizes(self, sizes: Mapping[str, Any]) -> "ComparedOption":
-        changes = {**self.changes, **{current_name(key): value for key, value in sizes.items()}}
+        changes = {**self.changes, **sizes}
         return replace(self, plan=self.plan._varied(sizes), changes=changes)
 
 
@@ -244,7 +244,7 @@ def _fitted_option(
 
 
 def _changed_option(option: ComparedOption, name: str, values: Mapping[str, Any], *, is_typed: bool) -> ComparedOption:
-    keys = {current_name(option.plan.full_key(key)): value for key, value in values.items()}
+    keys = {option.plan.full_key(key): value for key, value in values.items()}
     change = {key: parsed_value(option.plan, key, value, is_typed=is_typed) for key, value in keys.items()}
     plan, moved_speeds, dropped_keys = option.plan._changed(change)
     removals = (
@@ -257,7 +257,7 @@ def _changed_option(option: ComparedOption, name: str, values: Mapping[str, Any]
 
 def _is_within(key: str, tables: Iterable[str]) -> bool:
     """Return whether a key is one of some keys, or in one of their tables."""
-    return any(f"{key}.".startswith(f"{current_name(table)}.") for table in tables)
+    return any(f"{key}.".startswith(f"{table}.") for table in tables)
 
 
 def check_count(count: int, max_count: int = MAX_OPTIONS) -> None:

@@ -9,7 +9,7 @@ from ....display import format_share
 from ....stores.placing import ALLOCATED_REPLICAS
 from ....stores.resources import CPU_UNCERTAINTY
 from ...cluster_model.checks.explanation import largest_cause
-from ...cluster_model.checks.measurements import SURVIVAL_TARGET
+from ...cluster_model.checks.measurements import TOLERATE_TARGET
 from ...cluster_model.checks.targets import availability_text
 from ...cluster_model.design.design import Design
 from ...cluster_model.model import ClusterModel
@@ -176,7 +176,7 @@ def failure_clause(option: EvaluatedOption) -> str:
     if option.failure is None:
         return "an order is overdue" if option.decision.is_only_overdue else "too few scenarios meet the targets"
     words, check = option.failure
-    if check.target == SURVIVAL_TARGET and option.figures.nodes == 1:
+    if check.target == TOLERATE_TARGET and option.figures.nodes == 1:
         return "a single node tolerates no failure"
     is_system_outage = is_outage(check) and not isinstance(words, ClusterWording)
     return f"{check.target.subject} is unavailable {check.situation.when}" if is_system_outage else words.breach(check)
@@ -189,7 +189,7 @@ def failure_details(option: EvaluatedOption) -> str:
     words, check = option.failure
     if not isinstance(words, ClusterWording):
         return words.failure(check)
-    if check.target == SURVIVAL_TARGET or check.met is None:
+    if check.target == TOLERATE_TARGET or check.met is None:
         return ""
     design = words.cluster.design
     is_shown = check.model is option.evaluation.planned and option.has_figures

@@ -9,7 +9,7 @@ from ....errors import InputError
 from ...cluster_model.design.design import Design, evenly
 from ...cluster_model.model import ClusterModel
 from ...file.inputs.differences import parsed_values, value_text
-from ...file.inputs.editing import BaseDescription, with_current_names
+from ...file.inputs.editing import BaseDescription
 
 BASE_UNITS = {" s": 1, " B": 1, " B/s": 1, "x": 1, "%": 100, " / year": 1}
 """The units in which a plain number of Python can be meant, each with its factor."""
@@ -19,9 +19,9 @@ def parsed_value(plan: BaseDescription, key: str, value: Any, *, is_typed: bool)
     """Read a value as a plan's file does. A number that was not typed is in SI units where a file would refuse it."""
     try:
         return parsed_values(plan, {key: value})[key]
-    except InputError as error:
+    except InputError:
         if is_typed or isinstance(value, str):
-            raise InputError(with_current_names(str(error))) from None
+            raise
         return value
 
 

@@ -69,7 +69,7 @@ def tolerated_failure(design: Design, workload: Workload, targets: Targets) -> s
     domain_counts = domains(design)
     levels: tuple[Part, ...] = ("region", "zone", "node")
     for level in (level for level in levels if domain_counts[level] > 1):
-        if meets_all(Model(design, workload), replace(targets, survive=level)):
+        if meets_all(Model(design, workload), replace(targets, tolerate=level)):
             return f"a {level}"
     return "nothing"
 

@@ -334,7 +334,7 @@ def _rank(row: Mapping[str, Any], space: Space, *, adds_cache: bool = False) -> 
 def explore(
     design: "Design | Space | ClusterDescription",
     workload: Workload | None = None,
-    promises: Targets | None = None,
+    targets: Targets | None = None,
     *,
     executor: Executor | Any | None = None,
     store: str | Path | None = None,
@@ -350,7 +350,7 @@ def explore(
         its designs are sized for the load at its horizon.
     workload : Workload, optional
         The load and the data. A design or a space requires it, and a plan refuses it.
-    promises : Targets, optional
+    targets : Targets, optional
         The targets to meet. By default, those of the plan, or else only the implicit ones, such as no overload.
     executor : Executor or Dask client, optional
         A pool of processes or threads that sizes the designs. By default, they are sized in this process.
@@ -378,9 +378,9 @@ def explore(
     >>> designs.table["nodes"].tolist()
     [12.0, 18.0]
     """
-    search = ClusterSearch.of(design, workload, promises, choices, all_options)
+    search = ClusterSearch.of(design, workload, targets, choices, all_options)
     if store is not None:
-        search = with_origin(search, (design, workload, promises), choices)
+        search = with_origin(search, (design, workload, targets), choices)
     space = search.listed_space or search.space
     options = {"executor": executor, "store": store, "progress": progress}
     designs, rows = describe_designs(search, **options)

@@ -159,9 +159,9 @@ class Optimum(PricedSearchResult, Shown):
         return self.best
 
     def _limiting_factor(self, binding: MissedTarget) -> str:
-        if binding.promise not in MEASURES:
+        if binding.target not in MEASURES:
             return "failure tolerance"
-        measure = measure_of(self.design, binding.promise)
+        measure = measure_of(self.design, binding.target)
         return f"{measure.words} {binding.situation.when if measure.per_situation else ''}".strip()
 
     @property
@@ -219,7 +219,7 @@ class Optimum(PricedSearchResult, Shown):
 def optimize(
     space: "Design | Space | ClusterDescription",
     workload: Workload | None = None,
-    promises: Targets | None = None,
+    targets: Targets | None = None,
     objective: str = "cost",
     *,
     executor: Executor | Any | None = None,
@@ -239,7 +239,7 @@ def optimize(
         its designs are sized for the load at its horizon.
     workload : Workload, optional
         The load and the data. A design or a space requires it, and a plan refuses it.
-    promises : Targets, optional
+    targets : Targets, optional
         The targets to meet. By default, those of the plan, or else only the implicit ones, such as no overload.
     objective : {"cost", "nodes"}
         The value to minimise.
@@ -268,10 +268,10 @@ def optimize(
     >>> best.design.replicas, best.design.nodes
     (3, 12)
     """
-    search = ClusterSearch.of(space, workload, promises, choices, safe_options)
+    search = ClusterSearch.of(space, workload, targets, choices, safe_options)
     _check.one_of(objective, "the objective", ("cost", "nodes"))
     if store is not None:
-        search = with_origin(search, (space, workload, promises), choices)
+        search = with_origin(search, (space, workload, targets), choices)
     sizes = None
     if executor is not None or store is not None:
         designs, rows = describe_designs(search, executor=executor, store=store)

@@ -112,11 +112,11 @@ def _sizes(search: SystemSearch, combination: Combination) -> Iterator[System]:
         return
     designs = [cheapest, search.smallest(combination, "nodes")]
     limit = system.utilisation or 1.0
-    stricter_targets = [(system.survive, limit / factor) for factor in SIZE_FACTORS]
+    stricter_targets = [(system.tolerate, limit / factor) for factor in SIZE_FACTORS]
     failures: list[Lost] = [("node",), ("zone",)]
-    stricter_targets += [(failure, limit) for failure in failures if system.survive in ((), ("node",))]
+    stricter_targets += [(failure, limit) for failure in failures if system.tolerate in ((), ("node",))]
     for failure, utilisation in stricter_targets:
-        variant = replace(system, survive=failure, utilisation=utilisation)
+        variant = replace(system, tolerate=failure, utilisation=utilisation)
         designs.append(search.sizes.cheapest(variant, {**combination.differences, (failure, utilisation): None}))
     distinct_designs = {tuple(sizes_of(design).values()): design for design in designs if design is not None}
     yield from map(search.with_targets, distinct_designs.values())
