@@ -120,17 +120,11 @@ def test_plan_of_shows_every_table_of_a_file():
     assert "title: str = ..., " in str(inspect.signature(sm.Plan.of))
 
 
-def test_the_truth_of_a_verdict_warns_and_stays_true(names):
-    assert not names["verdict"].holds
-    for verdict in (names["verdict"], names["system"].evaluate()):
-        with pytest.warns(UserWarning, match=r"test plan\.evaluate\(\)\.holds") as caught:
-            assert verdict
-        assert caught[0].filename == __file__
-
-
-def test_the_librarys_own_tests_of_a_verdict_do_not_warn(names):
-    assert names["plan"].forecast(6).to_frame().shape[0] >= 6
-    assert eval("bool(verdict)", {"__name__": "scalemodel.plan.somewhere", **names})
+def test_a_verdict_is_true_only_if_its_plan_passes(names):
+    assert not names["verdict"]
+    assert names["plan"].replace(nodes=8).evaluate()
+    assert names["system"].evaluate()
+    assert not names["system"].replace(**{"requests.page.rate": 2_000}).evaluate()
 
 
 @pytest.mark.parametrize("key", ["nodes", "utilisation", "machine", "tolerate", "read_p99", "replicas"])
