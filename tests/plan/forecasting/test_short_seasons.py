@@ -69,6 +69,22 @@ def test_other_jumps_stay_shifts(factor, shifts):
     assert not trend.short_seasons
 
 
+@pytest.mark.parametrize("last", ["2026-12-31", "2027-01-31"])
+@pytest.mark.parametrize("times", [0.75, 1.3])
+@pytest.mark.parametrize("month", ["2026-02", "2026-03", "2026-10", "2026-11"])
+def test_a_lasting_change_beside_a_busy_december_stays_a_shift(month, times, last):
+    def factor(days):
+        return np.where(days.month == 12, 1.3, 1) * np.where(days >= month, times, 1)
+
+    trend = cluster(history("2025-11-01", last, factor))._timeline.load
+    assert [str(np.datetime64(month, "M")) for month in trend.shifts] == [month]
+
+
+def test_a_season_can_rise_in_two_steps():
+    load = history(factor=lambda days: np.select([days.month == 11, days.month == 12], [1.2, 1.5], 1))
+    assert 0.2 <= cluster(load)._timeline.load.growth <= 0.35
+
+
 @pytest.mark.parametrize("first", ["2024-01-01", "2026-01-01"], ids=["three years", "one year"])
 def test_the_rule_needs_more_than_one_year_and_less_than_three(first):
     load = history(first, factor=lambda days: np.where(days.month.isin([6, 12]), 1.3, 1))
