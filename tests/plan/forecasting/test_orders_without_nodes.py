@@ -35,8 +35,11 @@ def test_a_forecast_repeats_the_warning_about_an_implausible_observation():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("rate", "when"), [(20_000, "exceeded in 3 months"), (50_000, "already exceeded")])
+@pytest.mark.parametrize(("rate", "when"), [(20_000, "within 3 months"), (50_000, "now")])
 def test_a_later_sale_does_not_exceed_a_quota_today(rate, when):
     workload = {"rate": rate, "peak": 1, "read_fraction": 0, "objects": 3e7, "object_bytes": 500, "alpha": 0}
     plan = Plan.of(system="dynamodb", workload=workload, events={"Sale": {"times": 3, "in": "3 months"}})
-    assert f"a default quota is {when}" in plan.forecast().decision
+    forecast = plan.forecast()
+    assert forecast.decision.startswith("Change to a quota of ")
+    assert f"write units {when}:" in forecast.decision
+    assert ("already misses its targets" in forecast.decision) == (rate > 40_000)  # the default quota of a table
