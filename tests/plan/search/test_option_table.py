@@ -67,9 +67,51 @@ def test_a_row_has_the_price_of_its_choice(three):
     assert cells["global"]["read p99"] == "80 ms"
 
 
+def test_the_answer_explains_its_choice_and_its_cells(three):
+    assert three.best == "current"
+    assert "because cheaper" not in three.title
+    smaller_one = compare({"current": WALLET, "one": WALLET.replace(consistency="ONE", nodes=12)})
+    assert smaller_one.best == "current"
+    assert smaller_one.title.endswith("because cheaper ones put more writes at risk")
+    legend = legend_of(three._distinct)
+    assert "The cost covers nodes and traffic." in legend
+    assert "lost with 1 region are also lost with 2 nodes" in legend  # a quorum of three replicas
+
+
+def test_the_chart_marks_each_option_that_loses_writes_with_a_node_or_a_zone(twelve):
+    labels = [" ".join(label.get_text().split()) for label in twelve.plot().get_yticklabels()]
+    plt.close("all")
+    cells = [row["writes lost with"] for row in cells_of(twelve).values()]
+    assert ["can lose writes" in label for label in labels] == [cell in ("1 node", "1 zone") for cell in cells]
+    assert any("fails, can lose writes" in label for label in labels)
+
+
 def test_the_summary_names_the_latency_of_a_global_quorum(three):
     offer = next(reason for reason in three.reasons if reason.startswith('"global"'))
     assert "the read p99 is 80 ms" in offer.partition(", but ")[2]
+
+
+def test_the_summary_names_clearly_more_stale_reads():
+    one = WALLET.replace(consistency="ONE")
+    (offer,) = one.compare(**{"cluster.regions": [REGIONS[:1], REGIONS]}).reasons[1:2]
+    assert "67% of reads are stale" in offer.partition(", but ")[2]
+    assert "stale" not in one.compare(nodes=[12, 27]).decision
+
+
+def test_headroom_does_not_outweigh_a_far_higher_latency():
+    def layout(round_trip, capacity):
+        trips = [{"between": ["a", "b"], "seconds": round_trip}]
+        return Plan.of(
+            system="cassandra",
+            workload={"rate": 5000},
+            cluster={"nodes": 12, "capacity": capacity, "price": 100, "regions": ["a", "b"], "round_trips": trips},
+        ).replace(consistency="QUORUM")
+
+    comparison = compare({"near": layout("10 ms", 5000), "far": layout("200 ms", 5300)})
+    near, far = comparison.options
+    assert (far.cost, far.holds) == (near.cost, True)
+    assert far.headroom > near.headroom + 0.01
+    assert comparison.best == "near"
 
 
 def test_a_small_difference_in_latency_adds_no_text():

@@ -39,6 +39,7 @@ from .comparison_rows import downtime_text, has_regions, option_availability_tex
 from .evaluated_option import EvaluatedOption
 from .guarantees import credible_unavailability
 from .option_sizes import is_outage
+from .option_table import stale_share_text
 
 MIN_RELATIVE_GAIN = 0.1
 """Share by which latency, downtime or the highest load must improve to count as a gain."""
@@ -79,7 +80,8 @@ def title_text(passing: Sequence[EvaluatedOption], skipped_count: int) -> str:
     elif any(costs_the_same(option, best) and _advantages(best, option) for option in passing):
         rank = "safest of the cheapest options that meet"
     cost = with_caveats(per_year(best.cost, best.evaluation.words.currency), best.bill)
-    return f"{name} is the {rank} all targets, at {cost}{skipped}"
+    reason = ", because cheaper ones put more writes at risk" if pays_for_safety else ""
+    return f"{name} is the {rank} all targets, at {cost}{reason}{skipped}"
 
 
 def case_text(option: EvaluatedOption) -> str:
@@ -255,9 +257,9 @@ def _offer_text(option: EvaluatedOption, best: EvaluatedOption, gains: Sequence[
 
 
 def is_equally_safe(option: EvaluatedOption, other: EvaluatedOption) -> bool:
-    """Return whether an option has every guarantee of another, and not clearly more downtime."""
+    """Return whether an option has every guarantee of another, and no figure that is clearly worse."""
     has_more_downtime = _clearly_less(other.figures.downtime or 0.0, option.figures.downtime or 0.0)
-    return not _advantages(other, option) and not has_more_downtime
+    return not _advantages(other, option) and not has_more_downtime and not any(_better_figures(other, option))
 
 
 def _advantages(option: EvaluatedOption, other: EvaluatedOption) -> list[Advantage]:
@@ -291,7 +293,7 @@ def _gains(option: EvaluatedOption, best: EvaluatedOption) -> Iterator[str]:
 
 
 def _better_figures(option: EvaluatedOption, other: EvaluatedOption) -> Iterator[Advantage]:
-    """Yield the availability, lifetime, latencies and headroom in which an option is clearly better than another."""
+    """Yield the availability, stale reads, lifetime, latencies and headroom in which an option is clearly better."""
     figures = option.figures
     other_figures = other.figures
     if figures.availability and other_figures.availability:
@@ -301,6 +303,13 @@ def _better_figures(option: EvaluatedOption, other: EvaluatedOption) -> Iterator
                 f"{availability_text(1 - unavailability)} availability (instead of {option_availability_text(other)})",
                 f"the downtime is {downtime_text(other)} per year (instead of {downtime_text(option)})",
             )
+    stale, other_stale = option.stale_share, other.stale_share
+    can_be_stale = bool(option.stale_ages)  # "never" is among the guarantees
+    if can_be_stale and stale is not None and other_stale and _clearly_less(1 - other_stale, 1 - stale):
+        text, other_text = stale_share_text(stale), stale_share_text(other_stale)
+        yield Advantage(
+            f"{text} stale reads (instead of {other_text})", f"{other_text} of reads are stale (instead of {text})"
+        )
     latency_margin = LATENCY_UNCERTAINTY if _differ_by_guess("latency", option, other) else 1.0
     cpu_margin = CPU_UNCERTAINTY if _differ_by_guess("cpu", option, other) else 1.0
     has_more_headroom = _clearly_less(cpu_margin * (1 + other.headroom), 1 + option.headroom)

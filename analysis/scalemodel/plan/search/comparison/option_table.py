@@ -11,7 +11,8 @@ from ...._io.toml import printable
 from ...._planner.situations import LEVELS
 from ....display import format_count, format_share, format_time
 from ....units import ms
-from ...cluster_model.state.guarantees import FRESH
+from ...cluster_model.state.bill import PART_LABELS
+from ...cluster_model.state.guarantees import FRESH, Guarantees
 from ...evaluation.display.table import UNCONFIRMED_MARK, TableEntry
 from ...evaluation.figures import headroom_text
 from ...values.text import counted, joined, listed
@@ -150,16 +151,34 @@ def _levels(options: Sequence[EvaluatedOption]) -> Sequence[str]:
     return LEVELS if has_regions(options) else LEVELS[:-1]
 
 
+def _weakest_store(option: EvaluatedOption) -> Guarantees:
+    stores = (option.guarantees[store] for store in option.figures.stores)
+    return min(stores, key=lambda store: (store.min_durable_levels, store.min_write_copies, store.write_copies))
+
+
 def _lost_writes_text(option: EvaluatedOption, levels: Sequence[str]) -> str:
     """Write the smallest single failure that can lose a write of some store, or else the fewest failed nodes."""
-    stores = [option.guarantees[store] for store in option.figures.stores]
-    if not stores:
+    if not option.figures.stores:
         return ""
-    weakest = min(stores, key=lambda store: (store.min_durable_levels, store.min_write_copies, store.write_copies))
+    weakest = _weakest_store(option)
     if 0 < weakest.min_durable_levels < len(levels):
         return counted(1, levels[weakest.min_durable_levels])
     nodes = counted(weakest.write_copies, "node")
     return f"{weakest.min_write_copies}–{nodes}" if weakest.min_write_copies < weakest.write_copies else nodes
+
+
+def _lost_writes_legend(options: Sequence[EvaluatedOption]) -> str:
+    """Say how a loss with a zone or a region compares to one with several nodes, if the table has both."""
+    texts = {option: _lost_writes_text(option, _levels(options)) for option in options if option.has_figures}
+    levels = [level for level in LEVELS[1:] if counted(1, level) in texts.values()]
+    if not levels or not any(text.endswith("nodes") for text in texts.values()):
+        return ""
+    cells = [counted(1, level) for level in levels]
+    copies = sorted({_weakest_store(option).min_write_copies for option, text in texts.items() if text in cells})
+    return (
+        f"Writes that are lost with {listed(cells, 'or')} are also lost with {listed(map(str, copies), 'or')} nodes. "
+        f"If a row names 2 or more nodes, its writes survive a {listed(levels, 'or')} failure."
+    )
 
 
 def legend_of(options: Sequence[EvaluatedOption]) -> str:
@@ -168,14 +187,16 @@ def legend_of(options: Sequence[EvaluatedOption]) -> str:
     is_system = any(subject not in ("read", "write") for subject in subjects)
     whose = f' of "{subjects[0]}", at peak load' if is_system else " at peak load"
     has_guess = any(percentile_text(option, "write").startswith("~") for option in options if "write" in subjects)
-    sentences = [f"Shown are the {options[0].downtime_label} and the p99{whose}{' (~: a guess)' * has_guess}."]
+    bills = [option.evaluation.bill for option in options if option.has_figures]
+    parts = [label for part, label in PART_LABELS.items() if any(part in bill.parts for bill in bills)]
+    sentences = [
+        f"The cost covers {listed(parts)}." if parts else "",
+        f"Shown are the {options[0].downtime_label} and the p99{whose}{' (~: a guess)' * has_guess}.",
+    ]
     ages = {age for option in options if option.has_figures for age in option.stale_ages}
     if ages:
         sentences.append(f"A stale read misses a write that is {listed(map(format_time, sorted(ages)), 'or')} old.")
-    lost_texts = [_lost_writes_text(option, _levels(options)) for option in options if option.has_figures]
-    levels = [level for level in LEVELS[1:] if counted(1, level) in lost_texts]
-    if levels and any(text.endswith("nodes") for text in lost_texts):
-        sentences.append(f"Writes that are lost with 2 or more nodes survive a {listed(levels, 'or')} failure.")
+    sentences.append(_lost_writes_legend(options))
     if any(option.decision.unconfirmed for option in options):
         sentences.append(f"{UNCONFIRMED_MARK} marks a pass that is not confirmed, because a guess can reverse it.")
     return joined(*sentences)
