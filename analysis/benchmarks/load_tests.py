@@ -30,7 +30,7 @@ STORES = {"redis": "Redis", "postgresql": "PostgreSQL"}
 
 def score(test: LoadTest, folder: Path) -> dict[str, Any]:
     """Return the grade of each figure that a test determines. `peak` is the rate times the peak."""
-    fit = fit_plan(together(read(path, **test.options) for path in test.write(folder)))  # type: ignore[arg-type]
+    fit = fit_plan(together(read(path, **test.options) for path in test.write(folder)))
     values = {value.key: value.estimate.value for value in fit.known}
     figures = {
         "capacity": values["cluster.capacity"],

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import numpy as np
 
-from .._base.arrays import Floats, Ints
+from .._base.arrays import Bools, Floats, Ints
 from .rows import DROPPED_BITS
 from .windows import MAX_SLICES, total_time_since
 
@@ -29,14 +29,14 @@ Z_95 = 1.6448536269514722
 
 
 class Successes(NamedTuple):
-    """Rows of successful requests, with times in seconds since the start of the log."""
+    """Rows of `weight` successful requests each, with times in seconds since the start of the log."""
 
     start: Floats
     end: Floats
-    count: Floats
+    weight: Floats
     kind: Ints
 
-    def at(self, rows: Ints) -> "Successes":
+    def at(self, rows: Ints | Bools) -> "Successes":
         """Return some of the rows."""
         return Successes._make(values[rows] for values in self)
 
@@ -84,13 +84,13 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
     quiet_latencies : float64[kinds]
         The mean latency of each kind at low load; infinite if it is unknown.
     """
-    period = min(period_seconds(seconds, successes.end - successes.start, successes.count), seconds)
+    period = min(period_seconds(seconds, successes.end - successes.start, successes.weight), seconds)
     slice_seconds = max(period / SLICES_PER_PERIOD, seconds / MAX_SLICES)
     if step:
         slice_seconds = step * max(slice_seconds // step, 1)
-    edges = np.arange(math.ceil(seconds / slice_seconds - 1e-6) + 1) * slice_seconds
+    edges = np.arange(math.ceil(seconds / slice_seconds - 1e-6) + 1, dtype=np.float64) * slice_seconds
     width = min(max(round(period / slice_seconds), 1), len(edges) - 1)
-    responses = _per_slice(successes.end, successes.count, edges)
+    responses = _per_slice(successes.end, successes.weight, edges)
     shares = _shown_shares(successes, edges, width, quiet_latencies)
 
     is_even = np.arange(len(responses)) % 2 == 0
@@ -102,7 +102,7 @@ def best_period(successes: Successes, seconds: float, step: float, quiet_latenci
         slices = slice(first, first + width)
         halves.append(responses[slices][measuring[slices]] * shares[first] / slice_seconds)
     rates = np.concatenate(halves)
-    mean_rate = float(successes.count.sum()) / (seconds - min(float(successes.start.min()), 0.0))
+    mean_rate = float(successes.weight.sum()) / (seconds - min(float(successes.start.min()), 0.0))
     rate = max(float(rates.mean()), mean_rate)
     poisson_deviation = math.sqrt(rate / slice_seconds)
     deviation = max(float(rates.std(ddof=1)) if len(rates) > 3 else 0.0, poisson_deviation)
@@ -122,17 +122,17 @@ def _shown_shares(successes: Successes, edges: Floats, width: int, quiet_latenci
     period = edges[width]
     served = _served(successes, edges, width)
     needed_seconds = np.full(len(served), period)
-    mix = np.bincount(successes.kind, successes.count) / successes.count.sum()
+    mix = np.bincount(successes.kind, successes.weight) / successes.weight.sum()
     may_lack = (mix < 1) & (mix * served.max() > MIN_DEVIATIONS**2)
     part_edges = np.append(edges[: -1 : max(width // PARTS_PER_PERIOD, 1)], edges[-1])
-    responses_per_part = _per_slice(successes.end, successes.count, part_edges)
+    responses_per_part = _per_slice(successes.end, successes.weight, part_edges)
     for kind, rows in rows_by_kind(successes.kind, np.flatnonzero(may_lack)):
         requests = successes.at(rows)
-        if _varies(_per_slice(requests.end, requests.count, part_edges), mix[kind] * responses_per_part):
+        if _varies(_per_slice(requests.end, requests.weight, part_edges), mix[kind] * responses_per_part):
             own = _served(requests, edges, width)
             lacking = (mix[kind] * served - own).clip(min=0)
             needed_seconds += lacking * min(quiet_latencies[kind], period / max(own.max(), 1))
-    responses = _moving_sums(_per_slice(successes.end, successes.count, edges), width)
+    responses = _moving_sums(_per_slice(successes.end, successes.weight, edges), width)
     return served / responses.clip(1e-9) * period / needed_seconds
 
 
@@ -160,11 +160,11 @@ def _served(successes: Successes, edges: Floats, width: int) -> Floats:
     A log does not say which it was, so the lower count applies.
     """
     latency = successes.end - successes.start
-    responses = _per_slice(successes.end, successes.count, edges)
+    responses = _per_slice(successes.end, successes.weight, edges)
     slow = successes.at(np.flatnonzero(latency > edges[1]))
-    speed = slow.count / (slow.end - slow.start)
+    speed = slow.weight / (slow.end - slow.start)
     progress = np.diff(total_time_since(slow.start, speed, edges) - total_time_since(slow.end, speed, edges))
-    spread = responses - _per_slice(slow.end, slow.count, edges) + progress
+    spread = responses - _per_slice(slow.end, slow.weight, edges) + progress
     return np.minimum(_moving_sums(responses, width), _moving_sums(spread, width)).clip(min=0)
 
 
