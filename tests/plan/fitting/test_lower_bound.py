@@ -53,6 +53,15 @@ def test_a_failure_that_only_the_bound_causes_says_how_to_measure_more():
     assert all(words in text for words in ("lower bound", "observed.cpu", "more load", "may not be needed"))
 
 
+@pytest.mark.parametrize("search", ["optimize", "explore"])
+@pytest.mark.parametrize(
+    ("changes", "is_doubted"), [({}, True), ({"cluster.capacity": 100}, False), ({"workload.rate": 9}, False)]
+)
+def test_a_search_does_not_present_the_nodes_for_a_bound_as_needed(search, changes, is_doubted):
+    text = " ".join(str(getattr(bounded(**TARGET, **changes), search)()).split())
+    assert ("may not be needed. Change: cluster.nodes = 2" in text) == ("may not be needed" in text) == is_doubted
+
+
 def test_a_failure_that_no_faster_node_cures_does_not_blame_the_bound():
     verdict = bounded(**{"targets.read_p99": "50 ms"}).evaluate()
     assert not verdict.holds

@@ -124,6 +124,8 @@ class SearchSummary:
         Further doubts, which apply to the designs of the search.
     objective : {"cost", "nodes"}
         What the search minimises.
+    caution : str
+        The sentence before the change, if a node that is faster than its lower bound would need less.
     """
 
     proposal: Fix[Any] | None = None
@@ -135,6 +137,7 @@ class SearchSummary:
     caveats: Caveats[Any] | None = None
     doubts: tuple[Note, ...] = ()
     objective: str = "cost"
+    caution: str = ""
 
     @property
     def pays_for_safety(self) -> bool:
@@ -294,7 +297,7 @@ class SearchResult:
         tradeoffs = f"Trade-off: {'; '.join(self.tradeoffs)}." if self.tradeoffs else ""
         comparative = "smaller" if self._search_summary.objective == "nodes" else "cheaper"
         risky_saving = RISKY_SAVING_NOTE.format(comparative) if self._search_summary.pays_for_safety else ""
-        return list(filter(None, [change, tradeoffs, risky_saving]))
+        return list(filter(None, [self._search_summary.caution, change, tradeoffs, risky_saving]))
 
     @property
     def _remarks(self) -> list[str]:
