@@ -149,6 +149,7 @@ CHANGES = {
     "cluster.machine": ("i4i.xlarge",),
     "cluster.pricing": ("on-demand",),
     "cluster.capacity": (5000,),
+    "cluster.capacity_is_lower_bound": (True, {"targets.read_p99": "1 s", "workload.rate": 10_000}),
     "cluster.price": (100,),
     "cluster.disk": (3e11,),
     "cluster.operations_per_vcpu": (4000, BY_CORES),

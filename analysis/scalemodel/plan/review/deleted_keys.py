@@ -21,6 +21,7 @@ CURES = {
     "cache": "The cache is retired, and its load reaches the nodes.",
     "cache.ttl": "Cached objects no longer expire.",
     "clients.hedge": "Clients no longer send speculative reads.",
+    "capacity_is_lower_bound": "The limit of the nodes has been measured.",
     "pooler": "Clients connect to the nodes directly.",
     "regions": "The nodes no longer have regions of their own.",
     "tables.*": "The table no longer has settings of its own.",
