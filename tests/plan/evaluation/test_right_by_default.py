@@ -135,6 +135,23 @@ def test_more_nodes_than_the_default_quota_fail():
 
 
 @pytest.mark.parametrize(
+    ("system", "machine", "nodes", "data"), [("etcd", "m6id.xlarge", 3, "3 GB"), ("elasticache", "r6g.large", 96, None)]
+)
+def test_a_quota_that_the_observed_cluster_exceeds_has_been_raised(system, machine, nodes, data):
+    cluster = {"nodes": nodes, "machine": machine}
+    tables = {"system": system, "cluster": cluster, "observed": {"rate": 100, "cpu": "10%", **cluster}}
+    running = Plan.of(workload={"rate": 100} | ({"data": data} if data else {}), **tables)
+    assert running.evaluate().holds
+    key, limit = ("advised_data", "2 GiB") if data else ("max_cluster_nodes", 90)
+    assert missed(running.replace(**{key: limit})) == {"quota"}
+    if data:
+        small = Plan.of(workload={"rate": 100, "data": "1 GB"}, **tables).replace(data=data)
+    else:
+        small = Plan.of(workload={"rate": 100}, **tables | {"observed": tables["observed"] | {"nodes": 84}})
+    assert missed(small) == {"quota"}
+
+
+@pytest.mark.parametrize(
     ("tables", "key"),
     [
         (

@@ -1,5 +1,6 @@
 """Deriving a correction from each measurement of a running cluster, and applying corrections to a design."""
 
+import math
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache
@@ -8,6 +9,7 @@ from ....cluster import fullest
 from ....cluster.resources import ResourceDemand
 from ....errors import InputError
 from ....latency import Latency
+from ....stores import find_store
 from ....stores.tables import has_kafka_placement
 from ..design.calibration import MAX_SERVED_USE, Calibration, Correction, GuessedImbalance, SampledValue
 from ..design.connections import ObservedConnections
@@ -25,7 +27,6 @@ from .resources import (
     OBSERVED_KEYS,
     cpu_by_task,
     cpu_demand,
-    default_quotas,
     io_resources,
     network_demands,
 )
@@ -216,8 +217,11 @@ def disk_correction(state: State, key: str, observed: float) -> Correction:
 def raised_limits(state: State) -> frozenset[str]:
     """Return the keys of the default limits that an observed cluster exceeds at its observed load."""
     model = Model(state.model.design, replace(state.model.workload, rate=state.rate, events={}, once={}))
-    quotas = default_quotas(model.design)
-    keys = {key for key, quota in quotas.items() if model.amounts.get(key, 0.0) > quota.default}
+    placing = model.design.placing
+    store = find_store(placing.system)
+    limits = {quota.key: quota.default for quota in (store.quotas if store else ())}
+    limits["advised_data"] = placing.advised_data or math.inf
+    keys = {key for key, limit in limits.items() if model.amounts.get(key, 0.0) > limit}
     use = state.connections.use
     if use is not None and use.basis == "busy" and use.limit.default is not None and use.share > 1:
         keys.add("max_connections")
