@@ -74,6 +74,7 @@ def test_init_writes_a_plan_and_never_over_one(tmp_path):
     assert "File exists" in refusal("init", path)
     assert path.read_text("utf-8") == kept
     assert starts_with(run("evaluate", path).output, snapshot("My orders:"))
+    assert run("check", path).exit_code == 0
 
 
 @pytest.mark.slow

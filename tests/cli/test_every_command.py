@@ -39,7 +39,7 @@ def test_every_command_works(name, tmp_path):
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_starter_meets_its_targets_on_a_machine_that_its_store_allows(system, tmp_path):
     plan = read_plan(starter(system, tmp_path))
-    assert plan.evaluate().holds
+    assert plan.evaluate().confirmed
     assert is_suitable(plan.design)
 
 

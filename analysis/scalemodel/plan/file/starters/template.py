@@ -6,7 +6,7 @@ PLAN = """\
 system = "cassandra"        # or redis, etcd, postgresql, kafka, ...
 
 [workload]
-rate = 40_000               # mean requests per second
+rate = 15_000               # mean requests per second
 peak = 2                    # daily peak, as a multiple of the mean
 read_fraction = "70%"
 objects = 2_000_000_000
@@ -20,10 +20,10 @@ zones = 3
 machine = "i4i.2xlarge"
 
 # [observed]                # one reading of your dashboard, at the peak
-# rate = 80_000
+# rate = 30_000
 # nodes = 12
 # machine = "i4i.2xlarge"
-# cpu = "45%"
+# cpu = "20%"
 # read_p99 = "9 ms"
 
 [targets]
