@@ -50,5 +50,5 @@ def test_long_retention_follows_the_mean_and_short_retention_the_peak():
 
 @pytest.mark.parametrize("lost_zones", [0, 1])
 def test_a_partition_needs_two_replicas_and_a_leader(lost_zones):
-    available = stats.binom.sf(1, 3 - lost_zones, 0.9) * (1 - (5000 + 2 * 3) * 9 / years)
+    available = stats.binom.sf(1, 3 - lost_zones, 0.9) * (1 - (5000 + 2 * 3) * 12 / years)
     assert RULES.down(lost_zones, 0.1) == pytest.approx(1 - available)

@@ -244,10 +244,10 @@ def _keep_units_together(value: Any) -> Any:
 
 
 def is_replaceable(path: Path) -> bool:
-    """Return whether a file is empty, or a report of any release."""
+    """Return whether a file is empty, or a report."""
     with path.open("rb") as file:
         start = file.read(len(DOCTYPE) + 10)
-        return not start or (start.lstrip().lower().startswith(DOCTYPE) and SIGNATURE.encode() in file.read())
+        return not start or (start.lstrip().lower().startswith(DOCTYPE) and SIGNATURE.encode() in start + file.read())
 
 
 def source(file: Path | None, overrides: Mapping[str, Any] | None = None) -> str:
