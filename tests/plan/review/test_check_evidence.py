@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from click.testing import CliRunner
 
+from scalemodel._io.toml import toml
 from scalemodel.cli import main
 from scalemodel.workload import Zipf
 
@@ -129,6 +130,21 @@ def test_evidence_alone_is_judged_as_written_although_the_base_fails(review):
 def test_stating_a_guess_beside_a_reading_is_judged_as_written(review):
     stated = WALLET.replace("zones = 3,", 'zones = 3, cpu = { read = "100 us", write = "120 us" },')
     assert review(WALLET, stated)["passed"]
+
+
+def test_a_change_passes_with_the_cpu_times_that_its_review_asks_for(review):
+    moved = WALLET.replace('zones = 3, machine = "i4i', 'zones = 3, machine = "im4gn').replace("27%", "45%")
+    base = WALLET.replace("27%", "45%")
+    times = review(base, moved)["keys_to_state"]["cluster.cpu"]
+    stated = moved.replace("zones = 3,", f"zones = 3, cpu = {toml(times)},")
+    assert review(base, stated)["passed"]
+    [problem] = review(base, stated.replace("read_fraction = 0.7", "read_fraction = 0.1"))["problems"]
+    assert "moves by more than 5%" in problem
+
+
+def test_cpu_times_below_the_reading_do_not_pay_for_a_smaller_cluster(review):
+    smaller = WALLET.replace("{ nodes = 12,", '{ nodes = 6, cpu = { read = "10 us", write = "12 us" },')
+    assert not review(WALLET, smaller)["holds"]
 
 
 def test_the_advice_begins_with_the_least_change_that_passes(review):
