@@ -62,6 +62,25 @@ def test_a_search_does_not_present_the_nodes_for_a_bound_as_needed(search, chang
     assert ("may not be needed. Change: cluster.nodes = 2" in text) == ("may not be needed" in text) == is_doubted
 
 
+def test_the_search_of_a_system_names_the_bound_of_its_store(tmp_path, opened):
+    store = "[workload]\nrate = 90\n[cluster]\nnodes = 3\ncapacity = 100\ncapacity_is_lower_bound = true\n"
+    (tmp_path / "db.toml").write_text(store, encoding="utf-8")
+    system = opened(
+        'requests.page = { rate = 150, service = "web", calls = ["db"] }\n'
+        'services.web = { nodes = 2, latency = "5 ms", workers = 8 }\n'
+        'stores.db.plan = "db.toml"\n'
+    )
+    assert "may not be needed" in " ".join(str(system.optimize()).split())
+
+
+@pytest.mark.parametrize(
+    ("changes", "sized", "is_named"), [({}, True, True), ({}, False, False), ({"cluster.capacity": 100}, True, False)]
+)
+def test_a_comparison_says_that_its_sizes_are_for_a_bound(changes, sized, is_named):
+    comparison = bounded(**TARGET, **changes).compare(rate=[90, 300], sized=sized)
+    assert ("sized for a lower bound" in " ".join(str(comparison).split())) == is_named
+
+
 def test_a_failure_that_no_faster_node_cures_does_not_blame_the_bound():
     verdict = bounded(**{"targets.read_p99": "50 ms"}).evaluate()
     assert not verdict.holds

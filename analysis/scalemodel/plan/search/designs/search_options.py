@@ -11,6 +11,7 @@ from ...cluster_model.model import ClusterModel
 from ...evaluation.decision import Decision
 from ...evaluation.evaluate import decide
 from ...evaluation.options import Options
+from ...evaluation.verdict_parts import lower_bound_text
 from ...file.inputs.editing import BaseDescription
 from .ranking import LAST_RANK, DesignRank, design_rank
 
@@ -61,6 +62,14 @@ class PlanAdvice:
     def needs_change(self) -> bool:
         """Whether the plan misses a target, today or until its horizon."""
         return not (self.decision.holds and self.decision.lasts_horizon)
+
+    @property
+    def caution(self) -> str:
+        """The verdict's sentence on a lower bound. It needs a search, so a plan without a bound skips it."""
+        model = self.plan._model
+        clusters = [part for part in (model, *model.members.values()) if isinstance(part, ClusterModel)]
+        has_bound = any(cluster.design.node.has_lower_bound for cluster in clusters)
+        return lower_bound_text(self.decision) if has_bound else ""
 
     @cached_property
     def fixes(self) -> list[Fix[Any]]:

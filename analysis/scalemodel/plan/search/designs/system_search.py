@@ -228,6 +228,7 @@ class SystemSearch:
             rivals=tuple(self.proposals),
             caveats=caveats_of(self.plan),
             objective=objective,
+            caution=advice.caution,
         )
 
     def best(self, objective: str = "cost") -> Fix[Any] | None:
